@@ -310,6 +310,10 @@ def test_why_names_what_is_missing():
 
 def share(sender, members, qos):
     """Each kind of message reaches the members that may read it, each message once."""
+    def got(member):
+        # A probe that is passed from set to set may be overtaken by any later message.
+        return [payload for payload in member.payloads() if payload != "probe"]
+
     for member in members.values():
         member.messages.clear()
     sent = {kind: [f"{kind}{number}" for number in range(20)] for kind in "xyz"}
@@ -317,8 +321,8 @@ def share(sender, members, qos):
         for kind in "xyz":
             sender.publish(f"work/{number}/{kind}", sent[kind][number], qos)
     for kind, member in members.items():
-        wait_until(f"all of {kind} at QoS {qos}", lambda: len(member.messages) >= 20)
-        assert sorted(member.payloads()) == sorted(sent[kind]), member.payloads()
+        wait_until(f"all of {kind} at QoS {qos}", lambda: len(got(member)) >= 20)
+        assert sorted(got(member)) == sorted(sent[kind]), member.payloads()
 
 
 def test_three_nodes():
@@ -343,8 +347,6 @@ def test_three_nodes():
         share(sender, members, 0)
         put_user(one, "x", allow("subscribe", "work/+/z"))
         wait_until("the change", lambda: sender.publish("work/0/z", "probe") or "probe" in members["x"].payloads())
-        sender.publish("work/0/z", "last")
-        wait_until("the last probe", lambda: "last" in members["x"].payloads())
         share(sender, {"z": members["x"], "y": members["y"]}, 1)
         assert not any(member.messages for member in idle)
         for client in (members["y"], members["x"], *idle):
