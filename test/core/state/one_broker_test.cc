@@ -100,8 +100,19 @@ CAUSEWAY_STATE_TESTS_OF(PacedReplay, Retaining);
 
 TEST_P(PacedReplay, BringsEachMessageOfEverySetOnce) {
     const Client client = open(1, 1, 0);
-    sets.subscribe(client.id, client.epoch, "p/#", 1);
+    sets.subscribe(client.id, client.epoch, "p/#", 0);
     EXPECT_GE(read_all(client), 4);
+    expect_each_once();
+}
+
+TEST_P(PacedReplay, BringsThemThroughTheInboxOfACleanSessionAboveQos0) {
+    const Client client = open(1, 1, 0);
+    sets.subscribe(client.id, client.epoch, "p/#", 1);
+    std::uint64_t acknowledged = 0;
+    for (sets.pump(); acknowledged != last_n; sets.pump()) {
+        acknowledged = last_n;
+        sets.run(client.home, Ack{{{client.epoch, 1, acknowledged}}});
+    }
     expect_each_once();
 }
 
