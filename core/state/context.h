@@ -169,6 +169,14 @@ struct Timer {
 inline constexpr std::uint64_t kReplayStepBytes = 4U << 20;
 inline constexpr std::uint64_t kReplayAtOnceBytes = 256U << 10;
 
+// What Inboxes counts within one entry.
+struct EntryPushes {
+    // This takes the place of Context::replay_left for the places that acknowledgements free.
+    std::uint64_t refill_left = kReplayStepBytes;
+    // What was sent above QoS 0 to each session without an inbox, by its id.
+    absl::flat_hash_map<std::uint64_t, std::uint64_t> direct_bytes{};
+};
+
 // What a half knows of its split, from the end of that entry until its ghosts are erased.
 struct Half {
     GroupId other;  // 0: the set is no half
@@ -189,9 +197,7 @@ struct Context {
     Layout layout;
     std::uint64_t replay_left = 0;  // bytes; above 0 one message more may be taken, of any size
     std::uint64_t pushed = 0;       // bytes that the entry's deliveries take on a link, about
-    std::uint64_t refill_left = 0;  // as replay_left, for the places that acknowledgements free
-    // What the entry has sent above QoS 0 to each session without an inbox, by its id.
-    absl::flat_hash_map<std::uint64_t, std::uint64_t> direct_bytes{};
+    EntryPushes pushes{};
     SplitRow split{};
     Half half{};
     GraceRow grace{};
@@ -231,8 +237,7 @@ struct Context {
         entry = &bytes;
         logged = true;
         replay_left = kReplayAtOnceBytes;
-        refill_left = kReplayStepBytes;
-        direct_bytes.clear();
+        pushes = {};
         pushed = 0;
     }
 

@@ -86,7 +86,7 @@ void Inboxes::watch_burst(const Outgoing& message, const Recipient& to) {
     if (to.qos == 0 || to.session->inbox || !context_.since(kLevelOfBackpressure)) {
         return;
     }
-    std::uint64_t& bytes = context_.direct_bytes[to.session->id];
+    std::uint64_t& bytes = context_.pushes.direct_bytes[to.session->id];
     if (bytes >= kBurstBytes) {
         store_.provide(*to.session);
     }
@@ -325,9 +325,9 @@ void Inboxes::pump_or_queue(Session& session) {
 
 // It needs no step to pace it, because the link has carried as many before.
 void Inboxes::refill(Session& session, std::uint32_t count) {
-    std::swap(context_.replay_left, context_.refill_left);
+    std::swap(context_.replay_left, context_.pushes.refill_left);
     pump(session, count);
-    std::swap(context_.replay_left, context_.refill_left);
+    std::swap(context_.replay_left, context_.pushes.refill_left);
 }
 
 void Inboxes::pump_later(Session& session) {
