@@ -22,17 +22,21 @@ def _connect(hub: Deployment, report: Report, listener: int) -> tuple[Connection
 
 def fill(hub: Deployment) -> Json:
     hub.ask("PUT", "products/users", {
-        "auth": ["password"], "filter_deliveries": True, "any_certificate": True, "limits": {"sessions_max": 7},
+        "auth": ["password"], "filter_deliveries": True, "any_certificate": True,
+        "limits": {"sessions_max": 7, "refuse_when_full": True},
         "permissions": [{"effect": "allow", "action": "subscribe", "topics": ["home/${username}"]}]})
     hub.ask("PUT", "devices/users/ann%40example.com", {"passwords": [password_hash()]})
     ann, code = _connect(hub, Report(), USERS)
     with ann:
         assert code == 0, code
         ann.subscribe("home/#", 1)
-    return {}
+        ann.subscribe("+/onlooker/#", 0)
+    return {"refuse_when_full": True}
 
 
-def check(hub: Deployment, _expected: Json, report: Report) -> None:
+def check(hub: Deployment, expected: Json, report: Report) -> None:
+    report.expect("a product that refuses", hub.ask("GET", "products/users")["limits"].get("refuse_when_full"),
+                  expected.get("refuse_when_full"))
     stranger, code = _connect(hub, report, ANONYMOUS)
     with stranger:
         report.expect("CONNACK for the id of a user's session", code, 0x85)
