@@ -15,6 +15,7 @@ from auth_clients import Wire, connect_code, connect_packet, scram_code, signed
 from client import V3, V5, Client
 from hub import Hub, run_tests, wait_until
 from local_cluster import LocalCluster, chosen_tests
+from raw_client import packet, text
 
 PROGRAM = sys.argv[1]
 PASSWORD = "correct horse"
@@ -366,6 +367,32 @@ def test_three_nodes():
         wait_until("the refusal after a restore", lambda: code(restored, "member-y", "x") == IDENTIFIER, 60)
         member = login(restored, "y", "member-y")
         wait_until("what waited", lambda: "waits" in member.payloads())
+
+
+def test_a_full_inbox_refuses_publishers_if_its_product_asks():
+    config = {"listeners": [listener()], "cluster": {"sets": 4}, "limits": {"inbox_messages_max": 5}}
+    with Hub(PROGRAM, config=config) as hub, Wire(hub.tcp) as device:
+        put_product(hub, limits={"refuse_when_full": True})
+        put_user(hub, "alice")
+        app = login(hub, "alice", "ledger")
+        app.subscribe("home/alice/#")
+        app.disconnect()
+        device.send(connect_packet("meter", None, None, 5))
+        assert device.connack() == 0
+        accepted = []
+
+        def publish():
+            payload = str(len(accepted))
+            device.send(packet(0x32, text("home/alice/up") + b"\0\1\0" + payload.encode()))
+            reason = sum(device.receive()[1][2:3])
+            accepted.extend([payload] if reason == 0 else [])
+            return reason
+
+        wait_until("a refusal", lambda: publish() == QUOTA)
+        assert len(accepted) >= 5, accepted
+        app = login(hub, "alice", "ledger")
+        wait_until("room again", lambda: publish() == 0)
+        app.expect(*accepted)
 
 
 if __name__ == "__main__":
