@@ -160,13 +160,14 @@ void fields(auto& a, flat::Is<PeerItem> auto& v) {
         a.string("body", v.body);
     });
     fields_from_level_6(a, v);
-    a.when("kind 3", v.kind == Kind::kInterestAdd, [&] {
-        a.trailing("it is so, from level 13", v.qos0_only,
+    const bool group = v.kind == Kind::kGroup;
+    a.when("kind 3 or 7", group || v.kind == Kind::kInterestAdd, [&] {
+        a.trailing("it is set", group ? !v.passed.empty() : v.qos0_only, [&] {
+            a.when("kind 3, from level 13", !group,
                    [&] { a.boolean("only at QoS 0", v.qos0_only); });
-    });
-    a.when("kind 7", v.kind == Kind::kGroup, [&] {
-        a.trailing("there are any, from level 6", !v.passed.empty(),
+            a.when("kind 7, from level 6", group,
                    [&] { a.string("sets that have passed it on (a varint each)", v.passed); });
+        });
     });
 }
 
