@@ -471,8 +471,9 @@ Outcome Machine::on(const ActivateRules& command) {
 }
 
 Outcome Machine::on(const PutDocument& command) {
+    const bool large = command.kind == "alarms" && model_.level >= kLevelOfBackpressure;
     if (!sound_name(command.kind) || !sound_name(command.name) ||
-        command.text.size() > kDocumentBytesMax) {
+        command.text.size() > (large ? kAlarmBookBytesMax : kDocumentBytesMax)) {
         return refuse(Code::kInvalid);
     }
     const auto found = model_.documents.find({command.kind, command.name});

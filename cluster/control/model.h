@@ -47,6 +47,8 @@ inline constexpr std::size_t kCommentBytesMax = 1024;
 // Documents are few and small: products, tokens, bans. Devices are records of the sets.
 inline constexpr std::size_t kDocumentsMax = 8'192;
 inline constexpr std::size_t kDocumentBytesMax = 64U << 10;
+// From level 13 on, the book of alarms may be larger than other documents.
+inline constexpr std::size_t kAlarmBookBytesMax = 256U << 10;
 inline constexpr std::size_t kDocumentBytesAllMax = 6U << 20;
 // Fields of a newer version that this one keeps without understanding them, per record.
 inline constexpr std::size_t kExtraBytesMax = 1024;

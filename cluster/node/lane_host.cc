@@ -218,10 +218,9 @@ void LaneHost::receive(std::vector<Letter>& letters) {
 void LaneHost::on_applied(std::vector<replica::Applied>& all) {
     for (replica::Applied& applied : all) {
         // Every replica drops the same; the one that leads says so.
-        const SetReplica* held =
-            applied.inbox_losses.empty() ? nullptr : lane_.find_set(applied.group);
+        const SetReplica* held = applied.losses.empty() ? nullptr : lane_.find_set(applied.group);
         if (held != nullptr && held->serving()) {
-            loss_log_.add(applied.inbox_losses);
+            loss_log_.add(applied.losses);
         }
         if (applied.late_messages != 0 || !applied.covers.over.empty()) {
             note_covers(applied);

@@ -23,6 +23,7 @@ void add_statistics(state::Statistics& sum, state::Statistics one) {
     sum.records += one.records;
     sum.records_bytes += one.records_bytes;
     sum.counters += one.counters;
+    sum.losses.add(one.losses);
     sum.memory += one.memory;
     sum.streams += one.streams;
     sum.shadows += one.shadows;
@@ -340,14 +341,16 @@ void NodeQueries::survey_on(const std::shared_ptr<Surveying>& all) {
         SetReplica* set = lane.find_set(id);
         if (set == nullptr || !set->serving()) {
             all->survey.after.clear();
+            all->survey.after_client.clear();
             ++all->at;
             survey_on(all);
             return;
         }
+        all->survey.set = id.value();
         all->survey.now = set->now();
         lanes_.host_of(id).apply_thread().ask(id, [this, all, id](replica::SetState& state) {
             state.machine().survey_queues(all->survey);
-            if (all->survey.after.empty()) {
+            if (all->survey.set_is_done()) {
                 // The limit 1 stands for a low disk, which has an alarm of its own.
                 if (const auto limit = state.machine().limits().streams_bytes_max; limit > 1) {
                     all->survey.streams_full_percent[id.value()] =

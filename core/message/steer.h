@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/message/command.h"
+#include "core/message/losses.h"
 
 namespace causeway::steer {
 
@@ -26,6 +27,7 @@ struct Query {
         kSubscribers,  // those that get the topic `text`, with the subscriptions that match
         kRetained,     // the messages that match the filter `text`; empty: all
         kRetainedOne,  // that of the topic `text`
+        kLosses,       // those that no operator has cleared; a set below level 13 has none
     };
     Kind kind{};
     std::string text{};
@@ -87,6 +89,7 @@ struct View {
     // Of kSession, and of kNamed with one name; from level 6 on.
     std::string user{};     // the key of the user that the session belongs to; empty: of nobody
     bool filtered = false;  // the set keeps from it what it may not read
+    Losses losses{};        // of kLosses
 };
 
 // CommandKind::kSteer. kNotFound: there is no such session or subscription.
@@ -96,6 +99,7 @@ struct Command {
         kClearInbox,      // a slice of the numbers in (after, upto]
         kUnsubscribe,     // from the filters in `names`
         kForgetRetained,  // of the topics in `names`
+        kClearLosses,     // from level 13 on; it gives kStale unless their count is `upto`
     };
     Action action{};
     std::uint64_t session = 0;  // its id, so that no later session of the client is hit

@@ -60,9 +60,10 @@ void fields(auto& a, flat::Is<View> auto& v) {
     a.string("stopped at", v.stopped_at);
     a.list("sessions", v.sessions, kPageMax);
     a.list("retained", v.retained, kPageMax);
-    a.trailing("any of it is set", !v.user.empty() || v.filtered, [&] {
+    a.trailing("any of it is set", !v.user.empty() || v.filtered || !v.losses.empty(), [&] {
         a.string("user of the one session", v.user);
         a.boolean("it has a read filter", v.filtered);
+        a.trailing("there are losses", !v.losses.empty(), [&] { fields(a, v.losses); });
     });
 }
 

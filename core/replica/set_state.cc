@@ -128,8 +128,8 @@ void SetState::hand_out_outputs(Index index, std::string_view entry) {
     move_to_end(outputs_.ready_queues, news_.ready_queues);
     move_to_end(outputs_.ready_sinks, news_.ready_sinks);
     move_to_end(outputs_.changed_records, news_.changed_records);
-    if (!outputs_.inbox_losses.empty()) {
-        news_.inbox_losses.add(std::exchange(outputs_.inbox_losses, {}));
+    if (!outputs_.losses.empty()) {
+        news_.losses.add(std::exchange(outputs_.losses, {}));
     }
     outputs_.opened.clear();
     news_.late_messages += std::exchange(outputs_.late_messages, 0);

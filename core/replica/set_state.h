@@ -84,7 +84,7 @@ struct Applied {
     // Once when it begins to lead: how far it has applied the stream of each other set.
     std::optional<std::map<GroupId, std::uint64_t>> accepted;
     std::vector<std::string> changed_records;  // keys
-    state::InboxLosses inbox_losses;
+    Losses losses;
     std::uint64_t late_messages = 0;
 };
 

@@ -1,6 +1,6 @@
 causeway_library(core_state
   SOURCES covering.cc hand_back.cc drop_notices.cc due.cc events.cc exchange.cc fanout.cc fences.cc former_owners.cc groups.cc inbox.cc
-          inbox_store.cc incoming.cc interests.cc item.cc late_answers.cc layout.cc losses.cc machine.cc
+          inbox_store.cc incoming.cc interests.cc item.cc late_answers.cc layout.cc inbox_survey.cc machine.cc
           machine_parts.h machine_reads.cc peer_wills.cc peers.cc presences.cc publish.cc queues.cc queues_split.cc records.cc replays.cc retained.cc rows.cc
           session_table.cc sessions.cc share.cc shortages.cc snapshot.cc streams.cc subscribe.cc subscription_index.cc wills.cc
           splitting.cc standby.cc machine_campus.cc witness.cc work.cc refused_publishes.cc reconcile.cc broken_split.cc
@@ -14,7 +14,7 @@ causeway_library(core_state
           partition/consumer_groups.cc partition/membership.cc
           shadow/calls.cc shadow/jobs.cc shadow/service.cc shadow/shadows.cc shadow/table.cc shadow/voice.cc
   HEADERS covering.h hand_back.h chunk_fields.h context.h drop_notices.h due.h events.h exchange.h fanout.h fences.h former_owners.h
-          groups.h inbox.h inbox_store.h incoming.h interests.h item.h kv.h late_answers.h layout.h losses.h
+          groups.h inbox.h inbox_store.h incoming.h interests.h item.h kv.h late_answers.h layout.h inbox_survey.h
           machine.h needs.h outgoing.h peer_wills.h peers.h presences.h publish.h queues.h recipient.h records.h replays.h retained.h row_fields.h rows.h
           session.h session_parts.h session_table.h sessions.h share.h shortage_rows.h shortages.h snapshot.h streams.h subscribe.h
           subscription_index.h tables.h wills.h work.h refused_publishes.h reconcile.h broken_split.h

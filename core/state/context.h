@@ -13,6 +13,7 @@
 
 #include "core/base/bytes.h"
 #include "core/message/command.h"
+#include "core/message/losses.h"
 #include "core/message/output.h"
 #include "core/message/topic.h"
 #include "core/message/trace_notes.h"
@@ -20,7 +21,6 @@
 #include "core/state/cost.h"
 #include "core/state/kv.h"
 #include "core/state/layout.h"
-#include "core/state/losses.h"
 #include "core/state/shortage_rows.h"
 #include "core/state/split_row.h"
 
@@ -86,6 +86,7 @@ struct Meta {
     std::uint64_t retained_bytes = 0;
     StateLimits limits;
     Counters counters;
+    Losses losses{};  // that no operator has cleared; from level 13 on
 };
 
 void encode(const Meta& meta, std::string& out);
@@ -133,7 +134,7 @@ struct Outputs {
     std::vector<UnloggedPeers> unlogged_peers;
     std::uint64_t unlogged_dropped = 0;        // for other sets, and had no room
     std::vector<std::string> changed_records;  // keys
-    InboxLosses inbox_losses;
+    Losses losses;                             // for the program's log
     std::uint64_t late_messages = 0;
     std::vector<LiveStream> opened;
     std::vector<StreamId> closed;  // declared dead
@@ -224,6 +225,15 @@ struct Context {
     // A command for this key is answered kMoved.
     [[nodiscard]] bool has_moved(std::string_view key) const {
         return since(kLevelOfSplits) && !layout.owns(key);
+    }
+
+    // Effect: records that something acknowledged was dropped although nobody chose that. An
+    // expiry, a retention time, an operator's purge and QoS 0 are no losses.
+    void lose(Loss cause, std::string_view whose, std::uint64_t count = 1) {
+        out->losses.add(cause, whose, count, now(), now());
+        if (since(kLevelOfBackpressure)) {
+            meta.losses.add(cause, whose, count, now(), now());
+        }
     }
 
     void spend(std::uint64_t cost) const {

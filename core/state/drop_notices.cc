@@ -27,7 +27,7 @@ void DropNotices::count(Session& session, std::uint32_t messages) {
     inbox.dropped += context_.since(1) ? std::min(messages, kMax - inbox.dropped) : 0;
     context_.counters().inbox_evicted += messages;
     table_.mark(session);
-    context_.out->inbox_losses.add(session.client_id, messages);
+    context_.lose(Loss::kInboxFull, session.client_id, messages);
 }
 
 // In the place of what was dropped, before the next message: at QoS 0, and again on the next

@@ -65,6 +65,7 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
     Counters& counters = context_.counters();
     if (!decode(bytes, item)) {
         ++counters.peer_invalid;
+        context_.lose(Loss::kUnreadable, std::to_string(from.value()));
         return;
     }
     if (item.expires_at != 0 && item.expires_at <= context_.now()) {

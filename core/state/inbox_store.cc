@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/state/queue_survey.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
@@ -239,6 +240,18 @@ std::uint64_t InboxStore::bytes_allowed(const Inbox& inbox) const {
                                         ? beside_others / 16
                                         : std::min(beside_others, inbox.bytes);
     return std::min(limits.inbox_bytes_max, std::max(beside_others - left_free, kAlwaysBytes));
+}
+
+// bytes_allowed() shrinks while inboxes grow, so a share of it would warn too late. Here 50 means
+// that this inbox is full when all inboxes have doubled.
+std::uint64_t InboxStore::full_percent(std::uint64_t messages, std::uint64_t bytes) const {
+    const StateLimits& limits = context_.meta.limits;
+    const std::uint64_t left_free = context_.since(kLevelOfBackpressure) ? bytes / 15 : bytes;
+    const std::uint64_t of_share =
+        std::min(percent_full(left_free + inboxes_bytes_, limits.all_inboxes_bytes_max),
+                 percent_full(bytes, kAlwaysBytes));
+    return std::max({of_share, percent_full(bytes, limits.inbox_bytes_max),
+                     percent_full(messages, limits.inbox_messages_max)});
 }
 
 InboxStore::Room InboxStore::room(const Session& session) const {

@@ -54,6 +54,8 @@ public:
 
     // What this inbox may hold now.
     [[nodiscard]] std::uint64_t bytes_allowed(const Inbox& inbox) const;
+    // How full an inbox with this content is. At 100 it has reached what it may hold.
+    [[nodiscard]] std::uint64_t full_percent(std::uint64_t messages, std::uint64_t bytes) const;
     struct Room {
         std::uint64_t messages = 0;
         std::uint64_t bytes = 0;

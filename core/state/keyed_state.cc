@@ -89,6 +89,8 @@ void KeyedState::take_from_peer(std::string_view observation, bool from_event) {
     KeptRuleRow* rule = sound ? open(observation_.name) : nullptr;
     if (rule == nullptr) {
         ++context_.counters().events_dropped;
+        context_.lose(sound ? Loss::kRuleFull : Loss::kUnreadable,
+                      sound ? observation_.name.rule : "");
         return;
     }
     observation_.from_event = from_event;
@@ -165,6 +167,7 @@ void KeyedState::recall(KeptRuleRow& rule, const keyed::Recall& recall) {
     if (!waits_less(queues_, 2 * kRecallsMax, 2 * kRecallBytesMax) &&
         !queues_.keeps_more_for_rules()) {
         ++rule.totals.dropped;
+        context_.lose(Loss::kRuleFull, rule.name.rule);
         return;
     }
     SelfItem told{0,  recall.message.topic, {}, recall.message.client_id, 0, false,

@@ -80,6 +80,7 @@ struct Statistics {
     Memory memory;
     streaming::Totals streams;
     shadow::Totals shadows;
+    Losses losses;  // that no operator has cleared
 };
 
 // Added as chunk `number` behind those of its parent's table at `followed`, this makes the table of

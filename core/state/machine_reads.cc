@@ -1,9 +1,32 @@
 // What the leader, the API and the operator read of a set's state.
+#include "core/state/inbox_survey.h"
 #include "core/state/item.h"
 #include "core/state/machine_parts.h"
 #include "core/state/queue_survey.h"
 
 namespace causeway::state {
+namespace {
+
+SetFigures set_figures(const Context& context, const Peers& peers) {
+    const StateLimits& limits = context.meta.limits;
+    SetFigures figures{.losses = context.meta.losses};
+    std::uint64_t bytes = 0;
+    std::uint64_t fullest = 0;
+    for (const auto& [set, peer] : peers.all()) {
+        figures.ways[set.value()] = {peer.tail, peer.acked, peer.messages, peer.bytes};
+        bytes += peer.own_bytes();
+        fullest = std::max({fullest, percent_full(peer.own_bytes(), limits.peer_bytes_max),
+                            percent_full(peer.own_messages(), limits.peer_messages_max)});
+    }
+    if (context.since(kLevelOfBackpressure)) {
+        fullest = std::max(fullest, percent_full(bytes, limits.peer_bytes_max));
+    }
+    // A way may be full before the share is, since a part of that is reserved for the other ways.
+    figures.ways_full_percent = peers.any_is_full(false) ? 100 : fullest;
+    return figures;
+}
+
+}  // namespace
 
 SplitStatus Machine::split() const { return parts_->splitting.status(); }
 CoverStatus Machine::covers() const { return parts_->covering.status(); }
@@ -144,13 +167,15 @@ Memory& Memory::operator+=(const Memory& other) {
 
 void Machine::survey_queues(QueueSurvey& survey) const {
     if (survey.after.empty()) {
-        const auto percent = [](std::uint64_t used, std::uint64_t max) {
-            return used >= max ? 100 : used * 100 / max;
-        };
+        survey_inboxes(parts_->context, parts_->sessions.table, parts_->sessions.store, survey);
+        if (!survey.after_client.empty()) {
+            return;
+        }
+        survey.sets[survey.set] = set_figures(parts_->context, parts_->peers);
         for (const QueueStatus& outbox : parts_->queues.status(QueueKind::kOutbox)) {
             std::uint64_t& full = survey.outboxes_full_percent[outbox.name];
-            full = std::max({full, percent(outbox.messages, limits().outbox_messages_max),
-                             percent(outbox.bytes, limits().outbox_bytes_max)});
+            full = std::max({full, percent_full(outbox.messages, limits().outbox_messages_max),
+                             percent_full(outbox.bytes, limits().outbox_bytes_max)});
         }
     }
     parts_->queue_service.survey(survey);
@@ -188,6 +213,7 @@ Statistics Machine::statistics() const {
     all.records = p.records.count();
     all.records_bytes = p.records.bytes();
     all.counters = p.context.meta.counters;
+    all.losses = p.context.meta.losses;
     all.queues = p.context.since(kLevelOfQueues) ? p.queue_service.status()
                                                  : p.queues.status(QueueKind::kOperator);
     all.outboxes = p.queues.status(QueueKind::kOutbox);

@@ -35,6 +35,13 @@ bool control(PeerItemKind kind) {
            kind >= PeerItemKind::kMark;
 }
 
+// A message at QoS 0 was never acknowledged, so dropping it is no loss.
+void lose_on_the_way(Context& context, std::string_view item, GroupId to) {
+    if (PeerItem read; !decode(item, read) || read.qos != 0 || read.topic.empty()) {
+        context.lose(Loss::kWayFull, std::to_string(to.value()));
+    }
+}
+
 // As it counts against the limit, given the size of the encoded item.
 constexpr std::uint64_t kItemBytes = 32;
 
@@ -206,6 +213,7 @@ std::uint64_t Peers::append(GroupId set, const PeerItem& item) {
     }
     if (evicts(*peer, item, stored.bytes())) {
         ++counters.peer_evicted;
+        lose_on_the_way(context_, scratch_, set);
         steps::evicted_on_the_way(context_, scratch_, set);
         return n;
     }
@@ -321,6 +329,7 @@ bool Peers::make_room(Peer& peer, std::uint64_t bytes) {
         remove(peer, oldest, item);
         wills_.forget(peer.set, oldest, oldest);
         ++context_.counters().peer_evicted;
+        lose_on_the_way(context_, item.message.body, peer.set);
     }
     return true;
 }

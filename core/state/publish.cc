@@ -141,6 +141,7 @@ void Publisher::keep(const Outgoing& message) {
         retained_.put(message);
     } else {
         ++context_.counters().retained_evicted;
+        context_.lose(Loss::kRetainedFull, message.topic, message.qos == 0 ? 0 : 1);
         steps::dropped(context_, message.body, {}, "not retained: the table is full");
     }
 }
@@ -190,6 +191,8 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
             auto& counters = context_.counters();
             ++(kind == QueueKind::kOutbox ? counters.sink_made : counters.queue_made);
             ++(kind == QueueKind::kOutbox ? counters.sink_evicted : counters.queue_evicted);
+            context_.lose(kind == QueueKind::kOutbox ? Loss::kOutboxFull : Loss::kQueueFull,
+                          output.target);
             steps::dropped(context_, output.body, copy_for(output), "it is full");
             continue;
         }

@@ -1,5 +1,5 @@
-// A search for the queues that may need a person. It goes through one set after another in slices,
-// so that apply never waits long for it. Plain data.
+// A search for the queues, inboxes, ways and losses that may need a person. It goes through one set
+// after another in slices, so that apply never waits long for it. Plain data.
 #pragma once
 
 #include <cstddef>
@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "core/message/losses.h"
 
 namespace causeway::state {
 
@@ -18,6 +19,26 @@ struct QueueFigures {
     std::uint64_t full_percent = 0;  // of the limit that is nearer
     std::uint64_t dead_letters = 0;  // its messages, if dead letters go there
 };
+
+// A way is the stream of numbered items from one set to another.
+struct WayFigures {
+    std::uint64_t newest = 0;  // the number of the newest item
+    std::uint64_t acked = 0;   // the other set has applied the items up to this number
+    std::uint64_t items = 0;
+    std::uint64_t bytes = 0;
+    std::uint64_t age_ms = 0;  // of the oldest item; only a series of surveys can tell it
+};
+
+struct SetFigures {
+    Losses losses{};
+    std::map<std::uint64_t, WayFigures> ways{};  // by the receiving set
+    std::uint64_t ways_full_percent = 0;
+};
+using FiguresBySet = std::map<std::uint64_t, SetFigures>;
+
+constexpr std::uint64_t percent_full(std::uint64_t used, std::uint64_t max) {
+    return used >= max ? 100 : used * 100 / max;
+}
 
 struct QueueSurvey {
     static constexpr std::size_t kFoundMax = 32;  // for each of the figures
@@ -30,10 +51,17 @@ struct QueueSurvey {
     std::uint64_t looked_at = 0;
     std::map<std::string, std::uint64_t> outboxes_full_percent;   // by sink, in the fullest set
     std::map<std::uint64_t, std::uint64_t> streams_full_percent;  // by set
+    std::uint64_t inboxes_from_percent = 0;  // an inbox that is this full is found; 0: none is
+    std::map<std::string, std::uint64_t> inboxes_full_percent;  // the fullest, by client id
+    FiguresBySet sets;
 
     // Of the set at hand.
+    std::uint64_t set = 0;
     SetMs now = 0;
-    std::string after;  // where the last slice ended; empty: at the end
+    std::string after;         // where the last slice ended; empty: at the end
+    std::string after_client;  // the same among the inboxes, which come before the queues
+
+    [[nodiscard]] bool set_is_done() const { return after.empty() && after_client.empty(); }
 };
 
 }  // namespace causeway::state

@@ -247,6 +247,7 @@ void Queues::emit(const Event& event) {
     if ((self.messages >= kEventsMax || self.bytes + item.bytes() > kEventBytesMax) &&
         !keeps_more_for_rules()) {
         ++context_.counters().events_dropped;
+        context_.lose(Loss::kEventsFull, event.client_id);
         return;
     }
     const std::uint64_t n = send(self, item, 0);
@@ -282,6 +283,7 @@ void Queues::move_to_dead_letter(const Queue& from, std::string_view name, const
     if (!has_room(QueueKind::kOperator, name, 1, dead.bytes())) {
         ++context_.counters().queue_made;
         ++context_.counters().queue_evicted;
+        context_.lose(Loss::kQueueFull, name);
         steps::dropped(context_, item.message.body, steps::queue(name), "it is full");
         return;
     }
@@ -436,6 +438,7 @@ ResultCode Queues::outbox_done(const OutboxDone& command) {
     } else {
         ++queue->dead_lettered;
         ++context_.counters().sink_dead_lettered;
+        context_.lose(Loss::kSinkGaveUp, queue->name, command.dead_letter.empty() ? 1 : 0);
         steps::given_up(context_, item.message.body, steps::sink(queue->name), command.dead_letter,
                         command.reason);
         move_to_dead_letter(*queue, command.dead_letter, item, command.reason);

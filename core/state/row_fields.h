@@ -86,6 +86,7 @@ void fields(auto& a, flat::Is<Meta> auto& v) {
         a.varint("cover returned", v.counters.cover_returned);
         a.varint("cover late", v.counters.cover_late);
     });
+    a.since(kLevelOfBackpressure, [&] { fields(a, v.losses); });
 }
 
 void fields(auto& a, flat::Is<Stream::NotOk> auto& v) {

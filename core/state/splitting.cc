@@ -179,6 +179,7 @@ void Splitting::count_anew() {
         counters.peer_made += peer.messages;
     }
     context_.counters() = counters;
+    context_.meta.losses = {};
 }
 
 // A message for a shared subscription goes to one set only, so no ghost can stand in here. Each

@@ -31,6 +31,12 @@ ResultCode Steering::perform(const steer::Command& command, std::string& detail)
             answer.removed +=
                 !is_open_request(context_.kv, topic) && retained_.erase(topic) ? 1 : 0;
         }
+    } else if (command.action == steer::Command::Action::kClearLosses &&
+               context_.since(kLevelOfBackpressure)) {
+        if (context_.meta.losses.count() != command.upto) {
+            return ResultCode::kStale;  // The operator has not seen all of them.
+        }
+        context_.meta.losses = {};
     } else {
         Session* session = sessions_.table.find(command.session);
         code = session == nullptr ? ResultCode::kNotFound : change(*session, command, answer);

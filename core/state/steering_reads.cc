@@ -85,6 +85,9 @@ steer::View Steering::read(steer::Query query) const {
         case Kind::kRetainedOne:
             return query.text.empty() || valid_topic_filter(query.text) ? list_retained(query)
                                                                         : view;
+        case Kind::kLosses:
+            view.losses = context_.meta.losses;
+            break;
         case Kind::kNamed:
             for (const std::string& name : query.names) {
                 if (const Session* session = sessions_.table.of_client(name)) {

@@ -75,6 +75,7 @@ causeway_e2e(differential_first quick 10 4 SCRIPT differential --scripts 30)
 causeway_e2e(backup_first quick 30 3 SCRIPT backup one-node)
 causeway_e2e(trace quick 30 2 THREADS)
 causeway_e2e(alarms_first quick 10 3 SCRIPT alarms test_a_queue_is_told_of_in_every_way)
+causeway_e2e(losses quick 20 3)
 causeway_e2e(live quick 30 2 THREADS)
 causeway_e2e(sessions_first quick 10 3 SCRIPT sessions test_lists_are_in_order_and_filters_combine
              test_kick_ban_and_why)

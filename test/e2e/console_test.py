@@ -23,7 +23,7 @@ import console_stream_walks
 import node_clients
 from client import Client
 from console_form_walks import DEVICE_PORT
-from hub import wait_until
+from hub import Hook, wait_until
 from local_cluster import ROOT, STEADY_LEADERS, LocalCluster
 from rig.campuses import Campuses
 
@@ -461,6 +461,23 @@ def test_publish_and_subscribe(walk, page):
     lamp.expect("on")
     lamp.publish("lamp/1/state", '{"lit": true}')
     page.inspect("messages", "lamp/1/cmd", '{"lit": true}')
+
+
+def test_a_loss_is_shown_and_cleared(walk, page):
+    before = walk.api("GET", "/v1/rules")["active"]
+    rules = [{"sink": "picky", "url": Hook(lambda _: 400).url},
+             {"id": "lose", "sql": "SELECT * FROM 'lose'", "actions": [{"http": {"sink": "picky"}}]}]
+    files = [{"name": "lose.json", "text": json.dumps(rules)}]
+    walk.rules_run(walk.api("PUT", "/v1/rules", {"files": files})["active"])
+    walk.api("POST", "/v1/publish", {"topic": "lose", "payload": "{}"})
+    walk.open("overview")
+    page.inspect("overview-loss", "Messages were lost", "Not cleared")
+    walk.open("alarms")
+    page.inspect("alarms-loss", "The hub lost 1 message for the sink 'picky'", "The log says why it gave up")
+    page.act("Clear")
+    assert walk.api("GET", "/v1/losses")["count"] == 0
+    walk.api("POST", "/v1/rules/activate", {"version": before})
+    walk.rules_run(before)
 
 
 def test_what_is_watched(walk, page):

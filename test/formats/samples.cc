@@ -610,6 +610,8 @@ void add_steering(Samples& all) {
         [](const steer::Query& query, std::string& out) { out += steer::record_key_of(query); },
         unwrapped(steer::query_of));
     plain(all, "steer/view", steer::View{"last", {session}, {message}});
+    plain(all, "steer/losses",
+          steer::View{.losses = {{{Loss::kQueueFull, "q", 300, kTime, kTime + 1}}}});
 }
 
 }  // namespace

@@ -217,6 +217,7 @@ void StreamService::take(const RouteOutput& output, const streaming::MqttRecord&
     ++p.totals.made;
     if (const std::string full = checked ? "" : lack(output, record); !full.empty()) {
         ++p.totals.dropped;
+        p.context.lose(Loss::kStreamFull, output.target);
         steps::dropped(p.context, record.body, {trace::Branch::kStream, output.target},
                        full + " is full");
     } else if (const streaming::Definition* stream = p.definitions.find(output.target)) {

@@ -1,5 +1,5 @@
-# The first rule passes the hub's own alarms on. The others are for what a hub cannot say of itself,
-# and for losses that leave nothing behind to raise an alarm.
+# The first rule passes the hub's own alarms on. The second tells of losses even while nobody keeps the alarms.
+# The others are for what a hub cannot say of itself, and for drops that somebody may have chosen.
 groups:
   - name: causeway
     rules:
@@ -8,6 +8,14 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }} has raised the alarm {{ $labels.kind }}."
           description: "`causeway alarm list` says the cause, the effect and the remedy."
+
+      # The figure of a set moves with its leader, and the last minute bridges an election.
+      - alert: CausewayMessagesLost
+        expr: sum by (cluster, cause) (max_over_time(causeway_lost_messages[1m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.cluster }} has lost acknowledged messages: {{ $labels.cause }}."
+          description: "`causeway alarm losses` says whose, when and why. This stays until `causeway alarm clear`."
 
       - alert: CausewayNodeDown
         expr: up{job="causeway"} == 0

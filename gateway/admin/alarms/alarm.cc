@@ -102,6 +102,18 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "Nothing is lost, but subscribers and ordered queues may have got newer messages first.",
      "Each has the user property or attribute causeway-late. The alarm ends ten minutes after "
      "the last one."},
+    {"messages_lost", "The hub had acknowledged these messages, and will never deliver them.",
+     "`causeway alarm losses` lists each loss with its remedy. This alarm stays until you run "
+     "`causeway alarm clear`."},
+    {"inbox_full", "A full inbox drops its oldest messages, or has its publishers refused.",
+     "Bring the client back, let it acknowledge faster, or end its session. `causeway client list "
+     "--backlog` shows what waits."},
+    {"ways_full", "When its ways are full, a set refuses the publishes that other sets need.",
+     "Bring the receiving sets back, or enlarge the disk. `causeway cluster status` shows which "
+     "sets have no leader."},
+    {"way_old", "The subscribers, queues and streams of this set get their messages late.",
+     "`causeway cluster status` shows whether set NAME has a leader. If it has one, look at that "
+     "node's links, disk and processor."},
     {"outbox_full", "A full outbox refuses the publishes that rules route to its sink.",
      "`causeway sink show NAME` says why deliveries wait. Mend or resume the sink, or raise "
      "limits.outbox_bytes_max."},
@@ -150,6 +162,9 @@ std::string remedy_of(const Finding& finding) {
 
 // Word by word, because the book holds causes as sentences, also those of older versions.
 std::string past_cause_of(const Finding& finding) {
+    if (finding.kind == Kind::kMessagesLost) {
+        return finding.cause;
+    }
     using Tenses = std::pair<std::string_view, std::string_view>;
     constexpr Tenses kVerbs[] = {{"is", "was"},          {"are", "were"},    {"has", "had"},
                                  {"can", "could"},       {"does", "did"},    {"takes", "took"},

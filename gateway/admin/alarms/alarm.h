@@ -10,6 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "core/message/losses.h"
+
 namespace causeway::alarms {
 
 // Stored and sent by name.
@@ -39,13 +41,17 @@ enum class Kind : std::uint8_t {
     kCampusLag,
     kCampusSealed,
     kLateMessages,
+    kMessagesLost,
+    kInboxFull,
+    kWaysFull,
+    kWayOld,
     kOutboxFull,
 };
 inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kOutboxFull) + 1;
 
 enum class Severity : std::uint8_t { kNone, kWarning, kCritical };
 
-// With these bounds the book fits into one document of the control group.
+// With these bounds the book fits into control::kAlarmBookBytesMax.
 inline constexpr std::size_t kOfOneKindMax = 10;
 inline constexpr std::size_t kClearedMax = 50;
 inline constexpr std::size_t kCauseBytesMax = 200;
@@ -88,10 +94,14 @@ struct Book {
 // the book, so that a cause which comes and goes writes nothing.
 using Clearing = std::set<std::string>;
 
+// Sets without losses are left out.
+using LossesBySet = std::map<std::uint64_t, Losses>;
+
 // What one node sees.
 struct Sight {
     std::vector<Finding> findings;
     std::vector<std::uint64_t> sets;  // that it leads and has looked into
+    LossesBySet losses{};
 };
 
 [[nodiscard]] std::string_view name_of(Kind kind);

@@ -32,7 +32,7 @@ public:
     Keeper(const Parts& parts, const Options& options, Sources sources, Log log);
 
     [[nodiscard]] std::string metrics() const {
-        return metrics_of(shown, note.empty()) + lookout_.growth().metrics();
+        return metrics_of(shown, note.empty()) + lookout_.metrics();
     }
 
     Book shown;
@@ -43,7 +43,7 @@ private:
     [[nodiscard]] Round new_round() const;
     void look();
     void on_sight(const node::Vitals& vitals, Sight sight);
-    void on_sights(const std::vector<api::NodeSays>& said);
+    void on_sights(const std::vector<api::NodeSays>& said, std::uint32_t level);
     void on_documents(const control::Documents& documents);
     void announce();
     void show();
@@ -123,6 +123,7 @@ void Alarms::Keeper::look() {
 void Alarms::Keeper::on_sight(const node::Vitals& vitals, Sight sight) {
     Round round = new_round();
     round.findings = sight.findings;
+    find_losses(sight.losses, round.findings);
     sight_ = std::move(sight);
     own_ = own_judge_.next(own_, round);
     const NodeId leader = vitals.groups.at(control::kControlGroup).leader;
@@ -138,24 +139,29 @@ void Alarms::Keeper::on_sight(const node::Vitals& vitals, Sight sight) {
     } else if (!std::exchange(in_round_, true)) {
         parts_.questions.ask_all(
             kQuestion, absl::StrJoin(judge_.clearing(), "\n"),
-            [this](const std::vector<api::NodeSays>& said) { on_sights(said); });
+            [this, level = vitals.level](const std::vector<api::NodeSays>& said) {
+                on_sights(said, level);
+            });
     }
     show();
 }
 
-void Alarms::Keeper::on_sights(const std::vector<api::NodeSays>& said) {
+void Alarms::Keeper::on_sights(const std::vector<api::NodeSays>& said, std::uint32_t level) {
     Round round = new_round();
     std::set<std::uint64_t> sets;
+    LossesBySet losses;  // A set that has just changed its leader may be reported twice.
     for (const api::NodeSays& one : said) {
         if (const std::optional<Sight> sight = one.text ? sight_of(*one.text) : std::nullopt) {
             round.findings.insert(round.findings.end(), sight->findings.begin(),
                                   sight->findings.end());
             sets.insert(sight->sets.begin(), sight->sets.end());
+            losses.insert(sight->losses.begin(), sight->losses.end());
         } else {
             round.silent.insert(one.node);
         }
     }
-    round.all_sets = sets.size() == parts_.node.sets().size();
+    find_losses(losses, round.findings);
+    round.all_sets = !sets.empty() && sets.size() == parts_.node.sets().size();
     const Book next = judge_.next(stored_, round);
     if (next == stored_) {
         unwritten_.clear();
@@ -167,7 +173,7 @@ void Alarms::Keeper::on_sights(const std::vector<api::NodeSays>& said) {
     // With the revision, a former leader cannot undo what its successor has written.
     parts_.node.propose(
         parts_.loop,
-        control::PutDocument{kDocumentKind, kDocumentName, stored_revision_, text_of(next)},
+        control::PutDocument{kDocumentKind, kDocumentName, stored_revision_, text_of(next, level)},
         [this](const node::Answer& written) {
             in_round_ = false;
             const bool failed = !written.ok && written.outcome.code != control::Code::kStale;

@@ -7,6 +7,7 @@
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
+#include <absl/time/time.h>
 
 #include "core/base/one_line.h"
 
@@ -155,6 +156,32 @@ struct Examination {
                   figures.full_percent >= kAsGoodAsFullPercent),
             Kind::kQueueFull, {}, name,
             StrCat("The queue ", name, " is at ", figures.full_percent, " % of its limit."));
+    }
+
+    void inboxes() {
+        for (const auto& [client, percent] : facts.inboxes_full_percent) {
+            add(grade(percent, options.inbox_full_percent, percent >= kAsGoodAsFullPercent),
+                Kind::kInboxFull, {}, client,
+                StrCat("The inbox of the client ", first_words(client, kSubjectBytesMax), " is at ",
+                       percent, " % of what it may hold."));
+        }
+    }
+
+    void ways() {
+        for (const auto& [from, set] : facts.sets) {
+            const std::uint64_t percent = set.ways_full_percent;
+            add(grade(percent, options.ways_full_percent, percent >= kAsGoodAsFullPercent),
+                Kind::kWaysFull, {}, StrCat(from),
+                StrCat("The ways from set ", from, " to other sets are at ", percent,
+                       " % of their share."));
+            for (const auto& [to, way] : set.ways) {
+                if (const Grade how = grade(way.age_ms, options.way_age_ms)) {
+                    add(how, Kind::kWayOld, {}, StrCat(to),
+                        StrCat("An item has waited on the way from set ", from, " to set ", to,
+                               " for ", span_text(way.age_ms), "."));
+                }
+            }
+        }
     }
 
     void streams() {
@@ -340,6 +367,8 @@ std::vector<Finding> findings_of(const Facts& facts, const Options& options) {
     for (const auto& [name, figures] : facts.queues) {
         examine.queue(name, figures);
     }
+    examine.inboxes();
+    examine.ways();
     examine.streams();
     examine.limits();
     examine.growth();
@@ -351,6 +380,31 @@ std::vector<Finding> findings_of(const Facts& facts, const Options& options) {
     examine.stuck();
     examine.lag();
     return std::move(examine.found);
+}
+
+void find_losses(const LossesBySet& sets, std::vector<Finding>& findings) {
+    Losses all;
+    for (const auto& [set, losses] : sets) {
+        all.add(losses);
+    }
+    if (all.empty()) {
+        return;
+    }
+    const auto date = [](SetMs at) {
+        return absl::FormatTime("%Y-%m-%dT%H:%M:%SZ",
+                                absl::FromUnixMillis(static_cast<std::int64_t>(at)),
+                                absl::UTCTimeZone());
+    };
+    const std::string first =
+        date(std::ranges::min_element(all.rows, {}, &LossRow::first_at)->first_at);
+    const std::string last =
+        date(std::ranges::max_element(all.rows, {}, &LossRow::last_at)->last_at);
+    const std::string when = first == last ? "at " + first : StrCat("from ", first, " to ", last);
+    findings.push_back({Kind::kMessagesLost,
+                        {},
+                        {},
+                        Severity::kCritical,
+                        StrCat(all.summary(), " That was ", when, ".")});
 }
 
 }  // namespace causeway::alarms

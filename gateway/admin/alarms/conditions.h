@@ -27,6 +27,8 @@ struct Facts {
     std::vector<SinkState> sinks;
     std::map<std::string, state::QueueFigures> queues;
     std::map<std::string, std::uint64_t> outboxes_full_percent;
+    std::map<std::string, std::uint64_t> inboxes_full_percent;
+    state::FiguresBySet sets;
     StreamsState streams;
     std::map<std::uint64_t, std::uint64_t> streams_full_percent;  // of the sets that are led here
     GrowthFacts growth;
@@ -34,5 +36,7 @@ struct Facts {
 };
 
 [[nodiscard]] std::vector<Finding> findings_of(const Facts& facts, const Options& options);
+// Effect: if there are losses, adds the one finding that stands for them all.
+void find_losses(const LossesBySet& sets, std::vector<Finding>& findings);
 
 }  // namespace causeway::alarms

@@ -6,6 +6,7 @@
 #include <absl/strings/str_cat.h>
 
 #include "core/message/body.h"
+#include "core/message/level.h"
 #include "gateway/clients/http/json_body.h"
 
 namespace causeway::alarms {
@@ -54,6 +55,23 @@ std::vector<Alarm> alarms_in(const Json& object, const char* key) {
     return alarms;
 }
 
+// Returns false if a row cannot be read.
+bool read_losses(const Json& rows, LossesBySet& losses) {
+    try {
+        for (const Json& row : rows) {
+            const auto count = [&row](std::size_t i) { return row.at(i).get<std::uint64_t>(); };
+            if (count(1) >= kLossCauses) {
+                return false;
+            }
+            losses[count(0)].add(static_cast<Loss>(count(1)), row.at(2).get<std::string>(),
+                                 count(3), count(4), count(5));
+        }
+        return true;
+    } catch (const Json::exception&) {
+        return false;
+    }
+}
+
 Json shown(const Alarm& alarm, bool cleared) {
     Json json{{"id", alarm.id()},
               {"kind", name_of(alarm.kind)},
@@ -82,7 +100,9 @@ Json shown_as_clearing(const Alarm& alarm) {
 
 }  // namespace
 
-std::string text_of(const Book& book) {
+std::string text_of(const Book& book, std::uint32_t level) {
+    const std::size_t bytes_max =
+        level >= kLevelOfBackpressure ? control::kAlarmBookBytesMax : control::kDocumentBytesMax;
     Json json{{"number", book.number}, {"raised", Json::array()}, {"cleared", Json::array()}};
     for (const auto& [id, alarm] : book.raised) {
         json["raised"].push_back(row_of(alarm));
@@ -91,7 +111,7 @@ std::string text_of(const Book& book) {
     for (const Alarm& alarm : book.cleared) {
         Json row = row_of(alarm);
         bytes += compact_json(row).size() + 1;
-        if (bytes <= control::kDocumentBytesMax) {
+        if (bytes <= bytes_max) {
             json["cleared"].push_back(std::move(row));
         }
     }
@@ -102,6 +122,12 @@ std::string text_of(const Sight& sight) {
     Json json{{"sets", sight.sets}, {"findings", Json::array()}};
     for (const Finding& finding : sight.findings) {
         json["findings"].push_back(row_of(Alarm{finding}));
+    }
+    for (const auto& [set, losses] : sight.losses) {
+        for (const LossRow& row : losses.rows) {
+            json["losses"].push_back(Json::array({set, static_cast<int>(row.cause), row.whose,
+                                                  row.count, row.first_at, row.last_at}));
+        }
     }
     return compact_json(json);
 }
@@ -128,6 +154,9 @@ std::optional<Sight> sight_of(std::string_view text) {
         return std::nullopt;
     }
     Sight sight;
+    if (!read_losses(json.value("losses", Json()), sight.losses)) {
+        return std::nullopt;
+    }
     for (const Finding& finding : alarms_in(json, "findings")) {
         sight.findings.push_back(finding);
     }

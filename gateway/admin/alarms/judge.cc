@@ -11,7 +11,9 @@ bool is_out_of_sight(const Finding& alarm, const Round& round) {
                             alarm.kind == Kind::kQueueFull || alarm.kind == Kind::kDeadLetters ||
                             alarm.kind == Kind::kSinkFailing || alarm.kind == Kind::kGroupLag ||
                             alarm.kind == Kind::kStreamsFull || alarm.kind == Kind::kNeedsSets ||
-                            alarm.kind == Kind::kSetLimit || alarm.kind == Kind::kOutboxFull;
+                            alarm.kind == Kind::kSetLimit || alarm.kind == Kind::kOutboxFull ||
+                            alarm.kind == Kind::kMessagesLost || alarm.kind == Kind::kInboxFull ||
+                            alarm.kind == Kind::kWaysFull || alarm.kind == Kind::kWayOld;
     return round.silent.contains(alarm.node) || (of_leaders && !round.all_sets);
 }
 
@@ -19,6 +21,11 @@ bool is_out_of_sight(const Finding& alarm, const Round& round) {
 bool cause_is_kept_fresh(Kind kind) {
     return kind == Kind::kSetLeaderless || kind == Kind::kSetStuck || kind == Kind::kSetWeak ||
            kind == Kind::kCertificate || kind == Kind::kFileRefused || kind == Kind::kLinkBroken;
+}
+
+// A loss is no passing state, and a burst may fill the other half of a share within seconds.
+bool is_raised_at_once(Kind kind) {
+    return kind == Kind::kMessagesLost || kind == Kind::kInboxFull || kind == Kind::kWaysFull;
 }
 
 bool has_room(const Book& book, const Finding& finding) {
@@ -71,10 +78,14 @@ void Judge::revise(Book& book, const std::map<std::string, Finding>& seen, const
         const Severity severity = found == seen.end()
                                       ? Severity::kNone
                                       : std::max(found->second.severity, Severity::kWarning);
+        const bool loss = alarm.kind == Kind::kMessagesLost;
         if (severity == alarm.severity) {
-            if (cause_is_kept_fresh(alarm.kind) && found->second.cause != alarm.cause &&
+            // The sum of the losses is right only while all sets are seen.
+            if ((loss ? round.all_sets : cause_is_kept_fresh(alarm.kind)) &&
+                found->second.cause != alarm.cause &&
                 has_lasted(id, Change::kOtherCause, alarm, round.now)) {
                 alarm.cause = found->second.cause;
+                alarm.raised_number = loss ? next_number(book, round) : alarm.raised_number;
             }
             continue;
         }
@@ -85,7 +96,8 @@ void Judge::revise(Book& book, const std::map<std::string, Finding>& seen, const
         if (severity == Severity::kNone) {
             clearing_.insert(id);
         }
-        if (!has_lasted(id, worse ? Change::kWorse : Change::kBetter, alarm, round.now)) {
+        // Losses go only when an operator has cleared them, so there is nothing to wait for.
+        if (!loss && !has_lasted(id, worse ? Change::kWorse : Change::kBetter, alarm, round.now)) {
             continue;
         }
         if (severity != Severity::kNone) {
@@ -110,7 +122,9 @@ Book Judge::next(Book book, const Round& round) {
     for (const Severity severity : {Severity::kCritical, Severity::kWarning}) {
         for (const auto& [id, finding] : seen) {
             if (finding.severity == severity && !book.raised.contains(id) &&
-                has_lasted(id, Change::kWorse, {}, round.now) && has_room(book, finding)) {
+                (is_raised_at_once(finding.kind) ||
+                 has_lasted(id, Change::kWorse, {}, round.now)) &&
+                has_room(book, finding)) {
                 book.raised[id] = Alarm{finding, round.wall_ms, next_number(book, round)};
             }
         }

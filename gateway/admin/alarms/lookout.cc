@@ -59,6 +59,8 @@ void Lookout::ask_gateway() {
 void Lookout::ask_queues(const std::vector<std::string>& watched) {
     state::QueueSurvey wanted;
     wanted.from = {options_.backlog_age_ms, options_.queue_full_percent, 1};
+    // An alarm stays raised down to three quarters of its threshold.
+    wanted.inboxes_from_percent = options_.inbox_full_percent - options_.inbox_full_percent / 4;
     wanted.sink_dead_letters = sources_.sink_dead_letters();
     for (const std::string& queue : watched) {
         wanted.found.try_emplace(queue);
@@ -71,6 +73,9 @@ void Lookout::ask_queues(const std::vector<std::string>& watched) {
             facts_.queues = survey.found;
             facts_.outboxes_full_percent = survey.outboxes_full_percent;
             facts_.streams_full_percent = survey.streams_full_percent;
+            facts_.inboxes_full_percent = survey.inboxes_full_percent;
+            facts_.sets = survey.sets;
+            way_ages_.judge(facts_.sets, parts_.loop.now_ms());
             surveyed_.clear();
             for (const GroupId set : sets) {
                 surveyed_.push_back(set.value());
@@ -108,7 +113,13 @@ void Lookout::take(const node::Vitals& vitals) {
     } else if (!std::exchange(asked_.growth, true)) {
         ask_growth();
     }
-    seen_(vitals, Sight{findings_of(facts_, options_), surveyed_});
+    Sight sight{findings_of(facts_, options_), surveyed_};
+    for (const auto& [set, figures] : facts_.sets) {
+        if (!figures.losses.empty()) {
+            sight.losses[set] = figures.losses;
+        }
+    }
+    seen_(vitals, std::move(sight));
 }
 
 }  // namespace causeway::alarms

@@ -9,6 +9,7 @@
 
 #include "gateway/admin/alarms/alarms.h"
 #include "gateway/admin/alarms/conditions.h"
+#include "gateway/admin/alarms/ways.h"
 
 namespace causeway::alarms {
 
@@ -21,7 +22,9 @@ public:
     // Effect: `seen` is called when the core loop has answered, with the newest of all else.
     // `watched` are the queues that have alarms.
     void look(const std::vector<std::string>& watched);
-    [[nodiscard]] const GrowthFacts& growth() const { return facts_.growth; }
+    [[nodiscard]] std::string metrics() const {
+        return facts_.growth.metrics() + way_metrics(facts_.sets);
+    }
 
 private:
     void ask_growth();
@@ -34,6 +37,7 @@ private:
     Sources sources_;
     Seen seen_;
     Facts facts_;
+    WayAges way_ages_;
     std::vector<std::uint64_t> surveyed_;  // sets
     MonoMs next_survey_at_ = 0;
     std::uint64_t refusals_ = 0;

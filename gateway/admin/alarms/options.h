@@ -23,6 +23,9 @@ struct Options {
     std::uint64_t streams_full_percent = 80;
     std::uint64_t growth_stuck_ms = 300'000;
     std::uint64_t campus_lag_ms = 30'000;
+    std::uint64_t inbox_full_percent = 50;
+    std::uint64_t ways_full_percent = 50;
+    std::uint64_t way_age_ms = 60'000;
 };
 
 }  // namespace causeway::alarms

@@ -278,6 +278,17 @@ void add_between_sets(const state::Statistics& state, Families& out) {
             {{"done", c.peer_done}, {"expired", c.peer_expired}, {"invalid", c.peer_invalid}});
 }
 
+void add_losses(const Losses& losses, Families& out) {
+    std::vector<Sample> samples;
+    for (std::size_t i = 0; i < kLossCauses; ++i) {
+        const auto cause = static_cast<Loss>(i);
+        samples.push_back({loss_name(cause), losses.count(cause)});
+    }
+    out.add(MetricType::Gauge, "causeway_lost_messages",
+            "Acknowledged messages that were lost, until an operator clears them", "cause",
+            samples);
+}
+
 void add_covers(const state::Statistics& state, Families& out) {
     std::uint64_t covers = 0;
     std::uint64_t bytes = 0;
@@ -388,6 +399,7 @@ void add_core(const node::NodeStatus& node, Families& out) {
              {"dropped", c.events_dropped}});
     add_between_sets(state, out);
     add_covers(state, out);
+    add_losses(state.losses, out);
     std::vector<Sample> queues;
     for (const QueueStatus& queue : state.queues) {
         queues.push_back(Sample{queue.name, queue.messages});

@@ -69,6 +69,18 @@ Json copies_of(const state::Statistics& state) {
                             {"evicted", c.sink_evicted},
                             {"dead_lettered", c.sink_dead_lettered}});
     all["streams"] = records_of(state.streams);
+    std::uint64_t on_ways = 0;
+    for (const state::PeerStatus& way : state.peers) {
+        on_ways += way.messages;
+    }
+    all["ways"] = account(
+        "made", c.peer_made, "unaccounted",
+        {{"acknowledged", c.peer_acknowledged}, {"pending", on_ways}, {"evicted", c.peer_evicted}});
+    all["lost"]["total"] = state.losses.count();
+    for (std::size_t i = 0; i < kLossCauses; ++i) {
+        const auto cause = static_cast<Loss>(i);
+        all["lost"][std::string(loss_name(cause))] = state.losses.count(cause);
+    }
     return all;
 }
 

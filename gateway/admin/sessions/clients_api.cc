@@ -136,6 +136,11 @@ void add_client_routes(Desk& desk) {
         {"GET /v1/retained/{topic}", kReader, use(show_retained), "Show a retained message"},
         {"DELETE /v1/retained/{topic}", kClear, use(clear_retained), "Clear a retained message"},
     });
+    desk.parts.routes.add("alarms.md", {
+        {"GET /v1/losses", kReader, use(list_losses), "List losses", "{losses!:[{}] count!:int}"},
+        {"DELETE /v1/losses?count:0..9007199254740991", kSteer, use(clear_losses), "Clear losses",
+         "{losses!:[{}] count!:int left!:int}"},
+    });
     // clang-format on
 }
 

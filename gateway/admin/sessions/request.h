@@ -77,6 +77,10 @@ void end_session(const SharedRequest& request);
 void clear_inbox(const SharedRequest& request);
 void unsubscribe(const SharedRequest& request);
 
+// loss_requests.cc
+void list_losses(const SharedRequest& request);
+void clear_losses(const SharedRequest& request);
+
 // topic_requests.cc
 void list_subscribers(const SharedRequest& request);
 void list_retained(const SharedRequest& request);

@@ -59,6 +59,7 @@ void SetsLink::ask(const std::map<GroupId, steer::Query>& queries, Read take,
                 all->reading.below_level = true;
             } else if (found != nullptr && decode(found->records.front().value, view)) {
                 all->reading.views.push_back(std::move(view));
+                all->reading.answered.push_back(set);
             } else {
                 all->reading.missing.push_back(set);
             }
@@ -68,6 +69,14 @@ void SetsLink::ask(const std::map<GroupId, steer::Query>& queries, Read take,
                                note);
     }
     all->one_less();
+}
+
+void SetsLink::read_all(const steer::Query& query, const Read& take) {
+    std::map<GroupId, steer::Query> queries;
+    for (const GroupId set : link().sets()) {
+        queries.emplace(set, query);
+    }
+    ask(queries, take, [this, query, take] { read_all(query, take); });
 }
 
 void SetsLink::read_page(const steer::Query& query, const Read& take) {
@@ -101,7 +110,15 @@ void SetsLink::go_on(const std::shared_ptr<Paging>& paging) {
 }
 
 void SetsLink::perform(std::string_view key, const steer::Command& command, Done done) {
-    const GroupId set = home(key);
+    submit(home(key), slot_of(key), command, std::move(done));
+}
+
+void SetsLink::perform(GroupId set, const steer::Command& command, Done done) {
+    submit(set, std::nullopt, command, std::move(done));
+}
+
+void SetsLink::submit(GroupId set, std::optional<Slot> slot, const steer::Command& command,
+                      Done done) {
     if (!link().available(set) || !link().has_room(set)) {
         done({std::nullopt, std::nullopt, false});
         return;
@@ -109,7 +126,12 @@ void SetsLink::perform(std::string_view key, const steer::Command& command, Done
     std::string bytes;
     encode(CommandHeader{}, command, bytes);
     waiting_.emplace(next_, std::move(done));
-    link().submit(key, bytes, CommandTag{1, 1, next_++});
+    const CommandTag tag{1, 1, next_++};
+    if (slot) {
+        link().submit_for(set, *slot, bytes, tag);
+    } else {
+        link().submit_to(set, bytes, tag);
+    }
 }
 
 void SetsLink::on_result(const CommandTag& tag, ResultCode code, std::string_view detail) {

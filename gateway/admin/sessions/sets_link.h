@@ -24,6 +24,7 @@ struct Reading {
     std::vector<steer::View> views;  // of the sets that answered; of a page, that one
     std::vector<GroupId> missing;
     bool below_level = false;
+    std::vector<GroupId> answered{};  // the set of each view, unless it is a page
 };
 
 struct Steered {
@@ -44,9 +45,12 @@ public:
 
     // From the home of the query's text, or with kNamed from the homes of its names.
     void read(const steer::Query& query, const Read& take);
+    void read_all(const steer::Query& query, const Read& take);
     void read_page(const steer::Query& query, const Read& take);
     // At the home of `key`. Precondition: that has answered a query, so it is at kLevelOfInsight.
     void perform(std::string_view key, const steer::Command& command, Done done);
+    // The same at a set. If that splits meanwhile, the command stays with the parent.
+    void perform(GroupId set, const steer::Command& command, Done done);
 
     void on_result(const CommandTag& tag, ResultCode code, std::string_view detail) override;
     void on_result_lost(const CommandTag& tag, bool sent) override;
@@ -60,6 +64,7 @@ private:
     void ask(const std::map<GroupId, steer::Query>& queries, Read take,
              std::function<void()> again);
     void go_on(const std::shared_ptr<Paging>& paging);
+    void submit(GroupId set, std::optional<Slot> slot, const steer::Command& command, Done done);
     // Made when it is first needed, because it keeps a stream to every set.
     Submitter& link();
 

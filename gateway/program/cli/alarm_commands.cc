@@ -78,6 +78,57 @@ int list_alarms(const AlarmArguments& arguments) {
     return arguments.cleared || listed.empty() ? 0 : 1;
 }
 
+void print_losses(const nlohmann::json& losses) {
+    using display::cell;
+    for (const nlohmann::json& loss : losses) {
+        std::cout << cell(loss, "first_ms") << " to " << cell(loss, "last_ms") << "  "
+                  << cell(loss, "cause") << " in set " << cell(loss, "set") << "\n";
+        print_alarm_sentence("  loss   ", cell(loss, "text"));
+        print_alarm_sentence("  remedy ", cell(loss, "remedy"));
+    }
+}
+
+int list_losses(const AlarmArguments& arguments) {
+    const nlohmann::json answer = ask_api("GET", arguments.api + "/v1/losses");
+    if (answer.is_null()) {
+        return 2;
+    }
+    const bool whole = !answer.contains("missing_sets");
+    if (arguments.json) {
+        display::print_json(answer);
+    } else if (whole && answer.at("losses").empty()) {
+        std::cout << "No loss is recorded.\n";
+    } else {
+        print_losses(answer.at("losses"));
+    }
+    if (!whole) {
+        std::cerr << "The sets " << answer.at("missing_sets")
+                  << " did not answer, and may have more. See `causeway cluster status`.\n";
+        return 2;
+    }
+    return answer.at("losses").empty() ? 0 : 1;
+}
+
+int clear_losses(const AlarmArguments& arguments) {
+    const nlohmann::json answer = ask_api("DELETE", arguments.api + "/v1/losses");
+    if (answer.is_null()) {
+        return 2;
+    }
+    if (arguments.json) {
+        display::print_json(answer);
+    } else {
+        print_losses(answer.at("losses"));
+        std::cout << "Cleared the record of "
+                  << display::counted(answer.at("count"), "lost message") << ".\n";
+    }
+    if (answer.at("left") != 0) {
+        std::cerr << "The alarm stays, because the hub is still losing messages. See `causeway "
+                     "alarm losses`.\n";
+        return 1;
+    }
+    return 0;
+}
+
 }  // namespace
 
 void add_alarm_commands(CLI::App& app, int& exit_code) {
@@ -88,12 +139,22 @@ void add_alarm_commands(CLI::App& app, int& exit_code) {
         "Examples:\n"
         "  causeway alarm list\n"
         "  causeway alarm list --cleared\n"
-        "Exit code: 0 done, 1 raised alarms were listed, 2 the hub cannot be asked.");
+        "  causeway alarm losses\n"
+        "  causeway alarm clear\n"
+        "Exit code: 0 done, 1 there are alarms or losses, 2 the hub cannot be asked.");
     CLI::App* listing =
         alarm->add_subcommand("list", "The alarms of the cluster, with cause, effect and remedy");
     add_api(listing, arguments->api, arguments->json);
     listing->add_flag("--cleared", arguments->cleared, "The last that are over, newest first");
     listing->callback([arguments, &exit_code] { exit_code = list_alarms(*arguments); });
+    CLI::App* losses =
+        alarm->add_subcommand("losses", "Which acknowledged messages were lost, when and why");
+    add_api(losses, arguments->api, arguments->json);
+    losses->callback([arguments, &exit_code] { exit_code = list_losses(*arguments); });
+    CLI::App* clear =
+        alarm->add_subcommand("clear", "Show the losses once more, and clear their alarm");
+    add_api(clear, arguments->api, arguments->json);
+    clear->callback([arguments, &exit_code] { exit_code = clear_losses(*arguments); });
 }
 
 }  // namespace causeway::root

@@ -175,6 +175,13 @@ std::vector<std::string> top_lines(const nlohmann::json& overview, std::size_t c
                      {"made", "retained", "pending", "expired", "compacted", "deleted", "dropped",
                       "moved", "unaccounted"});
     }
+    if (balance.contains("ways") && balance.at("ways").at("made") != 0) {
+        page.figures("Ways", balance.at("ways"), 3,
+                     {"made", "acknowledged", "pending", "evicted", "unaccounted"});
+    }
+    if (balance.contains("lost") && balance.at("lost").at("total") != 0) {
+        page.figures("Lost", balance.at("lost"), 1, {"total"});
+    }
     page.nodes(overview);
     page.sets(overview);
     return page.take();

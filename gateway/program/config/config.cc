@@ -379,6 +379,9 @@ std::string read_alarms(const Json& json, alarms::Options& out) {
     section.number("streams_full_percent", out.streams_full_percent, 0, 100);
     section.seconds("growth_stuck_s", out.growth_stuck_ms, 0, 86'400);
     section.seconds("campus_lag_s", out.campus_lag_ms, 0, 86'400);
+    section.number("inbox_full_percent", out.inbox_full_percent, 0, 100);
+    section.number("ways_full_percent", out.ways_full_percent, 0, 100);
+    section.seconds("way_age_s", out.way_age_ms, 0, 86'400);
     return section.done();
 }
 

@@ -287,6 +287,18 @@ TEST(ControlMachine, DocumentsAreBounded) {
     EXPECT_LT(rig.machine.snapshot().size(), kSnapshotBytesMax);
 }
 
+TEST(ControlMachine, TheBookOfAlarmsIsLargerFromLevel13) {
+    Rig rig = created();
+    const std::string book(kAlarmBookBytesMax, 'x');
+    ASSERT_EQ(rig.code(RaiseLevel{kLevelOfBackpressure, false}), Code::kOk);
+    EXPECT_EQ(rig.code(PutDocument{"alarms", "book", 0, book}), Code::kInvalid);
+    ASSERT_EQ(rig.code(RaiseLevel{kLevelOfBackpressure, true}), Code::kOk);
+    EXPECT_EQ(rig.code(PutDocument{"alarms", "book", 0, book + "x"}), Code::kInvalid);
+    EXPECT_EQ(rig.code(PutDocument{"other", "book", 0, book}), Code::kInvalid);
+    EXPECT_EQ(rig.code(PutDocument{"alarms", "book", 0, book}), Code::kOk);
+    EXPECT_TRUE(Machine().restore(rig.machine.snapshot()));
+}
+
 TEST(ControlMachine, ARefoundedClusterHasOneNodeAndAnotherId) {
     Rig rig;
     rig.apply(create(3));

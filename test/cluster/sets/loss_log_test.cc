@@ -10,10 +10,10 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 using ::testing::Optional;
 
-state::InboxLosses losses(std::initializer_list<state::InboxLosses::Client> clients) {
-    state::InboxLosses all;
-    for (const auto& client : clients) {
-        all.add(client.client_id, client.messages);
+Losses losses(std::initializer_list<std::pair<const char*, std::uint64_t>> clients) {
+    Losses all;
+    for (const auto& [client, count] : clients) {
+        all.add(Loss::kInboxFull, client, count, 1, 1);
     }
     return all;
 }
@@ -23,9 +23,9 @@ TEST(LossLog, SaysAtOnceWhoLosesMessagesAndWhatHelps) {
     EXPECT_EQ(log.line(1), std::nullopt);
     log.add(losses({{"app\n1", 7}}));
     const auto line = log.line(1);
-    EXPECT_THAT(line, Optional(HasSubstr("\"app?1\" is full: 7 messages")));
+    EXPECT_THAT(line, Optional(HasSubstr("7 messages for the client 'app 1'")));
     EXPECT_THAT(line, Optional(HasSubstr("limits.inbox_bytes_max")));
-    EXPECT_THAT(line, Optional(Not(HasSubstr("other clients"))));
+    EXPECT_THAT(line, Optional(Not(HasSubstr("elsewhere"))));
     EXPECT_EQ(log.line(1), std::nullopt);
 }
 
@@ -38,8 +38,8 @@ TEST(LossLog, ThenSumsUpForTenSeconds) {
         EXPECT_EQ(log.line(14'999), std::nullopt);
     }
     const auto line = log.line(15'000);
-    EXPECT_THAT(line, Optional(HasSubstr("\"b\" is full: 200 messages")));
-    EXPECT_THAT(line, Optional(HasSubstr("200 for other clients")));
+    EXPECT_THAT(line, Optional(HasSubstr("200 messages for the client 'b'")));
+    EXPECT_THAT(line, Optional(HasSubstr("200 more elsewhere")));
     EXPECT_EQ(log.line(60'000), std::nullopt);
 }
 

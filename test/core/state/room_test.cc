@@ -236,25 +236,12 @@ TEST_P(Room, LossesAreNamedByClient) {
     away("a", "t");
     away("b", "t");
     publish_numbers(1, 1);
-    EXPECT_TRUE(rig.out().inbox_losses.empty());
+    EXPECT_TRUE(rig.out().losses.empty());
     publish_numbers(2, 4);
-    ASSERT_THAT(rig.out().inbox_losses.clients, SizeIs(2));
-    EXPECT_EQ(rig.out().inbox_losses.clients[0].client_id, "a");
-    EXPECT_EQ(rig.out().inbox_losses.clients[0].messages, 3U);
-    EXPECT_EQ(rig.out().inbox_losses.clients[1].messages, 3U);
-}
-
-TEST(Losses, NameSoManyClientsAndCountTheRest) {
-    InboxLosses losses;
-    for (int i = 0; i < 20; ++i) {
-        losses.add("c" + std::to_string(i), 2);
-    }
-    InboxLosses sum;
-    sum.add(losses);
-    sum.add(losses);
-    EXPECT_THAT(sum.clients, SizeIs(InboxLosses::kClientsMax));
-    EXPECT_EQ(sum.clients[0].messages, 4U);
-    EXPECT_EQ(sum.others, (20 - InboxLosses::kClientsMax) * 2 * 2);
+    ASSERT_THAT(rig.out().losses.rows, SizeIs(2));
+    EXPECT_EQ(rig.out().losses.rows[0].whose, "a");
+    EXPECT_EQ(rig.out().losses.rows[0].count, 3U);
+    EXPECT_EQ(rig.out().losses.rows[1].count, 3U);
 }
 
 // A client that wants to know subscribes to it; any version of MQTT will do.
@@ -355,8 +342,7 @@ TEST_P(Room, IsMadeAsOlderVersionsDoUntilAllKnowBetter) {
     inbox_limit(100, 0);
     rig.publish("t", "901");
     EXPECT_EQ(rig.statistics().inbox_messages, 100U) << "in one go";
-    EXPECT_EQ(rig.out().inbox_losses.clients.at(0).messages, 801U)
-        << "the log says so all the same";
+    EXPECT_EQ(rig.out().losses.rows.at(0).count, 801U) << "the log says so all the same";
     rig.open(s, "c", 2);
     EXPECT_THAT(rig.delivered(s), SizeIs(100)) << "and no word of it";
 }

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "core/message/topic.h"
+#include "gateway/admin/alarms/ways.h"
 
 namespace causeway::alarms {
 namespace {
@@ -54,6 +55,30 @@ TEST_F(Conditions, Disk) {
     EXPECT_EQ(with(options.disk_free_bytes, 0), "");
     vitals.disk_low = true;
     EXPECT_EQ(found(), "disk/n1!");
+}
+
+TEST_F(Conditions, InboxesAndWays) {
+    EXPECT_EQ(with(facts.inboxes_full_percent["a/b"], 98), "inbox_full/a%2Fb!");
+    EXPECT_EQ(with(facts.inboxes_full_percent["a/b"], 50), "inbox_full/a%2Fb");
+    EXPECT_EQ(with(facts.inboxes_full_percent["a/b"], 37), "");
+    EXPECT_EQ(with(facts.sets[1].ways_full_percent, 49), "ways_full/1?");
+    EXPECT_EQ(with(facts.sets[1].ways_full_percent, 50), "ways_full/1");
+    EXPECT_EQ(with(facts.sets[1].ways[2].age_ms, 60'000), "ways_full/1 way_old/2");
+}
+
+TEST_F(Conditions, AWayIsAsOldAsItsOldestItem) {
+    WayAges ages;
+    const auto age = [&](MonoMs now, std::uint64_t acked, std::uint64_t newest) {
+        facts.sets[1].ways[2] = {newest, acked, newest - acked, 99};
+        ages.judge(facts.sets, now);
+        return facts.sets[1].ways[2].age_ms;
+    };
+    EXPECT_EQ(age(1'000, 0, 10), 0U);
+    EXPECT_EQ(age(2'000, 9, 20), 1'000U);
+    EXPECT_EQ(age(9'000, 10, 30), 7'000U);
+    EXPECT_TRUE(way_metrics(facts.sets).ends_with("age_seconds{from=\"1\",to=\"2\"} 7\n"));
+    EXPECT_EQ(age(20'000, 30, 40), 0U) << "a busy way that keeps up is young";
+    EXPECT_EQ(age(30'000, 40, 40), 0U);
 }
 
 TEST_F(Conditions, SetsNearTheirLimits) {

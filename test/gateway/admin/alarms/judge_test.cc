@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "core/message/level.h"
+#include "gateway/admin/alarms/conditions.h"
 #include "gateway/admin/alarms/forms.h"
 
 namespace causeway::alarms {
@@ -110,6 +112,33 @@ TEST_F(Judging, ANewLeaderRaisesAtOnceAndClearsNothingEarly) {
     EXPECT_EQ(judge.next(book, round).raised.size(), 2U) << "again, since it was not written";
 }
 
+TEST_F(Judging, ALossIsRaisedAtOnceAndAgainWhenItGrows) {
+    Sight sight;
+    const auto lose = [&](std::uint64_t set, Loss cause, std::uint64_t count, SetMs at) {
+        sight.losses[set].add(cause, "it is", count, at, at);
+        std::vector<Finding> found;
+        find_losses(sight_of(text_of(sight)).value().losses, found);
+        return found;
+    };
+    const auto first = lose(1, Loss::kInboxFull, 7, 1'000);
+    ASSERT_EQ(see(first, 0), 1U);
+    const std::uint64_t number = book.number;
+    see(lose(2, Loss::kQueueFull, 2, 9'000), 60);
+    EXPECT_GT(announcements_of(book).at(0).number, number);
+    const Book both = book;
+    round.all_sets = false;
+    see(first, 200);
+    see({}, 200);
+    EXPECT_EQ(book, both) << "a set that is away still has its losses";
+    round.all_sets = true;
+    EXPECT_EQ(see({}, 0), 0U);
+    EXPECT_EQ(past_cause_of(book.cleared.at(0)),
+              "The hub lost 7 messages for the client 'it is', because the inbox was full. It lost "
+              "2 more elsewhere. That was from 1970-01-01T00:00:01Z to 1970-01-01T00:00:09Z.");
+    EXPECT_FALSE(sight_of(R"({"findings":[],"losses":[[1,200,"",1,1,1]]})"));
+    EXPECT_FALSE(sight_of(R"({"findings":[],"losses":[[1,0]]})"));
+}
+
 TEST_F(Judging, TheLargestBookFitsItsDocument) {
     round.now = 4'000'000'000'000;
     // These have neither a node nor a subject, so there is one of each.
@@ -144,8 +173,14 @@ TEST_F(Judging, TheLargestBookFitsItsDocument) {
     EXPECT_EQ(book.raised.size(), kKinds + (kKinds - single.size()) * kOfOneKindMax);
     EXPECT_TRUE(book.raised.contains("queue_old/*"));
     EXPECT_EQ(book.cleared.size(), kClearedMax);
-    EXPECT_LE(text_of(book).size(), control::kDocumentBytesMax);
-    EXPECT_EQ(book_of(text_of(book)).raised, book.raised);
+    EXPECT_LE(text_of(book, kLevel).size(), control::kAlarmBookBytesMax / 2)
+        << "room for more kinds";
+    EXPECT_EQ(book_of(text_of(book, kLevel)), book);
+    while (book.raised.size() > 150) {
+        book.raised.erase(book.raised.begin());
+    }
+    EXPECT_GT(text_of(book, kLevel).size(), control::kDocumentBytesMax);
+    EXPECT_LE(text_of(book, kLevelOfBackpressure - 1).size(), control::kDocumentBytesMax);
 }
 
 TEST(Forms, TheBookHasTheTextOfLevel4) {
@@ -155,7 +190,7 @@ TEST(Forms, TheBookHasTheTextOfLevel4) {
     EXPECT_EQ(book.raised.at("queue_full/q").severity, Severity::kCritical);
     EXPECT_EQ(book.cleared.at(0),
               (Alarm{{Kind::kLag, "n1", "", Severity::kWarning, "behind"}, 1, 2, 3, 4}));
-    EXPECT_EQ(text_of(book), text);
+    EXPECT_EQ(text_of(book, kLevelOfInsight), text);
 }
 
 TEST(Forms, WhatCannotBeReadIsLeftOut) {

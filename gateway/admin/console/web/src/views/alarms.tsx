@@ -1,7 +1,9 @@
 import { useWatch } from "../hub/hooks";
+import { change } from "../hub/request";
+import { may } from "../hub/session";
 import { encode, withQuery } from "../route";
 import { words } from "../text/format";
-import { Badge, Card, Facts, Loaded, Notice, Sentence, Table, Time, View } from "../ui";
+import { Action, Badge, Card, Facts, Loaded, Notice, Sentence, Table, Text, Time, View } from "../ui";
 
 interface Alarm {
   id: string;
@@ -28,6 +30,7 @@ function placeOf({ kind, subject, node }: Alarm): string {
   if (subject && (kind.startsWith("queue_") || kind === "dead_letters")) return `#/queues/${encode(subject)}`;
   const places: Record<string, string> = {
     refusals: "#/refusals",
+    inbox_full: "#/clients",
     sink_failing: "#/sinks",
     outbox_full: "#/sinks",
     group_lag: "#/groups",
@@ -36,6 +39,47 @@ function placeOf({ kind, subject, node }: Alarm): string {
     node_away: "#/overview",
   };
   return places[kind] ?? (node ? withQuery("#/log", { node }) : "#/overview");
+}
+
+interface LossList {
+  losses: { set: number; text: string; remedy: string; first_ms: number; last_ms: number }[];
+  count: number;
+  missing_sets?: number[];
+}
+
+const clearLosses = (count: number) => ({
+  title: "Clear the losses?",
+  body: "The hub forgets this list and clears its alarm. The messages do not come back. A new loss raises the alarm again.",
+  run: () =>
+    change<{ left: number }>("DELETE", `/v1/losses?count=${count}`).then(({ left }) =>
+      left ? "The alarm stays, because the hub is still losing messages." : "The losses are cleared.",
+    ),
+});
+
+function Losses() {
+  return (
+    <Loaded from={useWatch<LossList>("/v1/losses")}>
+      {({ losses, count, missing_sets }) => (
+        <Card
+          title="Losses"
+          actions={count > 0 && may("devices") && <Action label="Clear" look="danger" ask={() => clearLosses(count)} />}
+        >
+          <Notice tone="warn">{missing_sets && `These sets do not answer: ${missing_sets.join(", ")}.`}</Notice>
+          <Table
+            rows={losses}
+            empty="No loss is listed. The alarm clears once every set has said so."
+            columns={[
+              ["Loss", (loss) => <Text of={loss.text} />, "wide"],
+              ["Set", (loss) => loss.set],
+              ["First", (loss) => <Time ms={loss.first_ms} />],
+              ["Last", (loss) => <Time ms={loss.last_ms} />],
+              ["Remedy", (loss) => <Sentence of={loss.remedy} />, "wide"],
+            ]}
+          />
+        </Card>
+      )}
+    </Loaded>
+  );
 }
 
 function Raised({ alarm }: { alarm: Alarm }) {
@@ -55,7 +99,7 @@ function Raised({ alarm }: { alarm: Alarm }) {
         of={{
           Since: <Time ms={alarm.raised_ms} />,
           Node: alarm.node,
-          Cause: alarm.cause,
+          Cause: <Text of={alarm.cause} />,
           Effect: alarm.effect,
           Remedy: <Sentence of={alarm.remedy} />,
         }}
@@ -72,6 +116,7 @@ export function Alarms() {
           <>
             <Notice tone="warn">{note}</Notice>
             <Notice tone="good">{!alarms.length && "No alarm is raised."}</Notice>
+            {alarms.some((alarm) => alarm.kind === "messages_lost") && <Losses />}
             {alarms.map((alarm) => (
               <Raised key={alarm.id} alarm={alarm} />
             ))}

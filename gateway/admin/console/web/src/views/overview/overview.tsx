@@ -26,13 +26,14 @@ const HEALTH = { ok: ["good", "Healthy"], degraded: ["warn", "Degraded"], down: 
 // In each, the first is the sum of the others.
 const BALANCES = {
   publishes: ["received", "accepted", "under_way", "qos0_passed", "refused", "repeated", "unanswered_at_close"],
+  ways: ["made", "acknowledged", "pending", "evicted"],
   inboxes: ["made", "acknowledged", "pending", "expired", "evicted", "handed_over", "session_ended"],
   queues: ["made", "acknowledged", "pending", "expired", "evicted", "dead_lettered"],
   sinks: ["made", "delivered", "pending", "evicted", "dead_lettered"],
   streams: ["made", "retained", "pending", "expired", "compacted", "deleted", "dropped"],
 };
 
-const LABELS: Record<string, string> = { qos0_passed: "Passed at QoS 0", made: "Enqueued" };
+const LABELS: Record<string, string> = { qos0_passed: "Passed at QoS 0", made: "Enqueued", ways: "Between sets" };
 
 function Health({ health, alarms }: Summary) {
   const [tone, word] = HEALTH[health.status];
@@ -75,13 +76,16 @@ function Charts({ time_ms, received, delivered, refused, dropped, connections, f
 
 function Balance({ balance, nodes }: Summary) {
   const off = Object.values(balance).some((counts) => counts.unaccounted);
+  const { total: lost, ...causes } = balance.lost ?? {};
   const whole = nodes.every((node) => node.rates);
   const label = (key: string) => LABELS[key] ?? words(key);
   return (
     <Card
       title="Loss balance"
       actions={
-        off ? (
+        lost ? (
+          <Badge tone="bad">Messages were lost</Badge>
+        ) : off ? (
           <Badge tone="bad">Does not add up</Badge>
         ) : (
           whole && <Badge tone="good">Every message is accounted for</Badge>
@@ -89,11 +93,25 @@ function Balance({ balance, nodes }: Summary) {
       }
     >
       <div class="columns quarters">
+        {!!lost && (
+          <div>
+            <h3>
+              <a href="#/alarms">Lost</a>
+            </h3>
+            <Facts
+              look="sums"
+              of={{
+                "Not cleared": lost,
+                ...Object.fromEntries(Object.entries(causes).map(([cause, count]) => [words(cause), count || null])),
+              }}
+            />
+          </div>
+        )}
         {Object.entries(BALANCES)
-          .filter(([part]) => part !== "streams" || balance[part]?.made)
+          .filter(([part]) => !["streams", "ways"].includes(part) || balance[part]?.made)
           .map(([part, keys]) => (
             <div>
-              <h3>{words(part)}</h3>
+              <h3>{label(part)}</h3>
               <Facts
                 look="sums"
                 of={{

@@ -1,0 +1,55 @@
+#include "gateway/admin/alarms/ways.h"
+
+#include <absl/strings/str_cat.h>
+
+namespace causeway::alarms {
+namespace {
+
+// Sightings are a 16th of the age apart, so a way that stands still for a year has about 300.
+constexpr MonoMs kSightingsPerAge = 16;
+
+}  // namespace
+
+void WayAges::judge(state::FiguresBySet& sets, MonoMs now) {
+    auto before = std::exchange(seen_, {});
+    for (auto& [from, set] : sets) {
+        for (auto& [to, way] : set.ways) {
+            way.age_ms = 0;
+            if (way.items == 0 || way.acked == way.newest) {
+                continue;
+            }
+            std::vector<Seen>& seen = seen_[{from, to}] = std::move(before[{from, to}]);
+            std::erase_if(seen,
+                          [acked = way.acked](const Seen& one) { return one.newest <= acked; });
+            if (seen.empty() || now - seen.back().at > (now - seen.front().at) / kSightingsPerAge) {
+                seen.push_back({way.newest, now});
+            }
+            way.age_ms = now - seen.front().at;
+        }
+    }
+}
+
+// There is a way for each pair of sets, so the empty ones get no series.
+std::string way_metrics(const state::FiguresBySet& sets) {
+    using state::WayFigures;
+    std::string text;
+    const auto gauge = [&](const char* name, const char* help, std::uint64_t WayFigures::*figure,
+                           std::uint64_t unit) {
+        absl::StrAppend(&text, "# HELP ", name, " ", help, "\n# TYPE ", name, " gauge\n");
+        for (const auto& [from, set] : sets) {
+            for (const auto& [to, way] : set.ways) {
+                if (way.items != 0) {
+                    absl::StrAppend(&text, name, "{from=\"", from, "\",to=\"", to, "\"} ",
+                                    way.*figure / unit, "\n");
+                }
+            }
+        }
+    };
+    gauge("causeway_way_items", "Items that wait in one set for another", &WayFigures::items, 1);
+    gauge("causeway_way_bytes", "Bytes that wait in one set for another", &WayFigures::bytes, 1);
+    gauge("causeway_way_age_seconds", "How long the oldest item has waited", &WayFigures::age_ms,
+          1'000);
+    return text;
+}
+
+}  // namespace causeway::alarms
