@@ -7,7 +7,7 @@ set(simulator app.cc checker.cc device.cc device_packets.cc faults.cc gateway.cc
     bounds.cc node_volume.cc slow_ways.cc ../history/delivery_check.cc ../history/register_check.cc)
 # One compilation: most of its time goes into headers.
 set_source_files_properties(${simulator} PROPERTIES UNITY_GROUP simulator)
-set(apps one_broker.cc probe.cc queue_apps.cc queue_requests.cc
+set(apps floods.cc one_broker.cc probe.cc rounds.cc queue_apps.cc queue_requests.cc
     stream_apps.cc stream_consumer.cc stream_producer.cc stream_requests.cc)
 set_source_files_properties(${apps} PROPERTIES UNITY_GROUP apps)
 set(shadow_apps coap_device.cc shadow_apps.cc shadow_device.cc shadow_notes.cc ../history/shadow_check.cc)
@@ -69,6 +69,7 @@ causeway_add_test(cluster_sim_light LONG simulation SECONDS 30 COMMAND cluster_s
 causeway_add_test(cluster_sim_queues LONG simulation SECONDS 20 COMMAND cluster_sim --queues --seeds 200)
 causeway_add_test(cluster_sim_rules LONG simulation SECONDS 50 COMMAND cluster_sim --rules --seeds 300)
 causeway_add_test(cluster_sim_broker LONG simulation SECONDS 40 COMMAND cluster_sim --broker --seeds 100)
+causeway_add_test(cluster_sim_floods LONG simulation SECONDS 40 COMMAND cluster_sim --floods --seeds 300)
 causeway_add_test(cluster_sim_streams LONG simulation SECONDS 60 COMMAND cluster_sim --streams --seeds 200)
 causeway_add_test(cluster_sim_shadows LONG simulation SECONDS 40 COMMAND cluster_sim --shadows --seeds 300)
 causeway_add_test(cluster_sim_shadows_splits LONG simulation SECONDS 30 COMMAND cluster_sim --splits --shadows --seeds 200)
@@ -92,6 +93,7 @@ causeway_add_test(cluster_sim_sanitized LONG simulation SECONDS 70 COMMAND clust
 causeway_needed_by(simulation cluster_sim_sanitized)
 causeway_add_test(cluster_sim_sanitized_queues COMMAND cluster_sim_sanitized --queues --seeds 4)
 causeway_add_test(cluster_sim_sanitized_broker COMMAND cluster_sim_sanitized --broker --seeds 1)
+causeway_add_test(cluster_sim_sanitized_floods SECONDS 5 COMMAND cluster_sim_sanitized --floods --seeds 2)
 causeway_add_test(cluster_sim_sanitized_streams SECONDS 8 COMMAND cluster_sim_sanitized --streams --seeds 3)
 causeway_add_test(cluster_sim_sanitized_shadows SECONDS 5 COMMAND cluster_sim_sanitized --shadows --seeds 2)
 causeway_add_test(cluster_sim_sanitized_splits SECONDS 8 COMMAND cluster_sim_sanitized --splits --seeds 3)
@@ -104,7 +106,7 @@ foreach(bug acknowledge_before_fsync vote_before_durable applied_index_not_atomi
         deduplicate_by_packet_id pubrel_before_pubrec_applied pubcomp_before_release
         suback_before_interest accept_behind_refused commands_before_own_term will_after_the_rules
         rise_before_the_cluster window_counts_payloads match_never_lowered vote_despite_loss
-        normal_close_held run_answered_as_its_first)
+        normal_close_held run_answered_as_its_first receive_maximum_exceeded full_way_evicts_copy)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug answer_without_commit node_number_used_again remove_node_that_votes
@@ -122,6 +124,10 @@ endforeach()
 foreach(bug publish_passes_subscribe no_barrier unlogged_passes_log log_passes_unlogged copy_passes_stream
         retain_behind_delivery will_only_to_its_set replay_unpaced feed_absent_members passes_held_subscribe)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --broker --bug ${bug} --seeds 300)
+endforeach()
+foreach(bug full_way_drops_will receiver_waits_for_way brake_passed_on brake_shut_for_dead_target
+        qos0_passes_lost_frame)
+  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --floods --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug produce_answered_early repeat_appended_again batch_behind_refused producers_not_loaded
         forwarded_record_evicted deposed_end_believed old_generation_commits emptied_begins_at_zero

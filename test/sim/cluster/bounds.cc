@@ -101,6 +101,13 @@ std::size_t PayloadSizes::bytes_max() const {
     return (long_one_in == 0 ? 0 : *std::max_element(limits.begin(), limits.end())) + kLongerMax;
 }
 
+void NarrowLimits::put_into(StateLimits& limits) const {
+    limits.peer_messages_max = peer_messages_max;
+    limits.peer_bytes_max = peer_bytes_max;
+    limits.retained_messages_max = retained_max;
+    limits.outbox_messages_max = outbox_messages_max;
+}
+
 std::string Bounds::text() const {
     const raft::Options& raft = replica.raft;
     return absl::StrCat(
@@ -111,8 +118,10 @@ std::string Bounds::text() const {
         replica.snapshots.piece_bytes_max, ", snapshot window ", replica.snapshots.window_chunks,
         " or ", replica.snapshots.window_bytes, ", ring ", ring.bytes_max, ", stream ",
         streams.window_commands, " or ", streams.window_bytes, ", paced ", streams.pacer.window_max,
-        ", frame ", streams.frame_bytes, ", exchange ", exchange.batch_bytes, ", payloads up to ",
-        payloads.bytes_max(), " in one of ", payloads.long_one_in);
+        ", frame ", streams.frame_bytes, ", exchange ", exchange.batch_bytes, ", its window ",
+        exchange.window_frames, " or ", exchange.window_bytes, ", mark ", exchange.mark_items,
+        " or ", exchange.mark_bytes, ", payloads up to ", payloads.bytes_max(), " in one of ",
+        payloads.long_one_in);
 }
 
 Bounds draw_bounds(Random& random, bool light, std::size_t command_bytes) {
@@ -138,6 +147,11 @@ Bounds draw_bounds(Random& random, bool light, std::size_t command_bytes) {
     shrink(random, bounds.streams.frame_bytes, 32, high);
     bounds.exchange.batch_bytes = draw_size(random, 64, 2 * high);
     shrink(random, bounds.exchange.from_peers_bytes_max, 32, high);
+    shrink(random, bounds.exchange.window_frames, 1, 16);
+    shrink(random, bounds.exchange.window_bytes, 256, 8 * high);
+    shrink(random, bounds.exchange.mark_items, 2, 64);
+    shrink(random, bounds.exchange.mark_bytes, 256, 8 * high);
+    shrink(random, bounds.exchange.away_ms, 512, 2048);
     bounds.payloads = draw_payloads(random, high, bounds);
     draw_log(random, command_bytes, bounds);
     if (random.chance(2, 3)) {

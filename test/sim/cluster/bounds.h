@@ -28,6 +28,17 @@ struct PayloadSizes {
     [[nodiscard]] std::size_t bytes_max() const;
 };
 
+// Limits of the state at which levels before kLevelOfBackpressure evict. Sets get them once they
+// have that level.
+struct NarrowLimits {
+    std::uint64_t peer_messages_max = StateLimits{}.peer_messages_max;
+    std::uint64_t peer_bytes_max = StateLimits{}.peer_bytes_max;
+    std::uint64_t retained_max = StateLimits{}.retained_messages_max;
+    std::uint64_t outbox_messages_max = StateLimits{}.outbox_messages_max;
+
+    void put_into(StateLimits& limits) const;
+};
+
 // A node adds what is its own, such as ids and seeds, to these options.
 struct Bounds {
     replica::ReplicaOptions replica;

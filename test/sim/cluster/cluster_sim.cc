@@ -1,5 +1,6 @@
 // cluster_sim --seeds N [--first S]: N runs; cluster_sim --seed S [--trace]: one, told line by
-// line. --light, --queues, --rules, --broker, --streams and --shadows choose other workloads than
+// line. --light, --queues, --rules, --broker, --streams, --shadows and --floods choose other
+// workloads than
 // --full. With --splits the sets split, and with --campus a second campus follows and takes over;
 // the seed then chooses the workload unless one is named. --covers is a full run on five nodes,
 // whose sets lose their majorities. Every failing seed is listed, also one that ends its process;
@@ -33,8 +34,8 @@ using causeway::sim::Workload;
 
 constexpr std::size_t kTraceLines = 60;
 // In the order of Workload.
-constexpr std::array kSwitches{" --full",   " --light",   " --queues", " --rules",
-                               " --broker", " --streams", " --shadows"};
+constexpr std::array kSwitches{" --full",   " --light",   " --queues",  " --rules",
+                               " --broker", " --streams", " --shadows", " --floods"};
 // Their number is odd, because every eighth seed is an upgrade.
 constexpr std::array kSplitWorkloads{
     Workload::kLight,   Workload::kFull, Workload::kQueues, Workload::kStreams, Workload::kLight,
@@ -53,7 +54,7 @@ using causeway::SeededBug;
 constexpr struct {
     const char* name;
     SeededBug bug;
-    std::array<std::string_view, 4> findings;
+    std::array<std::string_view, 5> findings;
 } kBugs[] = {
     {"none", SeededBug::kNone, {}},
     {"acknowledge_before_fsync",
@@ -63,7 +64,9 @@ constexpr struct {
      SeededBug::kVoteBeforeDurable,
      {"INV-sync-first", "INV-vote-kept", "INV-one-leader"}},
     {"applied_index_not_atomic", SeededBug::kAppliedIndexNotAtomic, {"INV-same-state"}},
-    {"missed_directory_fsync", SeededBug::kMissedDirectoryFsync, {"INV-whole-recovery"}},
+    {"missed_directory_fsync",
+     SeededBug::kMissedDirectoryFsync,
+     {"INV-whole-recovery", "INV-vote-kept"}},
     {"deduplicate_by_packet_id",
      SeededBug::kDeduplicateByPacketId,
      {"acknowledged", "INV-durable-ack", "queue"}},
@@ -80,7 +83,9 @@ constexpr struct {
     {"match_never_lowered", SeededBug::kMatchNeverLowered, {"INV-true-match"}},
     {"vote_despite_loss", SeededBug::kVoteDespiteLoss, {"INV-erased-vote"}},
     {"found_beside_cluster", SeededBug::kFoundBesideCluster, {"INV-one-cluster"}},
-    {"answer_without_commit", SeededBug::kAnswerWithoutCommit, {"INV-answer-committed"}},
+    {"answer_without_commit",
+     SeededBug::kAnswerWithoutCommit,
+     {"INV-answer-committed", "the answer to a join"}},
     {"node_number_used_again", SeededBug::kNodeNumberUsedAgain, {"INV-node-number"}},
     {"remove_node_that_votes", SeededBug::kRemoveNodeThatVotes, {"INV-voters-are-members"}},
     {"leave_before_arrival", SeededBug::kLeaveBeforeArrival, {"INV-copies-kept"}},
@@ -137,7 +142,7 @@ constexpr struct {
     {"ghost_will_fires", SeededBug::kGhostWillFires, {"twice", "the will of"}},
     {"command_behind_split",
      SeededBug::kCommandBehindSplit,
-     {"twice", "invented", "queue", "order"}},
+     {"twice", "invented", "queue", "order", "shared twice"}},
     {"layout_from_control", SeededBug::kLayoutFromControl, {"INV-one-set-acts", "twice", "queue"}},
     {"trim_on_parents_word", SeededBug::kTrimOnParentsWord, {"INV-items-cross"}},
     {"child_overtakes_mark", SeededBug::kChildOvertakesMark, {"INV-items-cross"}},
@@ -158,12 +163,21 @@ constexpr struct {
     {"late_unmarked", SeededBug::kLateUnmarked, {"order"}},
     {"version_checked_before_log", SeededBug::kVersionCheckedBeforeLog, {"shadow condition"}},
     {"refused_update_applied", SeededBug::kRefusedUpdateApplied, {"shadow refused"}},
-    {"deletion_resets_version", SeededBug::kDeletionResetsVersion, {"shadow version"}},
+    {"deletion_resets_version",
+     SeededBug::kDeletionResetsVersion,
+     {"shadow version", "shadow order"}},
     {"late_answer_replaces_outcome", SeededBug::kLateAnswerReplacesOutcome, {"command outcome"}},
     {"ended_command_stays_retained", SeededBug::kEndedCommandStaysRetained, {"command retained"}},
     {"cursor_before_commands", SeededBug::kCursorBeforeCommands, {"job passed"}},
     {"forged_answer_delivered", SeededBug::kForgedAnswerDelivered, {"forged"}},
     {"repeat_published_twice", SeededBug::kRepeatPublishedTwice, {"shadow twice"}},
+    {"full_way_evicts_copy", SeededBug::kFullWayEvictsCopy, {"INV-nothing-evicted"}},
+    {"full_way_drops_will", SeededBug::kFullWayDropsWill, {"INV-nothing-evicted"}},
+    {"receiver_waits_for_way", SeededBug::kReceiverWaitsForWay, {"INV-brake", "INV-liveness"}},
+    {"brake_passed_on", SeededBug::kBrakePassedOn, {"INV-brake"}},
+    {"brake_shut_for_dead_target", SeededBug::kBrakeShutForDeadTarget, {"INV-brake"}},
+    {"qos0_passes_lost_frame", SeededBug::kQos0PassesLostFrame, {"INV-in-turn"}},
+    {"receive_maximum_exceeded", SeededBug::kReceiveMaximumExceeded, {"receive maximum"}},
 };
 
 bool plant(const std::string& name) {
@@ -369,7 +383,8 @@ int main(int argc, char** argv) {
         std::fputs(
             "usage: cluster_sim [WORKLOAD] [--bug NAME] [--seeds N] [--first S] [--seconds T]\n"
             "       cluster_sim [WORKLOAD] --seed S [--trace]\n"
-            "WORKLOAD is --full, --light, --queues, --rules, --broker, --streams or --shadows.\n"
+            "WORKLOAD is --full, --light, --queues, --rules, --broker, --streams, --shadows\n"
+            "or --floods.\n"
             "With --splits, alone or beside one of them, the sets split.\n"
             "With --campus in its place, a second campus follows and takes over.\n"
             "With --covers alone, sets lose their majorities and are covered.\n",

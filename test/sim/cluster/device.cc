@@ -217,8 +217,10 @@ void SimDevice::act_online() {
         if (random.chance(1, 2)) {
             burst_.emplace();
         }
-        for (std::uint64_t count = 1 + random.below(3); count > 0; --count) {
-            publish();
+        const std::size_t flood = random.chance(1, 50) ? options_.flood : 0;
+        totals_.floods += flood != 0 ? 1 : 0;
+        for (std::uint64_t count = 1 + random.below(3) + flood; count > 0; --count) {
+            publish(flood);
         }
         if (burst_ && !burst_->empty()) {
             write_to(world_, socket_, std::move(*burst_));
@@ -238,6 +240,8 @@ bool SimDevice::open_socket() {
     socket_->read_delay = fleet_.finishing ? 0 : options_.read_delay;
     online_ = false;
     bytes_.clear();
+    unreleased_.clear();
+    acks_arrive_at_.clear();
     connected_at_ = heard_at_ = world_.now();
     return true;
 }
@@ -427,23 +431,23 @@ std::uint16_t SimDevice::free_packet_id() {
     auto id = static_cast<std::uint16_t>(1 + world_.random.below(kOutgoingMax));
     while (std::any_of(outgoing_.begin(), outgoing_.end(),
                        [&](const Outgoing& out) { return out.packet_id == id; })) {
-        id = id == kOutgoingMax * 2 ? 1 : static_cast<std::uint16_t>(id + 1);
+        ++id;
     }
     return id;
 }
 
-void SimDevice::publish() {
+void SimDevice::publish(std::size_t beyond) {
     Random& random = world_.random;
     const std::uint8_t qos = options_.qos[random.below(options_.qos.size())];
     if (qos == 0) {
         Outgoing out;
         out.id = fleet_.next_id++;
-        out.topic = options_.name + "/q0/" + std::to_string(connection_);
+        out.topic = options_.prefix + "/q0/" + std::to_string(connection_);
         out.qos = 0;
         send_publish(out);
         return;
     }
-    if (outgoing_.size() >= kOutgoingMax) {
+    if (outgoing_.size() >= kOutgoingMax + beyond) {
         return;
     }
     Outgoing out;

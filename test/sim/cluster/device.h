@@ -81,6 +81,7 @@ struct DeviceTotals {
     std::uint64_t greetings = 0;      // delivered
     std::uint64_t retained_written = 0;
     std::uint64_t retained_read = 0;
+    std::uint64_t floods = 0;
 };
 
 struct DeviceOptions {
@@ -99,6 +100,8 @@ struct DeviceOptions {
     TimeUs read_delay = 0;
     TimeUs act_every = 100 * kMs;
     std::vector<std::string> topics;  // to publish to; none: it does not publish
+    std::string prefix;               // of the topics of its QoS 0 publishes
+    std::size_t flood = 0;            // Now and then it publishes so many messages at once.
     std::vector<std::uint8_t> qos;    // of publishes
     struct Filter {
         std::string filter;
@@ -168,7 +171,9 @@ private:
     void drop(bool tell);
     void disconnect();
     void leave();
-    void publish();
+    // `beyond`: so many more publishes than usual may be unacknowledged.
+    void publish(std::size_t beyond = 0);
+    void check_receive_maximum(const mqtt::Publish& packet);
     void greet();
     void hear_presence(std::uint64_t id);
     void read_retained(std::uint64_t id);
@@ -229,6 +234,8 @@ private:
     bool expected_ = false;
     bool certain_ = false;
     bool may_have_expired_ = false;
+    std::set<std::uint16_t> unreleased_;  // QoS 2 deliveries of this connection
+    std::deque<TimeUs> acks_arrive_at_;   // PUBACKs and PUBCOMPs on their way to the gateway
     std::string bytes_;
     TimeUs connected_at_ = 0;
     TimeUs heard_at_ = 0;

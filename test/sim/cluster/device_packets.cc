@@ -121,7 +121,21 @@ void SimDevice::read_retained(std::uint64_t id) {
     subscribed_at_ = 0;
 }
 
+// A delivery counts until its acknowledgement has reached the gateway [MQTT-3.3.4-9].
+void SimDevice::check_receive_maximum(const mqtt::Publish& packet) {
+    std::erase_if(acks_arrive_at_, [this](TimeUs at) { return at <= world_.now(); });
+    if (packet.qos != 0 && options_.version == mqtt::Version::k5 &&
+        unreleased_.size() + acks_arrive_at_.size() >= options_.receive_maximum) {
+        world_.fail("receive maximum: " + options_.name + " is sent more than " +
+                    std::to_string(options_.receive_maximum) + " messages at once");
+    }
+    if (packet.qos == 2) {
+        unreleased_.insert(packet.packet_id);
+    }
+}
+
 void SimDevice::take(const mqtt::Publish& packet) {
+    check_receive_maximum(packet);
     const std::uint64_t id = id_of(packet.payload);
     if (packet.payload != fleet_.payloads.payload(id)) {
         world_.fail(options_.name + " got another payload than message " + std::to_string(id) +
@@ -144,6 +158,7 @@ void SimDevice::take(const mqtt::Publish& packet) {
          packet.retain, late);
     if (packet.qos == 1) {
         send(mqtt::Puback{packet.packet_id, mqtt::ReasonCode::kSuccess, {}});
+        acks_arrive_at_.push_back(socket_->up.last);
     } else if (packet.qos == 2) {
         send(mqtt::Pubrec{packet.packet_id, mqtt::ReasonCode::kSuccess, {}});
     }
@@ -207,6 +222,9 @@ void SimDevice::take(const mqtt::Pubrec& packet) {
 void SimDevice::take(const mqtt::Pubrel& packet) {
     received_.erase(packet.packet_id);
     send(mqtt::Pubcomp{packet.packet_id, mqtt::ReasonCode::kSuccess, {}});
+    if (unreleased_.erase(packet.packet_id) != 0) {
+        acks_arrive_at_.push_back(socket_->up.last);
+    }
 }
 
 void SimDevice::take(const mqtt::Pubcomp& packet) {

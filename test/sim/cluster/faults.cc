@@ -64,7 +64,7 @@ void Faults::next() {
     if (settings_.stream_rules && world_.random.chance(1, 7)) {
         return depose_unawares();
     }
-    switch (world_.random.below(18)) {
+    switch (world_.random.below(19)) {
         case 0:
         case 1:
         case 2:
@@ -95,6 +95,8 @@ void Faults::next() {
         case 15:
         case 16:
             return lose_last_batch();
+        case 17:
+            return cut_link();
         default:
             return crash_all();
     }
@@ -202,6 +204,26 @@ void Faults::cut_off(const SimNode& node) {
             network_.block(b, a, false);
         });
     }
+}
+
+// One link stays broken for long enough to be relayed. Its connections are reset, or fall silent.
+void Faults::cut_link() {
+    const SimNode* led = leader(any_set());
+    const NodeId a = (led != nullptr ? *led : any_node()).id();
+    const NodeId b = any_node().id();
+    if (a == b) {
+        return;
+    }
+    ++totals.cuts;
+    world_.note("the link of " + std::to_string(a.value()) + " and " + std::to_string(b.value()) +
+                " breaks");
+    network_.block(a, b, true);
+    if (world_.random.chance(1, 2)) {
+        network_.reset(a, b);
+        network_.reset(b, a);
+    }
+    world_.after(world_.delay(4 * kSecond, 12 * kSecond),
+                 [this, a, b] { network_.block(a, b, false); });
 }
 
 void Faults::freeze(SimNode& node) {

@@ -63,6 +63,7 @@ private:
     void crash_one();
     void crash_all();
     void cut_some();
+    void cut_link();
     void cut_off(const SimNode& node);
     void freeze(SimNode& node);
     void depose_unawares();

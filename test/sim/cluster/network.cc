@@ -1,5 +1,7 @@
 #include "test/sim/cluster/network.h"
 
+#include "core/message/level.h"
+
 namespace causeway::sim {
 
 void Network::send(NodeId from, NodeId to, std::string bytes) {
@@ -14,7 +16,13 @@ void Network::reply(NodeId from, const Link& over, std::string bytes) {
 
 void Network::deliver(NodeId from, NodeId to, Packet packet) {
     Way& way = this->way(from, to);
-    if (way.blocked) {
+    const NodeId dialer = packet.over.from;
+    const NodeId accepter = dialer == from ? to : from;
+    const NodeId relay = this->way(dialer, accepter).relay;
+    if (relay && !can_relay(relay, dialer, accepter)) {
+        return reset(dialer, accepter);
+    }
+    if (way.blocked && !relay) {
         way.held.push_back(std::move(packet));
         return;
     }
@@ -48,13 +56,30 @@ void Network::dial(NodeId from, NodeId to, TimeUs delay) {
     });
 }
 
+bool Network::can_relay(NodeId relay, NodeId from, NodeId to) {
+    return is_open(from, relay) && is_open(relay, to) && !is_cut(from, relay) &&
+           !is_cut(relay, to) && !stopped_[relay];
+}
+
+NodeId Network::find_relay(NodeId from, NodeId to) {
+    for (const auto& [id, end] : ends_) {
+        if (can_relay(id, from, to) && end->alive() &&
+            std::min(end->greeting().level, ends_.at(from)->greeting().level) >=
+                kLevelOfBackpressure) {
+            return id;
+        }
+    }
+    return {};
+}
+
 void Network::try_connect(NodeId from, NodeId to) {
     Way& way = this->way(from, to);
     if (way.up || way.end_owed || !ends_.at(from)->alive()) {
         return;
     }
-    const bool reachable = ends_.at(to)->alive() && !stopped_[to] && !way.blocked &&
-                           !this->way(to, from).blocked && !stopped_[from];
+    const NodeId relay = is_cut(from, to) ? find_relay(from, to) : NodeId{};
+    const bool reachable =
+        ends_.at(to)->alive() && !stopped_[to] && (relay || !is_cut(from, to)) && !stopped_[from];
     const bool arrives = reachable && ends_.at(from)->dials(to);
     if (NetworkEnd* end = ends_.at(to); !arrives || !end->knows(from)) {
         if (arrives) {
@@ -64,6 +89,8 @@ void Network::try_connect(NodeId from, NodeId to) {
         return;
     }
     way.up = true;
+    way.relay = relay;
+    relayed_ += relay ? 1 : 0;
     ++way.connection;
     NetworkEnd* receiver = ends_.at(to);
     if (way.down_owed) {
@@ -88,6 +115,7 @@ void Network::close(NodeId from, NodeId to, TimeUs told_from, TimeUs told_to) {
         return;
     }
     way.up = way.open = false;
+    way.relay = {};
     const std::uint64_t closed = ++way.connection;
     way.down_owed = way.end_owed = true;
     NetworkEnd* sender = ends_.at(from);
@@ -154,6 +182,11 @@ void Network::block(NodeId from, NodeId to, bool blocked) {
     }
     way.blocked = blocked;
     if (!blocked) {
+        for (const auto& [a, b] : {std::pair(from, to), std::pair(to, from)}) {
+            if (this->way(a, b).relay && !is_cut(a, b)) {
+                reset(a, b);
+            }
+        }
         for (Packet& packet : std::exchange(way.held, {})) {
             deliver(from, to, std::move(packet));
         }

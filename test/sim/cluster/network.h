@@ -2,7 +2,8 @@
 // one that it knows and speaks on that connection only; just the replies to its calls come back.
 // Frames of a connection arrive in order, or it is reset and everything under way is lost; then
 // both ends are told, each in its own time. What is cut in one direction stays in the kernel's
-// buffers until the cut ends or the link has been silent too long.
+// buffers until the cut ends or the link has been silent too long. Then a third node relays the
+// connection if it can. That is a model of cluster/link/tunnel.h, which is not simulated itself.
 #pragma once
 
 #include <algorithm>
@@ -87,10 +88,22 @@ public:
         return world_.now() < deaf_.until && set == deaf_.set &&
                (from == deaf_.node || to == deaf_.node);
     }
+    // Effect: one in so many frames of numbered items between these sets is lost, and no others.
+    struct ItemLoss {
+        GroupId from;
+        GroupId to;
+        std::uint64_t one_in = 0;
+    };
+    void lose_items(const ItemLoss& loss) { item_loss_ = loss; }
+    [[nodiscard]] bool loses(const wire::PeerItems& items) {
+        return items.first != 0 && items.from == item_loss_.from && items.to == item_loss_.to &&
+               world_.random.chance(1, item_loss_.one_in);
+    }
     void heal();
     // Effect: no frame takes longer from now on.
     void shorten(TimeUs delay_max) { options_.delay_max = delay_max; }
     [[nodiscard]] bool is_open(NodeId from, NodeId to) { return way(from, to).open; }
+    [[nodiscard]] std::uint64_t relayed() const { return relayed_; }
 
 private:
     static constexpr std::size_t kIdsMax = 16;
@@ -108,11 +121,15 @@ private:
         bool blocked = false;
         std::uint64_t blocked_since = 0;  // number of the blockade
         TimeUs extra = 0;
+        NodeId relay;  // 0: the connection is direct
         Lane lane;
         std::vector<Packet> held;
     };
     Way& way(NodeId from, NodeId to) { return ways_.at(from.value()).at(to.value()); }
     void dial(NodeId from, NodeId to, TimeUs delay);
+    [[nodiscard]] bool is_cut(NodeId a, NodeId b) { return way(a, b).blocked || way(b, a).blocked; }
+    [[nodiscard]] bool can_relay(NodeId relay, NodeId from, NodeId to);
+    [[nodiscard]] NodeId find_relay(NodeId from, NodeId to);
     void try_connect(NodeId from, NodeId to);
     void deliver(NodeId from, NodeId to, Packet packet);
     void close(NodeId from, NodeId to, TimeUs told_from, TimeUs told_to);
@@ -125,6 +142,8 @@ private:
     std::map<NodeId, bool> stopped_;
     std::map<std::pair<GroupId, GroupId>, TimeUs> held_;
     std::uint64_t blockades_ = 0;
+    std::uint64_t relayed_ = 0;
+    ItemLoss item_loss_;
     struct {
         NodeId node;
         GroupId set;

@@ -167,6 +167,7 @@ void SimNode::crash_in_commit() {
 void SimNode::count_process() {
     for (const node::SetReplica* group : sets()) {
         totals.gateways_down += group->counters().gateways_down;
+        totals.slow_ways.count_if(group->counters().braked_ms != 0, SlowWay::kBraked);
         totals.slow_ways.count(SlowWay::kAppendRefused,
                                group->replica().raft().counters().entries_refused);
     }
@@ -191,7 +192,12 @@ void SimNode::turn() {
 void SimNode::end_turn() {
     process_->core->end_turn();
     for (SimLane& one : process_->lanes) {
+        const bool risen = std::ranges::all_of(
+            std::as_const(*one.lane).sets(),
+            [](const auto& set) { return set.second->level() >= kLevelOfBackpressure; });
+        (risen ? settings_.narrow : NarrowLimits{}).put_into(one.lane->view().limits);
         one.lane->end_turn();
+        one.ticked_in_turn = false;
     }
     for (const node::SetReplica* group : sets()) {
         observe(group->replica());
@@ -233,7 +239,9 @@ void SimNode::tick() {
         for (std::size_t index = 0; index < process_->lanes.size(); ++index) {
             to_lane(index,
                     [this, index, old = rules_active() != model().active_rules](node::Lane& lane) {
-                        process_->lanes[index].ticked_with_old_rules = old;
+                        SimLane& one = process_->lanes[index];
+                        const bool first = !std::exchange(one.ticked_in_turn, true);
+                        one.ticked_with_old_rules = old && (first || one.ticked_with_old_rules);
                         lane.on_tick();
                     });
         }

@@ -51,7 +51,8 @@ struct NodeSettings {
     TimeUs flush_every = 2 * kSecond;
     session::Limits limits;
     std::uint64_t queue_messages_max = StateLimits{}.queue_messages_max;
-    std::uint64_t peer_messages_max = StateLimits{}.peer_messages_max;
+    NarrowLimits narrow;
+    std::size_t run_growth_max = 3;  // The outputs of rules make a run so many times as large.
     std::uint64_t streams_bytes_max = StateLimits{}.streams_bytes_max;
     std::uint64_t cover_bytes_max = StateLimits{}.cover_bytes_max;
     // Only in a run with streams, where each lane has rules of its own.
@@ -304,6 +305,7 @@ private:
         std::unique_ptr<node::Departures> departures;
         Lane inbox;
         bool ticked_with_old_rules = false;  // it is at a tick that a replica stands
+        bool ticked_in_turn = false;  // a busy lane takes several ticks before it sends anything
         std::deque<Task> to_apply;
         bool applying = false;
         Lane applied;

@@ -34,6 +34,10 @@ TimeUs SimNode::held_until(const wire::Frame& frame) const {
 }
 
 void SimNode::send(NodeId to, const wire::Frame& frame) {
+    if (const auto* items = std::get_if<wire::PeerItems>(&frame);
+        items != nullptr && network_.loses(*items)) {
+        return;
+    }
     if (const TimeUs until = held_until(frame); until != 0 && until >= world_.now()) {
         later(until - world_.now(), [this, to, frame] { send_now(to, frame); });
     } else {

@@ -137,7 +137,6 @@ bool SimNode::open_groups() {
             .clock = *this, .router = one.rules ? *one.rules : router_, .ports = *this};
         view.limits.inbox_messages_max = 100'000;
         view.limits.queue_messages_max = settings_.queue_messages_max;
-        view.limits.peer_messages_max = settings_.peer_messages_max;
         view.limits.streams_bytes_max = settings_.streams_bytes_max;
         view.limits.cover_bytes_max = settings_.cover_bytes_max;
         view.exchange = settings_.bounds.exchange;
@@ -197,7 +196,8 @@ void SimNode::begin_process() {
     process_->gateway = std::make_unique<SimGateway>(world_, *this, streams, settings_.limits,
                                                      world_.random.next());
     process_->gateway->run_bytes_max =
-        (process_->log->batch_bytes_max() - settings_.bounds.replica.entry_bytes_max - 512) / 2;
+        (process_->log->batch_bytes_max() - settings_.bounds.replica.entry_bytes_max - 512) /
+        settings_.run_growth_max;
     process_->gateway->has_standbys = settings_.covers;
     if (settings_.stream_rules) {
         process_->gateway->serve_streams();

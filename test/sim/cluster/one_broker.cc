@@ -9,31 +9,8 @@
 namespace causeway::sim {
 namespace {
 
-constexpr TimeUs kJudgedStepMax = 20 * kSecond;
-constexpr TimeUs kStepAmidFaultsMax = 1 * kSecond;
 // Longer than a member is away, and short enough for its inbox to be gone when the run ends.
 constexpr std::uint32_t kProbeExpiryS = 10;
-
-std::string payloads_of(const Probe& probe) {
-    std::string all;
-    for (const Probe::Got& one : probe.got) {
-        absl::StrAppend(&all, " ", one.payload);
-    }
-    return all;
-}
-
-// QoS 0 may be dropped where a bound is narrow, but may not leave its place.
-bool in_order(const Probe& probe, const std::vector<std::uint8_t>& qos) {
-    auto got = probe.got.begin();
-    for (std::size_t i = 0; i < qos.size(); ++i) {
-        if (got != probe.got.end() && got->payload == std::to_string(i)) {
-            ++got;
-        } else if (qos[i] != 0) {
-            return false;
-        }
-    }
-    return got == probe.got.end();
-}
 
 std::size_t distinct(const std::vector<Probe*>& probes, char first) {
     std::set<std::string_view> all;
@@ -50,54 +27,11 @@ std::size_t distinct(const std::vector<Probe*>& probes, char first) {
 }  // namespace
 
 void OneBroker::judge(std::uint32_t rounds, std::uint32_t burst_at) {
-    end_round();
-    judged_ = true;
-    rounds_left_ = rounds;
+    Rounds::judge(rounds);
     burst_left_ = rounds - burst_at;
 }
 
-void OneBroker::poll() {
-    if (done()) {
-        return;
-    }
-    if (steps_.empty() && !judged_ && fleet_.rests()) {
-        world_.after(200 * kMs, [this] { poll(); });
-        return;
-    }
-    world_.after(2 * kMs, [this] { poll(); });
-    if (steps_.empty()) {
-        begin_round();
-    }
-    const Step& step = steps_.front();
-    if (acted_at_ == 0) {
-        acted_at_ = world_.now() + 1;
-        step.act();
-        return;
-    }
-    if (std::ranges::all_of(probes_, &Probe::answered) && step.holds()) {
-        steps_.pop_front();
-        acted_at_ = 0;
-        if (steps_.empty()) {
-            passed_ += judged_ ? 1 : 0;
-            end_round();
-        }
-        return;
-    }
-    const bool broken = std::ranges::any_of(probes_, &Probe::broken);
-    if (broken || world_.now() > acted_at_ + (judged_ ? kJudgedStepMax : kStepAmidFaultsMax)) {
-        fail(step.what + (broken ? ", but a client was refused or closed" : ", and it does not"));
-        end_round();
-    }
-}
-
-void OneBroker::fail(const std::string& what) {
-    if (judged_) {
-        world_.fail(absl::StrCat(invariant_, ": ", what));
-    }
-}
-
 void OneBroker::begin_round() {
-    rounds_left_ -= judged_ ? 1 : 0;
     // A burst costs more than all other rounds together.
     const bool burst = judged_ ? rounds_left_ == burst_left_ : world_.random.chance(1, 200);
     const std::uint64_t kind = burst ? 0 : 1 + world_.random.below(15);
@@ -115,19 +49,7 @@ void OneBroker::begin_round() {
     }
 }
 
-void OneBroker::end_round() {
-    for (const auto& one : probes_) {
-        one->cut();
-    }
-    probes_.clear();
-    steps_.clear();
-    acted_at_ = 0;
-}
-
-Probe& OneBroker::probe() {
-    return *probes_.emplace_back(
-        std::make_unique<Probe>(world_, fleet_, absl::StrCat("b/c", ++names_)));
-}
+Probe& OneBroker::probe() { return add_probe(absl::StrCat("b/c", ++names_)); }
 
 std::string OneBroker::topic() { return absl::StrCat("b/t", ++names_); }
 
@@ -138,7 +60,13 @@ void OneBroker::order_round() {
     std::vector<std::uint8_t> qos(2 + world_.random.below(8));
     std::ranges::generate(qos, [this] { return any_qos(); });
     qos.back() = 1;
-    const auto burst = [&caller, hall, qos, this] {
+    // Others come in at the same moment, so that the gateway holds the caller's SUBSCRIBE back.
+    std::vector<Probe*> crowd(judged_ && world_.random.chance(1, 2) ? 12 : 0);
+    std::ranges::generate(crowd, [this] { return &probe(); });
+    const auto burst = [&caller, crowd, hall, qos, this] {
+        for (Probe* other : crowd) {
+            other->connect({}).subscribe(topic(), 0).write();
+        }
         caller.connect({}).publish(hall, "early", any_qos()).subscribe(hall, any_qos());
         for (std::size_t i = 0; i < qos.size(); ++i) {
             caller.publish(hall, std::to_string(i), qos[i]);

@@ -5,41 +5,24 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
-#include <functional>
-#include <memory>
 #include <string>
-#include <vector>
 
-#include "test/sim/cluster/probe.h"
+#include "test/sim/cluster/rounds.h"
 
 namespace causeway::sim {
 
-class OneBroker {
+class OneBroker final : public Rounds {
 public:
-    OneBroker(World& world, Fleet& fleet) : world_(world), fleet_(fleet) {}
+    using Rounds::Rounds;
 
-    void start() { poll(); }
     // Effect: the round under way is given up, and so many more are judged. The one with
     // the number `burst_at`, from 1, is a burst; 0: none is.
     void judge(std::uint32_t rounds, std::uint32_t burst_at);
-    [[nodiscard]] bool done() const { return judged_ && rounds_left_ == 0 && steps_.empty(); }
-    [[nodiscard]] std::uint64_t rounds_passed() const { return passed_; }
 
 private:
-    // After `act` all probes must be answered, and `holds` must come true.
-    struct Step {
-        std::string what;
-        std::function<void()> act;
-        std::function<bool()> holds = [] { return true; };
-    };
-    void poll();
-    void begin_round();
-    void end_round();
-    void fail(const std::string& what);
+    void begin_round() override;
     Probe& probe();
     std::string topic();
-    std::uint8_t any_qos() { return static_cast<std::uint8_t>(world_.random.below(3)); }
 
     void order_round();
     void race_round();
@@ -47,17 +30,7 @@ private:
     void burst_round();
     void crew_round();
 
-    World& world_;
-    Fleet& fleet_;
-    std::vector<std::unique_ptr<Probe>> probes_;
-    std::deque<Step> steps_;
-    const char* invariant_ = "";
-    TimeUs acted_at_ = 0;  // 0: the first step has not acted yet
-    std::uint64_t names_ = 0;
-    std::uint64_t passed_ = 0;
-    std::uint32_t rounds_left_ = 0;
     std::uint32_t burst_left_ = 0;  // rounds behind the burst
-    bool judged_ = false;
 };
 
 }  // namespace causeway::sim

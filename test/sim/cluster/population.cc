@@ -17,7 +17,7 @@ mqtt::Version draw_version(Random& random) {
 
 DeviceOptions draw_publisher(Random& random, std::size_t i, std::size_t publishers) {
     DeviceOptions options;
-    options.name = "d/p" + std::to_string(i);
+    options.name = options.prefix = "d/p" + std::to_string(i);
     options.version = draw_version(random);
     options.persistent = random.chance(3, 4);
     options.will = random.chance(1, 2);
@@ -79,11 +79,10 @@ DeviceOptions draw_reader(Random& random, std::size_t publisher) {
     return options;
 }
 
-// The subscriber's copies compete with records for the way between sets, and may be evicted there.
+// The subscriber's copies compete with records for the way between sets.
 std::vector<DeviceOptions> draw_for_streams(Random& random) {
     constexpr std::size_t kPublishers = 3;
     std::vector<DeviceOptions> devices{draw_subscriber(random, 0)};
-    devices[0].persistent = false;
     for (std::size_t i = 0; i < kPublishers; ++i) {
         DeviceOptions& publisher = devices.emplace_back(draw_publisher(random, i, kPublishers));
         publisher.will = false;
@@ -96,6 +95,28 @@ std::vector<DeviceOptions> draw_for_streams(Random& random) {
 }
 
 }  // namespace
+
+void vary_as_fleet(Random& random, std::vector<DeviceOptions>& devices) {
+    const bool one_prefix = random.chance(1, 2);
+    for (DeviceOptions& device : devices) {
+        device.name = std::to_string(random.below(1000)) + device.name;
+        if (device.topics.empty()) {
+            continue;
+        }
+        device.flood = random.between(16, 48);
+        if (one_prefix) {
+            device.prefix = "d/p0/" + device.name;
+            for (std::string& one : device.topics) {
+                one.replace(0, one.rfind('/'), "d/p0");
+            }
+        }
+        // Its acknowledgements then share a socket with publishes that wait for a brake.
+        if (random.chance(1, 3)) {
+            device.filters = {{"d/+/t9", 1}};
+            device.receive_maximum = static_cast<std::uint16_t>(random.between(1, 8));
+        }
+    }
+}
 
 void vary_for_splits(Random& random, std::vector<DeviceOptions>& devices) {
     for (DeviceOptions& device : devices) {
@@ -112,9 +133,10 @@ void vary_for_splits(Random& random, std::vector<DeviceOptions>& devices) {
 void vary_for_covers(Random& random, std::vector<DeviceOptions>& devices) {
     for (DeviceOptions& device : devices) {
         device.steady = random.chance(2, 3);
-        if (device.topics.empty()) {
+        if (!device.filters.empty()) {
             device.version = mqtt::Version::k5;
-        } else if (random.chance(1, 2)) {
+        }
+        if (random.chance(1, 2)) {
             std::erase(device.qos, 2);  // which would soon take all its packet ids
         }
     }
@@ -140,9 +162,6 @@ std::vector<DeviceOptions> draw_devices(Random& random, Workload workload) {
         publisher.will_delay_s = 0;
         publisher.topics = {topic(0, 0)};
         publisher.act_every = subscriber.act_every = 600 * kMs;
-        if (workload == Workload::kShadows) {  // whose narrow ways between sets would evict copies
-            return {publisher};
-        }
         return {publisher, subscriber};
     }
     std::vector<DeviceOptions> devices;

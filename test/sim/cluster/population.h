@@ -16,11 +16,24 @@ inline constexpr std::string_view kQueueFilter = "d/+/t1";
 // will and one subscriber, so that many more seeds fit into the same time. A run of queues has
 // these two, and the apps of queue_apps.h. A run of rules is a full one with those of rule_state.h.
 // A broker run is a light one with the rounds of one_broker.h. A run of streams has three
-// publishers, a subscriber that is owed nothing, and the apps of stream_apps.h. A run of shadows
-// has the slow publisher, and the devices and apps of shadow_apps.h.
-enum class Workload : std::uint8_t { kFull, kLight, kQueues, kRules, kBroker, kStreams, kShadows };
+// publishers, a subscriber, and the apps of stream_apps.h. A run of shadows
+// is a light one with the devices and apps of shadow_apps.h. A run of floods is a light one with
+// the rounds of floods.h.
+enum class Workload : std::uint8_t {
+    kFull,
+    kLight,
+    kQueues,
+    kRules,
+    kBroker,
+    kStreams,
+    kShadows,
+    kFloods
+};
 
 std::vector<DeviceOptions> draw_devices(Random& random, Workload workload);
+// Effect: client ids say nothing of topics, which may all have one prefix. Publishers send floods,
+// and some of them also subscribe.
+void vary_as_fleet(Random& random, std::vector<DeviceOptions>& devices);
 // Effect: subscribers and some topics get other slots in each run, and a will that comes twice
 // shows.
 void vary_for_splits(Random& random, std::vector<DeviceOptions>& devices);

@@ -30,6 +30,7 @@ Probe& Probe::connect(const Login& login) {
         packet.will->topic = login.will_topic;
         packet.will->payload = "will";
         packet.will->qos = 1;
+        packet.will->retain = login.will_retain;
     }
     if (!login.device.empty()) {
         packet.user_name = login.device;
@@ -130,7 +131,8 @@ void Probe::on_closed(std::uint64_t) {
 
 void Probe::answer(mqtt::ReasonCode code) {
     --answers_due_;
-    broken_ = broken_ || mqtt::is_error(code);
+    refusals_ += mqtt::is_error(code) ? 1 : 0;
+    broken_ = broken_ || (refusals_ != 0 && !may_be_refused);
 }
 
 void Probe::take(const mqtt::Packet& packet) {

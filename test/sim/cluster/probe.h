@@ -1,4 +1,4 @@
-// A plain MQTT 5.0 client for the rounds of one_broker.h and for shadow_device.h. It writes several
+// A plain MQTT 5.0 client for the rounds of rounds.h and for shadow_device.h. It writes several
 // packets at once, waits for no answer, acknowledges what it gets, and never connects again by
 // itself.
 #pragma once
@@ -20,6 +20,7 @@ public:
         TimeUs read_delay = 0;
         std::string will_topic{};  // empty: no will. Its payload is "will".
         std::string device{};      // that it logs in as; empty: none
+        bool will_retain = false;
     };
     struct Got {
         std::string topic;
@@ -45,11 +46,13 @@ public:
     [[nodiscard]] bool answered() const { return answers_due_ == 0; }
     // It was refused something, or closed.
     [[nodiscard]] bool broken() const { return broken_; }
+    [[nodiscard]] std::size_t refusals() const { return refusals_; }
     [[nodiscard]] bool has(const std::string& payload) const;
     [[nodiscard]] bool connected() const { return socket_ != nullptr; }
     // Of the last packet that has one.
     [[nodiscard]] std::uint16_t packet_id() const { return packet_id_; }
     std::vector<Got> got;
+    bool may_be_refused = false;                         // A refusal does not make it broken().
     std::function<void(const mqtt::Packet&)> on_packet;  // null: nobody else is told
 
     void on_bytes(std::uint64_t connection, std::string_view bytes) override;
@@ -69,6 +72,7 @@ private:
     std::string unread_;
     std::uint16_t packet_id_ = 0;
     std::uint32_t answers_due_ = 0;
+    std::size_t refusals_ = 0;
     bool broken_ = false;
 };
 

@@ -9,6 +9,7 @@
 #include "core/state/tables.h"
 #include "test/sim/cluster/app.h"
 #include "test/sim/cluster/campuses.h"
+#include "test/sim/cluster/floods.h"
 #include "test/sim/cluster/one_broker.h"
 #include "test/sim/cluster/ordered_sender.h"
 #include "test/sim/cluster/outboxes.h"
@@ -75,6 +76,7 @@ private:
     void heal();
     void expect_leaders();
     void expect_one_broker();
+    void expect_floods();
     void expect_drained();
     void expect_streams();
     void expect_shadows();
@@ -97,7 +99,9 @@ private:
     QueueRule queue_rule_;
     RulesWithMemory with_memory_{queue_rule_};
     OverflowRule overflow_rule_;
-    Router& rules_ = options_.workload == Workload::kRules ? static_cast<Router&>(with_memory_)
+    WillRule will_rule_;
+    Router& rules_ = options_.workload == Workload::kFloods  ? static_cast<Router&>(will_rule_)
+                     : options_.workload == Workload::kRules ? static_cast<Router&>(with_memory_)
                      : options_.workload == Workload::kShadows
                          ? static_cast<Router&>(overflow_rule_)
                          : queue_rule_;
@@ -117,6 +121,7 @@ private:
     std::unique_ptr<StreamApps> stream_apps_;
     std::unique_ptr<ShadowApps> shadow_apps_;
     OneBroker one_broker_{world_, *this};
+    Floods floods_{founded_, *this, settings_};
     DeviceTotals device_totals_;
     RunTotals totals_;
 };
@@ -138,10 +143,14 @@ ClusterRun::ClusterRun(const RunOptions& options)
 
 void ClusterRun::make_devices() {
     std::vector<DeviceOptions> drawn = draw_devices(world_.random, options_.workload);
+    const bool as_fleet = world_.random.chance(1, 2);
+    if ((options_.splits || as_fleet) && options_.workload == Workload::kFull && !upgrade_) {
+        draw_crew(world_.random, drawn);
+    }
+    if (as_fleet) {
+        vary_as_fleet(world_.random, drawn);
+    }
     if (options_.splits) {
-        if (options_.workload == Workload::kFull && !upgrade_) {
-            draw_crew(world_.random, drawn);
-        }
         vary_for_splits(world_.random, drawn);
     }
     if (options_.covers) {
@@ -293,6 +302,7 @@ void ClusterRun::expect_settled() {
 // Streams that a gateway gave up amid the faults are declared dead first.
 void ClusterRun::expect_one_broker() {
     constexpr std::uint32_t kRounds = 24;
+    settings_.narrow = {};  // A full way may refuse, and these rounds are about what is accepted.
     world_.run_until(world_.now() + 2 * kSecond);
     if (options_.splits) {  // The rounds are judged across a split, which may close no client.
         at_->people.grow_by_one();
@@ -312,6 +322,15 @@ void ClusterRun::expect_one_broker() {
     if (options_.splits) {
         expect_settled();
     }
+}
+
+void ClusterRun::expect_floods() {
+    expect_quiet();
+    world_.run_until(world_.now() + 2 * kSecond);
+    floods_.judge(8);
+    floods_.start();
+    expect("INV-liveness", 10 * kQuietWithin,
+           [this] { return floods_.done() ? "" : "the rounds do not end"; });
 }
 
 void ClusterRun::expect_drained() {
@@ -535,16 +554,7 @@ void ClusterRun::check_history() {
     totals_.delivered = report.totals.delivered;
     totals_.redelivered = report.totals.redelivered;
     totals_.owed = report.totals.owed;
-    std::uint64_t evicted = 0;
-    for (const GroupId id : stream_apps_ ? sets() : std::vector<GroupId>{}) {
-        evicted += voters(id).front()->machine(id).statistics().counters.peer_evicted;
-    }
     for (const Violation& violation : report.violations) {
-        // If a subscriber's copy was evicted between sets, its publisher's repeat comes late.
-        if (violation.rule == Rule::kOrder && evicted != 0) {
-            --evicted;
-            continue;
-        }
         // Levels before kLevelOfRefusalOrder do not remember a refusal that a 5.0 client missed.
         if (violation.rule == Rule::kOrder && upgrade_ && at_->faults.totals.full_disks != 0 &&
             speaks_5(violation.publisher)) {
@@ -576,6 +586,7 @@ void ClusterRun::check_shadow_history() {
 void ClusterRun::collect(RunTotals& totals) {
     totals.runs = 1;
     totals.events = world_.events();
+    totals.relayed = at_->network.relayed();
     totals.log = at_->checker.totals;
     totals.devices = device_totals_;
     totals.faults = at_->faults.totals;
@@ -676,6 +687,9 @@ void ClusterRun::expect_campuses() {
 }
 
 void ClusterRun::judge() {
+    if (world_.failure.empty() && options_.workload == Workload::kFloods) {
+        expect_floods();
+    }
     if (world_.failure.empty() && options_.workload == Workload::kBroker) {
         expect_one_broker();
     }
@@ -690,6 +704,9 @@ void ClusterRun::judge() {
     }
     if (world_.failure.empty()) {
         expect_quiet();
+        expect("INV-nothing-evicted", 0,
+               [this] { return eviction(at_->nodes, queue_apps_ != nullptr); });
+        expect("INV-brake", 3 * kSecond, [this] { return shut_brake(at_->nodes); });
     }
     if (world_.failure.empty()) {
         expect_equal();
@@ -744,7 +761,8 @@ RunResult ClusterRun::run() {
     result.totals = totals_;
     std::ostringstream text;
     text << settings_.founders << " founders, " << settings_.sets << " sets, " << devices_.size()
-         << " devices, " << settings_.bounds.text();
+         << " devices, " << settings_.bounds.text() << ", ways "
+         << settings_.narrow.peer_messages_max << " or " << settings_.narrow.peer_bytes_max;
     result.settings = text.str();
     result.trace.assign(world_.trace.begin(), world_.trace.end());
     return result;

@@ -41,7 +41,7 @@ void draw_shadows(Random& random, NodeSettings& settings) {
     settings.limits.features_of = [](std::string_view) { return shadow::Features{true, true}; };
     settings.queue_messages_max = OverflowRule::kQueueMessagesMax;
     if (random.chance(1, 2)) {
-        settings.peer_messages_max = random.between(4, 16);
+        settings.narrow.peer_messages_max = random.between(4, 16);
     }
 }
 
@@ -60,8 +60,23 @@ void draw_streams(Random& random, NodeSettings& settings) {
         settings.streams_bytes_max = random.between(20'000, 80'000) / settings.sets;
     }
     if (random.chance(1, 2)) {
-        settings.peer_messages_max = random.between(6, 24);
+        settings.narrow.peer_messages_max = random.between(6, 24);
     }
+}
+
+// The bytes leave each way room for the largest message.
+void draw_ways(Random& random, NodeSettings& settings) {
+    if (random.chance(1, 4)) {
+        settings.narrow.peer_messages_max = random.between(8, 64);
+    } else if (random.chance(1, 3)) {
+        settings.narrow.peer_bytes_max =
+            random.between(4, 16) * (settings.bounds.payloads.bytes_max() + 512);
+    }
+}
+
+void draw_floods(Random& random, NodeSettings& settings) {
+    settings.sets = static_cast<std::uint32_t>(random.between(2, 4));
+    settings.bounds.exchange.mark_items = random.between(2, 24);
 }
 
 }  // namespace
@@ -70,7 +85,8 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     const bool light = options.workload == Workload::kLight;
     NodeSettings settings;
     settings.founders = random.chance(1, 8) ? 1 : 3;
-    const bool broker = options.workload == Workload::kBroker;
+    const bool broker =
+        options.workload == Workload::kBroker || options.workload == Workload::kFloods;
     settings.sets = static_cast<std::uint32_t>(1 + random.below(light ? 2 : broker ? 4 : 3));
     const bool shadows = options.workload == Workload::kShadows;
     settings.bounds =
@@ -93,6 +109,13 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     // The rule's queue is often full then, and apply refuses some messages of a run.
     if (options.seed % 4 == 1 && options.workload == Workload::kFull) {
         settings.queue_messages_max = random.between(4, 16);
+    }
+    draw_ways(random, settings);
+    if (options.workload == Workload::kRules) {
+        settings.run_growth_max = 24;
+    }
+    if (options.workload == Workload::kFloods) {
+        draw_floods(random, settings);
     }
     if (options.workload == Workload::kStreams) {
         draw_streams(random, settings);

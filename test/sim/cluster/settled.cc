@@ -112,6 +112,46 @@ std::string unsettled(const Surroundings& around, const Faults::Nodes& nodes) {
     return misplaced(truth, around.checker);
 }
 
+std::string shut_brake(const Faults::Nodes& nodes) {
+    for (SimNode* node : nodes) {
+        if (!node->alive()) {
+            continue;
+        }
+        const node::Streams& streams = node->gateway()->streams();
+        if (std::ranges::any_of(node->sets(), &node::SetReplica::braked) ||
+            std::ranges::any_of(streams.sets(),
+                                [&](GroupId set) { return streams.is_braked(set); })) {
+            return absl::StrCat("node ", node->id().value(), " still brakes publishers");
+        }
+    }
+    return "";
+}
+
+// Older levels and low disks may drop, but no run has them meet a limit at which they would.
+std::string eviction(const Faults::Nodes& nodes, bool purge) {
+    for (SimNode* node : nodes) {
+        if (!node->alive()) {
+            continue;
+        }
+        for (const node::SetReplica* set : node->sets()) {
+            const state::Counters counted = node->machine(set->id()).statistics().counters;
+            for (const auto& [count, what] :
+                 {std::pair(counted.peer_evicted, "items for other sets"),
+                  std::pair(counted.inbox_evicted, "messages of inboxes"),
+                  std::pair(counted.retained_evicted, "retained messages"),
+                  std::pair(counted.events_dropped, "events"),
+                  std::pair(purge ? 0 : counted.queue_evicted, "messages for queues"),
+                  std::pair(counted.sink_evicted, "deliveries to sinks")}) {
+                if (count != 0) {
+                    return absl::StrCat("set ", set->id().value(), " has dropped ", count, " ",
+                                        what);
+                }
+            }
+        }
+    }
+    return "";
+}
+
 std::string describe_replicas(const Surroundings& around, const Faults::Nodes& nodes) {
     std::string text;
     for (SimNode* node : nodes) {

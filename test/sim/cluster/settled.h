@@ -18,5 +18,10 @@ std::string unsettled(const Surroundings& around, const Faults::Nodes& nodes);
 
 // A line for each node and replica, for whoever has to find out why.
 std::string describe_replicas(const Surroundings& around, const Faults::Nodes& nodes);
+// A leader or a gateway that brakes publishers. Empty: there is none.
+std::string shut_brake(const Faults::Nodes& nodes);
+// What a set has dropped although it was acknowledged. Empty: nothing. Queues are left out where
+// apps `purge` them, which is counted alike. Their own history is judged then.
+std::string eviction(const Faults::Nodes& nodes, bool purge);
 
 }  // namespace causeway::sim

@@ -12,6 +12,9 @@ void SlowWays::sending(const wire::Frame& frame, const Bounds& bounds) {
         count_if(commands->frames.size() >= bounds.streams.frame_bytes, SlowWay::kFrameFull);
     } else if (const auto* items = std::get_if<wire::PeerItems>(&frame)) {
         count_if(items->items.size() >= bounds.exchange.batch_bytes, SlowWay::kExchangeBatchFull);
+        count_if(items->ahead, SlowWay::kFrameAhead);
+    } else if (const auto* ack = std::get_if<wire::PeerItemsAck>(&frame)) {
+        count_if(ack->behind, SlowWay::kFeederBraked);
     } else if (const auto* chunk = std::get_if<wire::SnapshotChunk>(&frame)) {
         count_if(chunk->number != 0, chunk->group == control::kControlGroup
                                          ? SlowWay::kControlSnapshotInPieces

@@ -36,10 +36,13 @@ enum class SlowWay : std::uint8_t {
     kStreamWindowFull,
     kFrameFull,
     kExchangeBatchFull,
+    kFrameAhead,
+    kBraked,
+    kFeederBraked,
     kUnloggedFromPeerDropped,
 };
 
-inline constexpr std::array<std::string_view, 20> kSlowWayNames{
+inline constexpr std::array<std::string_view, 23> kSlowWayNames{
     "reads behind the cache",
     "appends from the disk",
     "of those cut at a limit",
@@ -59,6 +62,9 @@ inline constexpr std::array<std::string_view, 20> kSlowWayNames{
     "full stream windows",
     "full frames of commands",
     "full batches between sets",
+    "batches sent ahead",
+    "replicas that have braked",
+    "requests that another set brake",
     "frames of QoS 0 dropped between sets",
 };
 static_assert(kSlowWayNames.size() ==

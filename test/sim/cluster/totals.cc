@@ -111,7 +111,8 @@ std::string RunTotals::text() const {
         << control.removals << " removals, " << control.voters_added << " voters added, "
         << control.voters_removed << " removed, " << control.replicas_erased << " replicas erased ("
         << faults.crashes_in_erasure << " crashes in it), " << control.rule_versions
-        << " rule versions, " << control.level_rises << " level rises\n";
+        << " rule versions, " << control.level_rises << " level rises, " << relayed
+        << " relayed links, " << devices.floods << " floods\n";
     for (std::size_t i = 0; i < kSlowWayNames.size(); ++i) {
         out << (i == 0 ? "slow ways: " : ", ") << nodes.slow_ways.taken[i] << " "
             << kSlowWayNames[i];
@@ -177,6 +178,10 @@ std::string RunTotals::too_few(Workload workload) const {
             }
         }
     }
+    if (workload == Workload::kFloods) {
+        at_least("brakes", nodes.slow_ways.taken[static_cast<std::size_t>(SlowWay::kBraked)], 100);
+        return out.str();
+    }
     if (workload == Workload::kBroker) {
         at_least("rounds judged as of one broker", broker_rounds, 2'000);
         return out.str();
@@ -234,6 +239,8 @@ std::string RunTotals::too_few(Workload workload) const {
     if (runs < 100) {
         return out.str();
     }
+    at_least("floods", devices.floods, 100);
+    at_least("relayed links", relayed, 20);
     at_least("programs put back", faults.programs_put_back, 5);
     at_least("crashes in a transfer", faults.crashes_in_transfer, 5);
     at_least("crashes around an install", faults.crashes_in_install, 5);
