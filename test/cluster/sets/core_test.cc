@@ -109,6 +109,7 @@ TEST_F(CoreTest, ASetKeepsToTheOldestProgramOfItsReplicas) {
         return state_->machine().limits();
     };
     lane->view().limits.all_inboxes_bytes_max = kAll;
+    lane->view().level = kLevelOfBackpressure - 1;
     core->on_peer_up(NodeId(2), 2, 1, 0);
     learner_ = NodeId(2);
     lead_the_set();
@@ -120,10 +121,10 @@ TEST_F(CoreTest, ASetKeepsToTheOldestProgramOfItsReplicas) {
     core->on_peer_down(NodeId(2));
     EXPECT_EQ(limits().level, 0U) << "nobody knows with what program it comes back";
     core->on_peer_up(NodeId(2), 2, 2);
-    EXPECT_EQ(limits().level, kLevel);
+    EXPECT_EQ(limits().level, lane->view().level);
     EXPECT_EQ(limits().all_inboxes_bytes_max, kAll);
     core->on_peer_down(NodeId(2));
-    EXPECT_EQ(limits().level, kLevel);
+    EXPECT_EQ(limits().level, lane->view().level);
 }
 
 // Other sets would go on sending it records, which it cannot refuse.
@@ -167,7 +168,17 @@ TEST_F(CoreTest, WhoComesBackWithAnOlderProgramIsToldNothing) {
 }
 
 // It was proposed to all when all knew it: what is logged behind it must not take it back.
+TEST_F(CoreTest, ASetStopsEvictingWithoutWaitingForAReplicaThatIsAway) {
+    core->on_peer_up(NodeId(2), 2, 1);
+    learner_ = NodeId(3);
+    lead_the_set();
+    ping(2, 0);
+    run(3 * kSecondMs);
+    EXPECT_EQ(state_->machine().limits().level, kLevel);
+}
+
 TEST_F(CoreTest, ALevelThatIsProposedStaysWhoeverLeavesBeforeItIsApplied) {
+    lane->view().level = kLevelOfBackpressure - 1;
     core->on_peer_up(NodeId(2), 2, 1, 0);
     learner_ = NodeId(2);
     lead_the_set();
@@ -182,7 +193,7 @@ TEST_F(CoreTest, ALevelThatIsProposedStaysWhoeverLeavesBeforeItIsApplied) {
     run(kSecondMs);
     log_hangs_ = false;
     run(kSecondMs);
-    EXPECT_EQ(state_->machine().limits().level, kLevel);
+    EXPECT_EQ(state_->machine().limits().level, lane->view().level);
 }
 
 // A leader that could not hand over serves again in its term, and what it proposed before is
