@@ -23,7 +23,8 @@ struct LossWords {
 constexpr std::array<LossWords, kLossCauses> kLossWords{{
     {"inbox_full", "message", "for the client", "the inbox was full",
      "Let the client acknowledge faster, or end its session. Or give inboxes more room, with a "
-     "larger disk or limits.inbox_bytes_max and limits.inbox_messages_max."},
+     "larger disk or limits.all_inboxes_bytes_max, and raise limits.inbox_bytes_max and "
+     "limits.inbox_messages_max if you have set them."},
     {"way_full", "message", "for the set", "the way between two sets was full",
      "Bring the receiving set back, and see that the sending set has disk space. `causeway cluster "
      "status` shows both."},
