@@ -131,6 +131,8 @@ void SetState::hand_out_outputs(Index index, std::string_view entry) {
     if (!outputs_.losses.empty()) {
         news_.losses.add(std::exchange(outputs_.losses, {}));
     }
+    const std::uint64_t gave_way = std::exchange(outputs_.unlogged_dropped, 0);
+    news_.unlogged_dropped += serving_ ? gave_way : 0;
     outputs_.opened.clear();
     news_.late_messages += std::exchange(outputs_.late_messages, 0);
     outputs_.closed.clear();

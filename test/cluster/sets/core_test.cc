@@ -167,7 +167,6 @@ TEST_F(CoreTest, WhoComesBackWithAnOlderProgramIsToldNothing) {
     EXPECT_TRUE(lane->find_set(kSet)->serving());
 }
 
-// It was proposed to all when all knew it: what is logged behind it must not take it back.
 TEST_F(CoreTest, ASetStopsEvictingWithoutWaitingForAReplicaThatIsAway) {
     core->on_peer_up(NodeId(2), 2, 1);
     learner_ = NodeId(3);
@@ -177,6 +176,7 @@ TEST_F(CoreTest, ASetStopsEvictingWithoutWaitingForAReplicaThatIsAway) {
     EXPECT_EQ(state_->machine().limits().level, kLevel);
 }
 
+// It was proposed to all when all knew it: what is logged behind it must not take it back.
 TEST_F(CoreTest, ALevelThatIsProposedStaysWhoeverLeavesBeforeItIsApplied) {
     lane->view().level = kLevelOfBackpressure - 1;
     core->on_peer_up(NodeId(2), 2, 1, 0);
