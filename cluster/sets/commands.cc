@@ -541,9 +541,8 @@ void SetReplica::propose_limits() {
     wanted.events = view_.router.events();
     wanted.level = std::max(applied_limits_.level, proposed_level_);
     const std::uint32_t in_force = CAUSEWAY_BUG(kRiseBeforeTheCluster) ? kLevel : view_.level;
-    // Rules make records as soon as the cluster has the level, so their set cannot wait for a
-    // replica that is away. Nor can a set that would go on evicting what it has acknowledged. No
-    // program that is too old can come back by then.
+    // A set does not wait for a replica that is away if it would go on evicting, or if rules make
+    // records, as they do once the cluster has the level. No older program can come back by then.
     const bool needed = view_.level >= kLevelOfBackpressure ||
                         (view_.level >= kLevelOfStreaming && view_.router.has_streams());
     if (wanted.level < in_force && (needed || all_know(in_force))) {

@@ -98,11 +98,13 @@ void SetReplica::propose_items(NodeId from, const wire::PeerItems& items) {
     if (!arrivals_.is_due(items)) {
         return;
     }
-    const std::uint64_t seq = next_seq_++;
-    const bool feed = arrivals_.take_items(items, seq, now());
-    waiting_[seq] = [this, from, set = items.from, feed](const CommandResult& result) {
-        ways_.acknowledge(from, set, ByteReader(result.detail).varint(), feed);
+    const auto number_part = [&](bool feed) {
+        waiting_[next_seq_] = [this, from, set = items.from, feed](const CommandResult& result) {
+            ways_.acknowledge(from, set, ByteReader(result.detail).varint(), feed);
+        };
+        return next_seq_++;
     };
+    arrivals_.take_items(items, number_part, now());
 }
 
 // In frames of about ExchangeLimits::batch_bytes. What a link has no room for is dropped: a full

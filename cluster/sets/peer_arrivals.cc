@@ -94,7 +94,7 @@ bool PeerArrivals::is_due(const wire::PeerItems& items) {
 
 // Nothing else is put into the entry meanwhile, so a part can be added to it after its items were
 // noted.
-bool PeerArrivals::take_items(const wire::PeerItems& items, std::uint64_t seq, SetMs now) {
+void PeerArrivals::take_items(const wire::PeerItems& items, NumberPart number_part, SetMs now) {
     Sender& sender = senders_[items.from];
     std::string* entry = &replica_.open_entry(now);
     PeerItems part{items.from, items.first, items.items};
@@ -116,7 +116,8 @@ bool PeerArrivals::take_items(const wire::PeerItems& items, std::uint64_t seq, S
         if (PeerItem item; n > sender.proposed && decode(bytes, item)) {
             const UnloggedOrder::Key client = UnloggedOrder::key_of(item.client_id);
             if (order_.waits_for_last_entry(client) || replica_.entry_is_costly()) {
-                add_part(part.items.size() - left, 0);
+                add_part(part.items.size() - left,
+                         part.items.size() == left ? 0 : number_part(feed));
                 part.first = next;
                 replica_.close_entry();
                 entry = &replica_.open_entry(now);
@@ -129,8 +130,7 @@ bool PeerArrivals::take_items(const wire::PeerItems& items, std::uint64_t seq, S
         release(sender, n);
         next = n + 1;
     }
-    add_part(part.items.size(), seq);
-    return feed;
+    add_part(part.items.size(), number_part(feed));
 }
 
 }  // namespace causeway::node

@@ -10,6 +10,8 @@
 #include <string>
 #include <string_view>
 
+#include <absl/functional/function_ref.h>
+
 #include "cluster/sets/publish_costs.h"
 #include "cluster/sets/unlogged_order.h"
 #include "cluster/wire/frames.h"
@@ -31,9 +33,11 @@ public:
     // False: the frame was sent ahead, and comes behind a lost one or has nothing new. It needs no
     // answer, since a sender that hears nothing goes back to a single frame.
     [[nodiscard]] bool is_due(const wire::PeerItems& items);
-    // Effect: proposes them. The result for the last of them has the number `seq`. Returns whether
-    // any of them may lead to items for further sets.
-    bool take_items(const wire::PeerItems& items, std::uint64_t seq, SetMs now);
+    // Effect: proposes them. Each part is answered, so that a set which takes long for a frame does
+    // not seem to be away. `number_part` gives the number for a part's result, and is told whether
+    // any item so far may lead to items for further sets.
+    using NumberPart = absl::FunctionRef<std::uint64_t(bool feed)>;
+    void take_items(const wire::PeerItems& items, NumberPart number_part, SetMs now);
 
     [[nodiscard]] std::size_t waiting_bytes() const { return waiting_bytes_; }
 

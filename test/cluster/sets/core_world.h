@@ -195,6 +195,7 @@ protected:
             to_voter_.push_back(raft->message);
             ++heard_by_voter_;
         }
+        acks_sent_ += std::holds_alternative<wire::PeerItemsAck>(frame) ? 1 : 0;
         if (const auto* items = std::get_if<wire::PeerItems>(&frame)) {
             items_sent_.push_back(items->items.size());
             to_other_.push_back(*items);
@@ -239,6 +240,7 @@ protected:
     std::vector<replica::Work> work_;
     int unlogged_taken_ = 0;
     int quiet_steps_ = 0;
+    int acks_sent_ = 0;
     std::vector<CommandKind> applied_;
     std::size_t longest_work_ = 0;  // the most commands that apply was given at once
     StreamId stream_ = 0;

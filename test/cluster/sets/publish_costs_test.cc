@@ -105,6 +105,7 @@ TEST_F(WideTopic, ItemsOfAnotherSet) {
     wire::Frame frame = wire::PeerItems{kOther, kSet, 1, items, Term(5)};
     core->on_frame(NodeId(2), frame);
     expect_bounded_entries();
+    EXPECT_GT(acks_sent_, 1) << "the sender hears of progress within the frame";
 }
 
 TEST_F(WideTopic, OtherTopicsStillShareOneEntry) {
