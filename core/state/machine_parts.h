@@ -69,8 +69,9 @@ struct Machine::Parts {
     StreamService stream_service{context, peers};
     Covering covering{context, peers};
     ShadowService shadows{context, {items, queues, peers, retained, sessions}};
-    Shortages shortages{
-        context, {peers, queues, stream_service, sessions.table, sessions.store, sessions.users}};
+    Shortages shortages{context,
+                        {peers, queues, stream_service, sessions.table, sessions.store,
+                         sessions.users, sessions.groups, sessions.fanout}};
     Publisher publisher;
     HandBack hand_back{
         context, {peers, covering, publisher, queue_service, sessions.table, fences, retained}};

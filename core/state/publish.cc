@@ -52,14 +52,9 @@ streaming::MqttRecord Publisher::record_of(const RouteOutput& output, const Orig
 }
 
 std::string Publisher::shortage_for(const Publish& command) const {
-    const auto lack = [this](const Outgoing& message) {
-        const bool copied = message.qos != 0 && context_.layout.owns(message.topic);
-        const GroupId full = copied ? fanout_.full_way(message.topic) : GroupId();
-        return full ? "the way to set " + std::to_string(full.value()) : shortages_.lack(message);
-    };
     Outgoing message = qos0_message_of(command, 0);
     message.qos = command.outputs_only ? 0 : command.qos;
-    std::string full = command.cover == 0 ? lack(message) : "";
+    std::string full = command.cover == 0 ? shortages_.lack(message) : "";
     ByteReader in(command.outputs);
     for (RouteOutput output; full.empty() && next_route_output(in, output);) {
         if (output.kind == RouteKind::kRepublish) {
@@ -67,7 +62,7 @@ std::string Publisher::shortage_for(const Publish& command) const {
             message.body = output.body;
             message.qos = output.qos;
             message.retain = output.retain;
-            full = lack(message);
+            full = shortages_.lack(message);
         } else if (output.kind == RouteKind::kObservation) {
             full = shortages_.lack(output, command.rule_version);
         }

@@ -28,6 +28,27 @@ bool would_receive(const FullInbox& inbox, std::string_view topic) {
     return false;
 }
 
+// Another member is connected, and so takes what would go to this one.
+bool has_stand_in(const Group* group, const Session& session) {
+    return group != nullptr && !session.attached &&
+           std::ranges::any_of(group->members, [](const Member& member) {
+               return member.session != nullptr
+                          ? member.session->attached
+                          : member.presence && member.presence->connected != 0;
+           });
+}
+
+// A republish is named by its QoS as a digit, then `r` if it stores a retained message or else `-`,
+// and then its topic.
+std::string target_name(const RouteOutput& output) {
+    std::string name;
+    if (output.kind == RouteKind::kRepublish) {
+        name += static_cast<char>('0' + output.qos);
+        name += output.retain && !parse_body(output.body).payload.empty() ? 'r' : '-';
+    }
+    return name.append(output.target);
+}
+
 }  // namespace
 
 bool Shortages::load() {
@@ -60,7 +81,18 @@ void Shortages::begin_anew() {
     store();
 }
 
+const Shortage& Shortages::of_owner(std::string_view key) const {
+    return context_.layout.owns(key) ? row_.own : row_.of(context_.layout.owner(key));
+}
+
 bool Shortages::has_room(RouteKind kind, std::string_view name) const {
+    if (kind == RouteKind::kRepublish && name.size() > 2) {
+        Outgoing message;
+        message.topic = name.substr(2);
+        message.qos = static_cast<std::uint8_t>(name[0] - '0');
+        return !row_.any() ||
+               (lack(message).empty() && !(name[1] == 'r' && of_owner(message.topic).retained));
+    }
     if (kind == RouteKind::kStream) {
         return uses_.streams.has_room(name);
     }
@@ -73,12 +105,16 @@ void Shortages::note_outputs(std::string_view recall, const SelfPublish& command
     ByteReader in(command.outputs);
     for (RouteOutput output; next_route_output(in, output);) {
         keyed::Recall read;
-        if (has_room(output.kind, output.target) || !decode(recall, read)) {
+        std::string name = target_name(output);
+        if (has_room(output.kind, name) || !decode(recall, read)) {
             continue;
         }
-        FullTarget full{read.name.rule, command.rule_version, output.kind,
-                        std::string(output.target)};
-        if (std::ranges::find(targets, full) == targets.end()) {
+        FullTarget full{read.name.rule, command.rule_version, output.kind, std::move(name)};
+        // One full target is enough to refuse for a rule, which may have a topic for each device.
+        const auto same_rule = [&full](const FullTarget& one) {
+            return one.rule == full.rule && one.rule_version == full.rule_version;
+        };
+        if (std::ranges::none_of(targets, same_rule)) {
             if (targets.size() == kFullTargetsMax) {
                 targets.erase(targets.begin());
             }
@@ -94,7 +130,8 @@ FullInbox Shortages::describe(const Session& session) const {
         if (full.filters.size() >= kFullInboxFilterBytesMax) {
             break;
         }
-        if (const auto shared = parse_shared_filter(held.filter); held.qos != 0) {
+        if (const auto shared = parse_shared_filter(held.filter);
+            held.qos != 0 && !(shared && has_stand_in(uses_.groups.find(held.filter), session))) {
             ByteWriter(full.filters).string(shared ? shared->filter : held.filter);
         }
     }
@@ -136,11 +173,11 @@ void Shortages::end_entry() {
     set_flag(own.ways, uses_.peers.any_is_full(own.ways));
     set_flag(own.retained, meta.retained_messages > meta.limits.retained_messages_max ||
                                meta.retained_bytes > meta.limits.retained_bytes_max);
-    const auto is_over = [this](const FullTarget& one) { return has_room(one.kind, one.name); };
-    changed_ = std::erase_if(own.targets, is_over) != 0 || changed_;
     if (!own.inboxes.empty() || !context_.filled_inboxes.empty()) {
         review_inboxes();
     }
+    const auto is_over = [this](const FullTarget& one) { return has_room(one.kind, one.name); };
+    changed_ = std::erase_if(own.targets, is_over) != 0 || changed_;
     const std::vector<GroupId>& others = context_.layout.others();
     if (!std::exchange(changed_, false) && (own.empty() || row_.sets_told == others.size())) {
         return;
@@ -167,6 +204,8 @@ std::string Shortages::lack(const Outgoing& message) const {
             !parse_body(message.body).payload.empty()) {
             return "the table of retained messages";
         }
+    } else if (const GroupId set = uses_.fanout.full_way(message.topic); set && message.qos != 0) {
+        return "the way to set " + std::to_string(set.value());
     }
     const auto refuses = [&](const Shortage& shortage) {
         return std::ranges::any_of(shortage.inboxes, [&](const FullInbox& inbox) {
@@ -180,16 +219,14 @@ std::string Shortages::lack(const Outgoing& message) const {
 
 // Another version of the rules may have mended the rule, so it gets its own try.
 std::string Shortages::lack(const RouteOutput& observation, std::uint64_t rule_version) const {
-    const Shortage& there = context_.layout.owns(observation.target)
-                                ? row_.own
-                                : row_.of(context_.layout.owner(observation.target));
+    const Shortage& there = of_owner(observation.target);
     keyed::Observation read;
     if (there.targets.empty() || !decode(observation.body, read)) {
         return {};
     }
     for (const FullTarget& full : there.targets) {
         if (full.rule == read.name.rule && full.rule_version == rule_version) {
-            return "the target " + full.name + " of the rule " + full.rule;
+            return "a target of the rule " + full.rule;
         }
     }
     return {};

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "core/state/context.h"
+#include "core/state/fanout.h"
 #include "core/state/inbox_store.h"
 #include "core/state/outgoing.h"
 #include "core/state/partition/service.h"
@@ -29,6 +30,8 @@ public:
         SessionTable& table;
         const InboxStore& inboxes;
         const Users& users;
+        Groups& groups;
+        Fanout& fanout;
     };
     Shortages(Context& context, const Uses& uses)
         : context_(context), row_(context.shortages), uses_(uses) {}
@@ -52,6 +55,7 @@ public:
                                    std::uint64_t rule_version) const;
 
 private:
+    [[nodiscard]] const Shortage& of_owner(std::string_view key) const;
     [[nodiscard]] bool has_room(RouteKind kind, std::string_view name) const;
     [[nodiscard]] FullInbox describe(const Session& session) const;
     void review_inboxes();

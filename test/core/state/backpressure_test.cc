@@ -25,6 +25,20 @@ protected:
         sets.pump();
         return epoch;
     }
+    std::uint64_t subscribe_refusing(const std::string& filter) {
+        limits.inbox_messages_max = 2;
+        sets.limits(limits);
+        Open open;
+        open.client_id = in_b;
+        open.nonce = ++nonce;
+        open.session_expiry_interval_s = 3600;
+        open.opener.device = in_b;
+        open.opener.refuse_when_full = true;
+        const std::uint64_t epoch = b.open(sets.stream(2), open).epoch;
+        sets.subscribe(in_b, epoch, filter);
+        sets.pump();
+        return epoch;
+    }
     // Returns how many were accepted before the first refusal, at most 100.
     std::uint64_t fill(const std::string& topic) {
         std::uint64_t accepted = 0;
@@ -72,7 +86,9 @@ protected:
     void run_rules(RouteKind kind) {
         sets.pump();
         std::string outputs;
-        append_route_output({kind, "target", {}, body, 0, 0, false, {}}, outputs);
+        RouteOutput output{kind, "target", {}, body, 0, 0, false, {}};
+        output.qos = 1;
+        append_route_output(output, outputs);
         for (const SelfItem& item : a.machine().read_self(0, ~std::uint64_t{0})) {
             a.run(0, SelfPublish{item.n, outputs, 7});
         }
@@ -201,16 +217,7 @@ TEST_P(Backpressure, OutputsOfWillsExceedAnOutboxDownToTheDisksReserve) {
 }
 
 TEST_P(Backpressure, AnInboxThatRefusesDropsNothing) {
-    limits.inbox_messages_max = 2;
-    sets.limits(limits);
-    Open open;
-    open.client_id = in_b;
-    open.nonce = 1;
-    open.opener.device = in_b;
-    open.opener.refuse_when_full = true;
-    const std::uint64_t epoch = b.open(sets.stream(2), open).epoch;
-    sets.subscribe(in_b, epoch, "+/+/up");
-    sets.pump();
+    const std::uint64_t epoch = subscribe_refusing("+/+/up");
     for (int i = 0; i < 4; ++i) {
         EXPECT_EQ(a.publish(in_a + "/up", "x"), kOk);
     }
@@ -223,6 +230,30 @@ TEST_P(Backpressure, AnInboxThatRefusesDropsNothing) {
     b.ack(sets.stream(2), {{epoch, 1, 4}});
     sets.pump();
     EXPECT_EQ(a.publish(in_a + "/up", "x"), kOk);
+}
+
+TEST_P(Backpressure, ARuleWithMemoryIsRefusedWhileItsRepublishWouldBe) {
+    const std::uint64_t epoch = subscribe_refusing("target");
+    for (int i = 0; i < 3; ++i) {
+        EXPECT_EQ(observe("door"), kOk);
+        run_rules(RouteKind::kRepublish);
+    }
+    EXPECT_EQ(observe("door"), kRefused);
+    b.ack(sets.stream(2), {{epoch, 1, 3}});
+    sets.pump();
+    EXPECT_EQ(observe("door"), kOk);
+}
+
+TEST_P(Backpressure, AFullMemberThatIsAwayRefusesOnlyWithoutAnother) {
+    const std::uint64_t epoch = subscribe_refusing(in_b);
+    sets.subscribe(in_b, epoch, "$share/g/" + in_a);
+    b.close(sets.stream(2), epoch);
+    b.publish(in_b, "1");
+    b.publish(in_b, "2");
+    sets.pump();
+    EXPECT_EQ(a.publish(in_a, "x"), kRefused);
+    subscribe(in_c, "$share/g/" + in_a);
+    EXPECT_EQ(a.publish(in_a, "x"), kOk);
 }
 
 TEST_P(Backpressure, AStartFindsWillsWithoutReadingTheBacklog) {
