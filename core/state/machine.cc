@@ -235,6 +235,9 @@ ResultCode Machine::Parts::set_limits(const StateLimits& limits) {
     const bool risen = context.since(kLevelOfQueues);
     const bool one_broker = context.since(kLevelOfOneBroker);
     context.meta.limits = limits;
+    if (!context.since(kLevelOfBackpressure)) {
+        context.meta.losses = {};  // The row has no place for them, and memory must agree with it.
+    }
     if (!one_broker && context.since(kLevelOfOneBroker) && sessions.groups.after({}) != nullptr) {
         exchange.fit();  // shared subscriptions reach all sets from now on, and know what waits
     }

@@ -118,7 +118,13 @@ TEST(Codec, EveryCutIsRefused) {
 TEST(Codec, WhatALaterVersionAddedIsIgnored) {
     Frames frames(32);
     for (std::size_t kind = 0; kind < std::variant_size_v<Frame>; ++kind) {
-        const Frame frame = frames.make(kind);
+        Frame frame = frames.make(kind);
+        // A later version writes all optional fields in front of its own.
+        if (auto* items = std::get_if<PeerItems>(&frame)) {
+            items->ahead = true;
+        } else if (auto* ack = std::get_if<PeerItemsAck>(&frame)) {
+            ack->behind = true;
+        }
         const Encoded whole = encoded(frame);
         const auto longer = SharedBytes::copy(std::string(whole.body.view()) + "new fields");
         const auto back = decode(whole.type, longer);

@@ -315,12 +315,12 @@ TEST_P(RecordStream, AFullSetHasAllSetsRefuseButTakesWhatIsOnItsWay) {
     EXPECT_THAT(records(), ElementsAre("1:on its way", "2:b"));
 }
 
-TEST_P(RecordStream, RecordsTakeHalfOfTheWayToAnotherSet) {
+TEST_P(RecordStream, RecordsAreRefusedWhenTheWayToAnotherSetIsFull) {
     limit({.peer_messages_max = 10});
     define();
     sets.pump();
-    for (int i = 0; i < 10; ++i) {
-        EXPECT_EQ(route(2, 0, "a"), i <= 5 ? ResultCode::kOk : ResultCode::kQuotaExceeded);
+    for (int i = 0; i < 12; ++i) {
+        EXPECT_EQ(route(2, 0, "a"), i < 10 ? ResultCode::kOk : ResultCode::kQuotaExceeded);
     }
 }
 

@@ -218,9 +218,9 @@ TEST_P(SelfStream, AWillGoesWithItsOutputsAndIsNeverRefused) {
     to_sink(outputs, "http");
     EXPECT_EQ(rig.run(0, SelfPublish{items[0].n, outputs, 3}).code, ResultCode::kOk);
     EXPECT_EQ(rig.counters().queue_made, 2U);
-    EXPECT_EQ(rig.counters().queue_evicted, 1U);
-    EXPECT_EQ(rig.counters().sink_evicted, 1U);
-    EXPECT_EQ(rig.counters().retained_evicted, 1U);
+    EXPECT_EQ(rig.statistics().queues.at(0).messages, 2U);
+    EXPECT_EQ(rig.statistics().outboxes.at(0).messages, 1U);
+    EXPECT_EQ(rig.statistics().retained_messages, 1U);
     EXPECT_EQ(rig.counters().self_done, 1U);
     EXPECT_THAT(rig.machine().read_self(0, 1 << 20), IsEmpty());
 }

@@ -220,6 +220,7 @@ protected:
         core = std::make_unique<node::Core>(options_, *this, *this, *this);
         core->on_peer_up(NodeId(2), 2, 1);
         learner_ = NodeId(3);
+        lane->view().level = kLevelOfBackpressure - 1;  // Later levels never wait for the learner.
         lead_the_set();
         ping(2, 0);
         run(3 * node::kSecondMs);
