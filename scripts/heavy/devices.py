@@ -47,6 +47,13 @@ class SizedSubscriber(Subscriber):
         return number
 
 
+class Hoarder(Subscriber):
+    """It only subscribes to the bulk load, whose messages have no numbers, and leaves them all in its inbox."""
+
+    def _take_publish(self, body: bytes) -> None:
+        pass
+
+
 class Devices:
     def __init__(self, nodes: Nodes, rate: float, seed: int, sets: int) -> None:
         """Each publisher gets a topic in each of `sets` even shares of the slots."""
@@ -67,7 +74,7 @@ class Devices:
         # The hoarder never returns. Its inbox fills up to the limit, which gives snapshots a real size. It is at home
         # in another set than its topic, so bulk and judged messages share a way between two sets.
         topic = TOPIC.replace("%i", "0")
-        self.hoarder = Subscriber(far_from(topic, "hoarder-{}"), addresses(1), History(), topic, 1)
+        self.hoarder = Hoarder(far_from(topic, "hoarder-{}"), addresses(1), History(), topic, 1)
         self.site = Site(nodes.cluster, self.history, rate / 4, silence_s=SILENCE_S)
         self.apps = QueueApps(nodes.all, self.history, seed)
 
