@@ -279,7 +279,7 @@ void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
             if (host_.control().links_to(id) || id == own.id) {
                 vitals.members[id] = {node.name, core.hears(id), core.clock_ahead_ms(id)};
             }
-            cores += node.roles.core && !node.draining ? 1 : 0;
+            cores += static_cast<std::uint32_t>(node.roles.core && !node.draining);
         }
         if (const link::Links* links = host_.peers().links()) {
             take_links(links->status(), vitals);

@@ -59,6 +59,17 @@ std::uint64_t next_number(Book& book, const Round& round) {
     return book.number;
 }
 
+Severity severity_seen(const std::map<std::string, Finding>& seen, const std::string& id) {
+    const auto found = seen.find(id);
+    return found == seen.end() ? Severity::kNone
+                               : std::max(found->second.severity, Severity::kWarning);
+}
+
+// The sum of the losses is right only while all sets are seen.
+bool follows_its_cause(Kind kind, bool all_sets_seen) {
+    return kind == Kind::kMessagesLost ? all_sets_seen : cause_is_kept_fresh(kind);
+}
+
 }  // namespace
 
 bool Judge::has_lasted(const std::string& id, Change change, const Finding& from, MonoMs now) {
@@ -75,13 +86,10 @@ void Judge::revise(Book& book, const std::map<std::string, Finding>& seen, const
     std::size_t cleared = 0;
     for (auto& [id, alarm] : book.raised) {
         const auto found = seen.find(id);
-        const Severity severity = found == seen.end()
-                                      ? Severity::kNone
-                                      : std::max(found->second.severity, Severity::kWarning);
+        const Severity severity = severity_seen(seen, id);
         const bool loss = alarm.kind == Kind::kMessagesLost;
         if (severity == alarm.severity) {
-            // The sum of the losses is right only while all sets are seen.
-            if ((loss ? round.all_sets : cause_is_kept_fresh(alarm.kind)) &&
+            if (follows_its_cause(alarm.kind, round.all_sets) &&
                 found->second.cause != alarm.cause &&
                 has_lasted(id, Change::kOtherCause, alarm, round.now)) {
                 alarm.cause = found->second.cause;

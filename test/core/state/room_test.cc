@@ -12,7 +12,6 @@ namespace causeway::state {
 namespace room_test {
 
 using ::testing::ElementsAre;
-using ::testing::IsEmpty;
 using ::testing::SizeIs;
 
 constexpr std::uint64_t kMiB = 1U << 20;

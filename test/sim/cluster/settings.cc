@@ -79,6 +79,10 @@ void draw_floods(Random& random, NodeSettings& settings) {
     settings.bounds.exchange.mark_items = random.between(2, 24);
 }
 
+bool begins_at_older_level(const RunOptions& options) {
+    return options.seed % (options.splits ? 8 : 4) == 0 && !options.campus && !options.covers;
+}
+
 }  // namespace
 
 NodeSettings draw_settings(Random& random, const RunOptions& options) {
@@ -87,7 +91,8 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     settings.founders = random.chance(1, 8) ? 1 : 3;
     const bool broker =
         options.workload == Workload::kBroker || options.workload == Workload::kFloods;
-    settings.sets = static_cast<std::uint32_t>(1 + random.below(light ? 2 : broker ? 4 : 3));
+    const std::uint64_t sets_max = broker ? 4 : 3;
+    settings.sets = static_cast<std::uint32_t>(1 + random.below(light ? 2 : sets_max));
     const bool shadows = options.workload == Workload::kShadows;
     settings.bounds =
         draw_bounds(random, light || broker || shadows || options.workload == Workload::kQueues,
@@ -103,7 +108,7 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     settings.round_ms = random.chance(1, 4) ? node::ControlOptions{}.round_ms : 150;
     settings.balance_ms = random.chance(1, 2) ? 0 : 1'000;
     settings.finish_upgrade_ms = random.chance(1, 2) ? 0 : 1'000;
-    if (options.seed % (options.splits ? 8 : 4) == 0 && !options.campus && !options.covers) {
+    if (begins_at_older_level(options)) {
         settings.first_level = static_cast<std::uint32_t>(random.below(kLevel));
     }
     // The rule's queue is often full then, and apply refuses some messages of a run.
