@@ -15,9 +15,10 @@ from pathlib import Path
 
 from client import Client
 from hub import Api, Hook, Hub, wait_until
-from local_cluster import ROOT, STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
+from local_cluster import ROOT, STEADY_LEADERS, LocalCluster
 from ports import reserved_port
 from released.deployment import ASAN_WITH_FAKETIME
+from runner import chosen_tests, run_tests, skip
 
 PROGRAM = sys.argv[1]
 LIMIT_S = 120
@@ -177,7 +178,7 @@ def test_a_full_disk_is_told_although_it_takes_no_publish():
             wait_until("the pager", lambda: any("disk/node1" in body for _, body, _ in pager.calls), LIMIT_S)
             assert hub.post("/v1/publish", {"topic": "job", "payload": "1"})[0] == 507
         else:
-            print("skipped: more is free than the largest reserve")
+            skip("more is free than the largest reserve")
 
 
 def check_queries(prometheus):
@@ -257,4 +258,4 @@ if __name__ == "__main__":
         small = {"wal": {"segment_bytes": 8 << 20, "bytes_max": 64 << 20}, "store": {"disk_reserve_bytes": 1 << 20}}
         with LocalCluster.fresh(PROGRAM, sets=2, rules_dir=rules_dir,
                                 overrides=STEADY_LEADERS | small | {"alarms": ALARMS}) as cluster:
-            run_tests(cluster, chosen_tests(sys.modules[__name__]))
+            run_tests(chosen_tests(sys.modules[__name__]), cluster)

@@ -4,6 +4,7 @@ Usage: auth_test.py PROGRAM [--attempts N]
 """
 import argparse
 import base64
+import functools
 import hashlib
 import http.server
 import json
@@ -23,6 +24,7 @@ import hostile
 from auth_clients import Wire, connect_code, connect_packet
 from hub import Certificates, Hub, wait_until
 from raw_client import packet, text
+from runner import run_tests
 
 BAD, DENIED, IDENTIFIER, BANNED, RATE, BUSY = 0x86, 0x87, 0x85, 0x8A, 0x9F, 0x97
 KEY = os.urandom(32)  # of tokens
@@ -622,12 +624,9 @@ def main():
     parser.add_argument("--attempts", type=int, default=3000)
     parser.add_argument("--only")
     arguments = parser.parse_args()
-    for name, test in [(n, t) for n, t in globals().items() if n.startswith("test_")]:
-        if arguments.only and arguments.only not in name:
-            continue
-        begin = time.monotonic()
-        test(arguments.program, *([arguments.attempts] if name == "test_hostile" else []))
-        print(f"{name}: ok ({time.monotonic() - begin:.1f} s)", flush=True)
+    more = {"test_hostile": [arguments.attempts]}
+    run_tests(functools.wraps(test)(functools.partial(test, arguments.program, *more.get(name, [])))
+              for name, test in globals().items() if name.startswith("test_") and (arguments.only or "") in name)
 
 
 if __name__ == "__main__":

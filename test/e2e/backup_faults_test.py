@@ -16,9 +16,10 @@ import tempfile
 
 from backups import api_of, ask, config_of, create, file_of, frames_of, levels_of, restore, rows_of, run
 from faults_test import fill, small_disk
-from hub import Hub, run_tests, wait_until
-from local_cluster import ROOT, chosen_tests
+from hub import Hub, wait_until
+from local_cluster import ROOT
 from raw_client import PUBACK, PUBLISH, packet, text
+from runner import chosen_tests, run_tests, skip
 from wire import Wire
 
 PROGRAM = sys.argv[1]
@@ -258,7 +259,7 @@ def test_a_later_program_keeps_the_level_until_the_upgrade_is_finished():
 def test_a_power_cut_at_each_step_of_a_restore():
     """Each restore begins on what the one before has left. The last cut comes right behind the last sync."""
     if b"CAUSEWAY_WRITE_BEHIND" not in pathlib.Path(PROGRAM).read_bytes():
-        return print("SKIPPED power cuts: the program has no fault switches")
+        skip("the program has no fault switches")
     restored = empty_hub()
     for step in itertools.count(1):
         shutil.rmtree(restored.rules, ignore_errors=True)
@@ -299,8 +300,6 @@ def test_full_disks():
     with open("/dev/full", "wb") as nowhere:
         run("backup", "create", "-", *api_of(hub), stdout=nowhere, code=2, says="No space left")
     with small_disk(128 << 20) as disk:
-        if disk is None:
-            return
         first = create(hub, disk / "backups")
         filler = fill(disk, 500_000)
         run("backup", "create", disk / "backups", *api_of(hub), code=2, says="the disk is full")
@@ -344,5 +343,4 @@ if __name__ == "__main__":
                 hub.kill()
                 hub.start()
         full, queues = create(hub, place()), ask(hub, "GET", "/v1/queues")
-        failed = run_tests(chosen_tests(sys.modules[__name__]))
-    sys.exit(failed)
+        run_tests(chosen_tests(sys.modules[__name__]))

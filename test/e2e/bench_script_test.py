@@ -9,11 +9,11 @@ import sys
 import tempfile
 import time
 
-from hub import run_tests
-from local_cluster import ROOT, chosen_tests
+from local_cluster import ROOT
 from benchmarks import figure_list, figure_page, machine, overload, peers, threads
 from benchmarks.figures import results_folder
 from rig import hub, load, process, report
+from runner import chosen_tests, run_tests
 
 PROGRAM = sys.argv[1]
 
@@ -268,4 +268,4 @@ def test_the_real_pages_have_their_markers_and_the_anchors_of_the_methods():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

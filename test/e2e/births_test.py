@@ -13,7 +13,8 @@ import sparkplug
 from client import Client
 from fleet import names_in_each_set
 from hub import wait_until
-from local_cluster import LocalCluster, chosen_tests, run_tests
+from local_cluster import LocalCluster
+from runner import chosen_tests, run_tests
 
 SETS = 4
 TOPICS = [group + rest for group in names_in_each_set("spBv1.0/plant{}", SETS)
@@ -61,4 +62,4 @@ if __name__ == "__main__":
             {"queue": "metrics"},
             {"id": "metrics", "sql": sparkplug.EACH_METRIC, "actions": [{"queue": {"name": "metrics"}}]}]))
         with LocalCluster.fresh(os.path.abspath(sys.argv[1]), 3, SETS, rules) as cluster:
-            run_tests(cluster, chosen_tests(sys.modules[__name__]))
+            run_tests(chosen_tests(sys.modules[__name__]), cluster)

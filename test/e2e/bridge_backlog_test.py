@@ -10,12 +10,13 @@ import tempfile
 import threading
 import time
 
-from hub import run_tests, wait_until
+from hub import wait_until
 from bridge_rig import Line, bridge, publish_numbers
 from ports import reserved_port
 from rig.hub import Hub
 from rig.mosquitto import Mosquitto
 from rig.process import resident_bytes
+from runner import run_tests
 from sink_rig import await_sink
 
 PROGRAM, COUNT = sys.argv[1], int(sys.argv[2])
@@ -75,4 +76,4 @@ def test_a_long_outage():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests([test_a_long_outage]))
+    run_tests([test_a_long_outage])

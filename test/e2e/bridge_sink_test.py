@@ -17,14 +17,15 @@ import threading
 
 from paho.mqtt.subscribeoptions import SubscribeOptions
 
-from hub import Certificates, Hub, run_tests, wait_until
+from hub import Certificates, Hub, wait_until
 from bridge_rig import Line, bridge, publish_numbers
 from client import Client, properties
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests
+from local_cluster import STEADY_LEADERS, LocalCluster
 from ports import reserved_port
 from rig.campuses import Campuses
 from rig.mosquitto import Mosquitto
 from rig.process import output_of
+from runner import chosen_tests, run_tests
 from sink_rig import assert_arrived, await_sink, dead_letters, manual_example, publish_through_kills, sink_test
 
 PROGRAM = sys.argv[1]
@@ -414,4 +415,4 @@ def test_incoming_through_kills():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

@@ -10,9 +10,10 @@ import sys
 import tempfile
 
 from client import Client
-from hub import hub_with, run_tests, wait_until
+from hub import hub_with, wait_until
 from local_cluster import LocalCluster
 from ports import reserved_port
+from runner import run_tests
 
 PROGRAM = sys.argv[1]
 
@@ -118,4 +119,4 @@ def test_its_session_lasts_in_a_cluster_of_several_sets():
 
 TESTS = [value for name, value in list(globals().items()) if name.startswith("test_")]
 if __name__ == "__main__":
-    sys.exit(run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]]))
+    run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]])

@@ -12,6 +12,7 @@ from hub import wait_until
 from local_cluster import STEADY_LEADERS, LocalCluster
 from raw_client import PUBACK
 from rig.network_namespaces import Unsupported, network
+from runner import skip
 from wire import come_in
 
 SETS = 3
@@ -53,8 +54,7 @@ def main():
         try:
             namespaces = stack.enter_context(network(3))
         except Unsupported as why:
-            print(f"skipped: no network namespaces: {why}")
-            sys.exit(77)
+            skip(f"no network namespaces: {why}")
         cluster = stack.enter_context(LocalCluster.fresh(sys.argv[1], 3, SETS, None, STEADY_LEADERS | ALARMS,
                                                          hosts=namespaces.hosts, prefix=namespaces.prefix))
         for stem, cuts in (("one-way", [(1, 2)]), ("both-ways", [(1, 2), (2, 1)])):

@@ -11,8 +11,9 @@ import threading
 
 from fleet import names_in_each_set
 from hub import wait_until
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
+from local_cluster import STEADY_LEADERS, LocalCluster
 from raw_client import PUBACK, PUBLISH, packet, text
+from runner import chosen_tests, run_tests
 from wire import Wire
 
 SETS = 4
@@ -100,4 +101,4 @@ def test_bursts_over_all_sets_outlive_a_leader():
 if __name__ == "__main__":
     for nodes, sets in ((1, 1), (3, SETS)):
         with LocalCluster.fresh(sys.argv[1], nodes, sets, overrides=OVERRIDES) as cluster:
-            run_tests(cluster, chosen_tests(sys.modules[__name__]))
+            run_tests(chosen_tests(sys.modules[__name__]), cluster)

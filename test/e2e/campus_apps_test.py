@@ -7,11 +7,11 @@ import sys
 
 from campus_clients import Traffic
 from campus_test import ask, two_campuses
-from hub import run_tests, wait_until
-from local_cluster import chosen_tests
+from hub import wait_until
 from rig import kafka
 from rig.campuses import PATIENCE_S
 from rig.process import output_of
+from runner import chosen_tests, run_tests
 
 NEXT = sys.argv.pop(2)
 
@@ -90,4 +90,4 @@ def test_a_consumer_group_goes_on_in_the_other_campus():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

@@ -1,9 +1,8 @@
 """scripts/bench campus at a small size. No case asserts a time or a rate."""
-import sys
 
-from hub import run_tests
 from bench_script_test import measured
 from campus_link_test import skip_without_namespaces
+from runner import run_tests
 
 
 def test_every_part_gives_its_figures():
@@ -15,4 +14,4 @@ def test_every_part_gives_its_figures():
 
 if __name__ == "__main__":
     skip_without_namespaces()
-    sys.exit(run_tests([test_every_part_gives_its_figures]))
+    run_tests([test_every_part_gives_its_figures])

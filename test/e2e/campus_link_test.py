@@ -11,11 +11,10 @@ import tempfile
 
 from campus_clients import Traffic
 from campus_test import expect_inbox, fill_inbox, online, two_campuses
-from hub import run_tests, wait_until
-from local_cluster import chosen_tests
-from own_network import SKIPPED
+from hub import wait_until
 from raw_client import DISCONNECT, PUBACK
 from rig.campuses import PATIENCE_S, edit_configs, far_link
+from runner import chosen_tests, run_tests, skip
 
 
 @contextlib.contextmanager
@@ -95,10 +94,9 @@ def test_a_promotion_while_the_first_campus_lives():
 
 def skip_without_namespaces():
     if os.geteuid() != 0 or not os.path.exists("/dev/net/tun"):
-        print("skipped: namespaces and tap devices need root")
-        sys.exit(SKIPPED)
+        skip("namespaces and tap devices need root")
 
 
 if __name__ == "__main__":
     skip_without_namespaces()
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

@@ -14,12 +14,12 @@ import time
 
 from campus_clients import Traffic
 from faults_test import fill, small_disk
-from hub import Hook, run_tests, wait_until
-from local_cluster import chosen_tests
+from hub import Hook, wait_until
 from raw_client import CONNACK, DISCONNECT, PUBACK, PUBCOMP, PUBREC, PUBREL
 from released.deployment import ASAN_WITH_FAKETIME
 from rig.campuses import PATIENCE_S, Campuses, command, edit_configs
 from rig.process import output_of
+from runner import chosen_tests, run_tests
 from wire import Wire
 
 PROGRAM = sys.argv[1]
@@ -248,8 +248,6 @@ def test_sets_split_during_a_slow_copy():
 
 def test_the_second_campus_runs_out_of_disk():
     with small_disk("200m") as disk, two_campuses() as both:
-        if disk is None:
-            return
         edit_configs(both.west, "node", {"data_dir": str(disk / "data")})
         edit_configs(both.west, "store", {"disk_reserve_bytes": 32 << 20})
         edit_configs(both.east, "alarms", {"campus_lag_s": 2})
@@ -348,4 +346,4 @@ def test_the_second_campus_takes_the_tokens_and_is_healthy():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

@@ -12,8 +12,9 @@ import subprocess
 import sys
 
 from hub import wait_until
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
+from local_cluster import STEADY_LEADERS, LocalCluster
 from raw_client import PUBLISH, packet, text
+from runner import chosen_tests, run_tests
 
 PROGRAM = os.path.abspath(sys.argv[1])
 SMALL = {"wal": {"segment_bytes": 8 << 20, "bytes_max": 64 << 20}, "store": {"disk_reserve_bytes": 1 << 20}}
@@ -207,4 +208,4 @@ def test_so_it_is_without_its_command_and_the_control_leader():
 
 if __name__ == "__main__":
     with LocalCluster.fresh(PROGRAM, 3, 3, overrides=SMALL | STEADY_LEADERS) as cluster:
-        run_tests(cluster, chosen_tests(sys.modules[__name__]))
+        run_tests(chosen_tests(sys.modules[__name__]), cluster)

@@ -1,8 +1,7 @@
 """The Helm chart and the compose file, by the commands of docs/containers.md.
 
 Usage: chart_test.py PATH_OF_CAUSEWAY [TEST...]
-It needs root, and these in the PATH; without them it skips what it cannot do:
-    micromamba create -p DIR -c conda-forge kubernetes-helm kubernetes-server kubernetes-client etcd docker-compose
+It needs root. Helm, Kubernetes, etcd and docker-compose come from the PATH, or micromamba installs them.
 """
 import contextlib
 import json
@@ -16,11 +15,13 @@ import tempfile
 import textwrap
 from pathlib import Path
 
-from hub import run_tests, wait_until  # also puts scripts/ on the path
-from local_cluster import ROOT, chosen_tests
+from hub import wait_until  # also puts scripts/ on the path
+from local_cluster import ROOT
 from local_kubernetes import TOOLS, ControlPlane, Kubelet, https
 from namespace_containers import USER, Container, Site, exec_command
+from rig.kafka import install
 from rig.network_namespaces import Unsupported, network
+from runner import chosen_tests, run_tests, skip
 
 PROGRAM = Path(sys.argv[1]).resolve()
 CHART = ROOT / "scripts/packaging/helm/causeway"
@@ -34,15 +35,17 @@ stopDelaySeconds: 1
 config: {wal: {segment_bytes: 8388608}, store: {disk_reserve_bytes: 1048576}}
 """
 PATIENCE_S = 180
-skipped = []
+PACKAGES = ["kubernetes-helm", "kubernetes-server", "kubernetes-client", "etcd", "docker-compose"]
 
 
-def lacks(*tools):
-    missing = [tool for tool in tools if not shutil.which(tool)]
-    if missing:
-        skipped.append(missing)
-        print(f"skipped, since the PATH has no {', '.join(missing)}; the head of {__file__} says where to get them")
-    return missing
+def need(*tools):
+    if all(map(shutil.which, tools)):
+        return
+    if not shutil.which("micromamba"):
+        skip(f"the PATH needs {', '.join(tools)}, or micromamba to install them")
+    home = install("kubernetes", [], "micromamba", "create", "--yes", "--quiet", "--prefix", "./env",
+                   "--channel", "conda-forge", *PACKAGES)
+    os.environ["PATH"] += f":{home}/env/bin"
 
 
 def blocks_under(heading):
@@ -304,8 +307,7 @@ def test_the_files_name_this_version():
 
 
 def test_lint():
-    if lacks("helm"):
-        return
+    need("helm")
     for values in [{}, *OTHER_VALUES]:
         subprocess.run(["helm", "lint", "--strict", "--quiet", CHART, "--set-json", json.dumps(values)], check=True)
     for wrong, told in (("core.replicas=1", "lower core.founders"), ("gateway.replica=1", "replica"),
@@ -315,8 +317,7 @@ def test_lint():
 
 
 def test_compose():
-    if lacks("docker-compose"):
-        return
+    need("docker-compose")
     with fresh_site(4) as site:
         terminal, (up, rest) = Terminal(site), blocks_under("Three nodes with Compose")
         assert up == f"{COMPOSE} up --detach\n"
@@ -350,15 +351,14 @@ def test_compose():
 
 
 def test_kubernetes():
-    if lacks(*TOOLS):
-        return
+    need(*TOOLS)
     with fresh_site(24) as site, ControlPlane(site.folder) as plane, Kubelet(plane, site) as kubelet:
         release = Release(site, plane, kubelet)
         for step in (release.founding, release.first_message, release.rules_and_certificates_change_without_a_restart,
                      release.a_node_changes_its_address, release.gateways_come_and_go, release.upgrade,
                      release.the_budget_spares_a_majority, release.core_nodes_are_added_and_removed,
                      release.a_volume_is_lost, release.other_values_are_taken):
-            assert run_tests([step]) == 0
+            run_tests([step])
 
 
 def main():
@@ -366,10 +366,9 @@ def main():
         with network(0):
             pass
     except Unsupported as why:
-        print(f"skipped, since it needs network namespaces: {why}")
-        return 77
-    return run_tests(chosen_tests(sys.modules[__name__])) or (77 if skipped else 0)
+        skip(f"it needs network namespaces: {why}")
+    run_tests(chosen_tests(sys.modules[__name__]))
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

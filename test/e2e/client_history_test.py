@@ -16,8 +16,9 @@ from urllib.parse import quote
 
 from auth_clients import Wire, connect_packet, prop_text, signed
 from hub import Certificates, wait_until
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
+from local_cluster import STEADY_LEADERS, LocalCluster
 from raw_client import packet, text
+from runner import chosen_tests, run_tests
 
 PROGRAM = sys.argv[1]
 OPEN, DEVICES, TLS, PROXY, WEBSOCKET = 1883, 1884, 8883, 1885, 1886
@@ -321,4 +322,4 @@ if __name__ == "__main__":
         for word in "pq":
             change("PUT", f"/v1/products/{word}",
                    {"name": word, "auth": ["hmac", "password"], "permissions": OWN_TOPICS})
-        run_tests(cluster, chosen_tests(sys.modules[__name__]))
+        run_tests(chosen_tests(sys.modules[__name__]), cluster)

@@ -13,8 +13,9 @@ import threading
 import time
 
 from client import V3, V5, Client, properties
-from hub import Hook, Hub, run_tests, wait_until
+from hub import Hook, Hub, wait_until
 from raw_client import packet, text
+from runner import run_tests
 from wire import Wire
 
 PROGRAM = sys.argv[1]
@@ -368,4 +369,4 @@ def test_queue_command():
 
 TESTS = [value for name, value in list(globals().items()) if name.startswith("test_")]
 if __name__ == "__main__":
-    sys.exit(run_tests(TESTS))
+    run_tests(TESTS)

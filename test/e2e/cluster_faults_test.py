@@ -17,10 +17,11 @@ import time
 from client import Client
 from fleet import History, Publisher, QueuePlan, Subscriber, names_in_each_set
 from hub import wait_until
-from local_cluster import LocalCluster, chosen_tests, run_tests
+from local_cluster import LocalCluster
 from log_files import term_of
 from raw_client import DISCONNECT, PUBACK, PUBREC
 from rig.network_namespaces import Unsupported, network
+from runner import chosen_tests, run_tests, skip
 from wire import Wire, come_in
 
 SETS = 4
@@ -208,8 +209,7 @@ def test_gateway_cut_off():
     """Cut off from all other nodes, and not from its devices: it answers nothing, closes them within 5 s, and what it
     held is not accepted when the cut ends. Wills arrive once, sessions go on elsewhere."""
     if namespaces is None:
-        print("        skipped: no network namespaces")
-        return
+        skip("no network namespaces")
     watcher = Client("off-watcher").connect(node(1))
     watcher.subscribe("off/#", 2)
     old = {device: Wire(node(2), device, expiry=expiry, will=("off/will", device)).accepted()
@@ -265,7 +265,7 @@ def main():
             except Unsupported as why:
                 print(f"        no network namespaces here, so no cuts: {why}", flush=True)
             cluster = stack.enter_context(LocalCluster.fresh(PROGRAM, 3, SETS, rules, OVERRIDES, **more))
-            run_tests(cluster, chosen_tests(sys.modules[__name__]))
+            run_tests(chosen_tests(sys.modules[__name__]), cluster)
 
 
 if __name__ == "__main__":

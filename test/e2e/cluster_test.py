@@ -22,8 +22,9 @@ import auth_clients
 from client import V3, V5, Client
 from fleet import names_in_each_set, set_of
 from hub import wait_until
-from local_cluster import LocalCluster, chosen_tests, run_tests
+from local_cluster import LocalCluster
 from raw_client import CONNACK, DISCONNECT, PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, packet
+from runner import chosen_tests, run_tests
 from wire import Wire, come_in
 
 SETS = 4
@@ -589,7 +590,7 @@ def main():
                                         "plaintext": True})
             file.write_text(json.dumps(config))
         with cluster:
-            run_tests(cluster, chosen_tests(sys.modules[__name__]))
+            run_tests(chosen_tests(sys.modules[__name__]), cluster)
 
 
 if __name__ == "__main__":

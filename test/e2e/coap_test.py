@@ -20,9 +20,10 @@ from auth_test import KEY as TOKEN_KEY, SECRET, act, issue, open_hub, put_device
 from coap_clients import (ACK, BLOCK1, CON, ECHO, GET, LOCATION_PATH, NON, OBSERVE, PATIENCE_S, POST, RST, Bare,
                           NoResponse, decode, encode, open_client, relay_of)
 from device_http_test import RULE, curl
-from hub import Hub, run_tests, wait_until
-from local_cluster import LocalCluster, chosen_tests
+from hub import Hub, wait_until
+from local_cluster import LocalCluster
 from rig.cluster import Node
+from runner import chosen_tests, run_tests
 
 PROGRAM = sys.argv[1]
 OPENSSL, GNUTLS, AIOCOAP, GO = CLIENTS = "coap-client-openssl", "coap-client-gnutls", "aiocoap", "go-coap"
@@ -401,4 +402,4 @@ def test_nothing_acknowledged_is_lost_when_leaders_are_killed():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

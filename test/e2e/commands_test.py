@@ -16,7 +16,8 @@ import sys
 import tempfile
 import threading
 
-from hub import Hub, run_tests, wait_until
+from hub import Hub, wait_until
+from runner import run_tests
 
 PROGRAM = sys.argv[1]
 RULE = {"id": "copy", "sql": "SELECT * FROM 'in/#'", "actions": [{"queue": {"name": "copies"}}]}
@@ -309,4 +310,4 @@ def test_whose_certificate_is_wrong():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests([function for name, function in list(globals().items()) if name.startswith("test_")]))
+    run_tests([function for name, function in list(globals().items()) if name.startswith("test_")])

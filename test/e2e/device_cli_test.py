@@ -12,8 +12,9 @@ import sys
 import threading
 
 from auth_clients import Wire, connect_packet, signed
-from hub import Hub, run_tests, wait_until
+from hub import Hub, wait_until
 from raw_client import packet, text
+from runner import run_tests
 
 PROGRAM = sys.argv[1]
 NOTHING = "nothing was done: the set has no leader; try again"
@@ -235,4 +236,4 @@ def test_a_password_is_asked_for_and_not_shown():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests([function for name, function in list(globals().items()) if name.startswith("test_")]))
+    run_tests([function for name, function in list(globals().items()) if name.startswith("test_")])

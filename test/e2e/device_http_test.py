@@ -16,9 +16,10 @@ import threading
 
 import auth_clients as auth
 from auth_test import KEY, SECRET, act, issue, open_hub, put_device, put_product
-from hub import run_tests, wait_until
-from local_cluster import LocalCluster, chosen_tests
+from hub import wait_until
+from local_cluster import LocalCluster
 from rig.process import output_of
+from runner import chosen_tests, run_tests
 
 PROGRAM = sys.argv[1]
 PATIENCE_S = 60
@@ -170,4 +171,4 @@ def test_nothing_acknowledged_is_lost_when_leaders_are_killed():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

@@ -1,9 +1,9 @@
 """What scripts and tests ask of a hub goes to the hub, whatever proxy the environment names."""
 import os
 import pathlib
-import sys
 
-from hub import Api, Hook, run_tests
+from hub import Api, Hook
+from runner import run_tests
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
@@ -29,4 +29,4 @@ def test_there_is_one_way_to_ask():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests([function for name, function in list(globals().items()) if name.startswith("test_")]))
+    run_tests([function for name, function in list(globals().items()) if name.startswith("test_")])

@@ -11,9 +11,10 @@ import subprocess
 import sys
 import tempfile
 
-from hub import Hub, run_tests, wait_until
-from local_cluster import ROOT, chosen_tests
+from hub import Hub, wait_until
+from local_cluster import ROOT
 from ports import reserved_port
+from runner import chosen_tests, run_tests, skip
 
 PROGRAM = sys.argv[1]
 SCRATCH = tempfile.TemporaryDirectory(prefix="causeway-embedded-")
@@ -199,9 +200,9 @@ def test_dhe():
     if names[0] in run("openssl", "ciphers", "ALL").stdout.strip().split(":"):
         try_suites(dict.fromkeys(names, ["mbedtls", "wolfssl"]), "rsa")
         return
-    print("SKIPPED the handshakes with DHE: this machine's OpenSSL has no such suites", flush=True)
     with hub_of(listener("rsa", ciphers=f"ECDHE+AESGCM:{names[0]}")) as hub:
         assert f"names {names[0]} in vain: this OpenSSL has no such suite" in checked(hub)
+    skip("this machine's OpenSSL has no suites with DHE")
 
 
 def test_renewal_mends_an_rsa_certificate_and_keeps_its_kind():
@@ -302,4 +303,4 @@ def test_a_list_that_is_not_named():
 
 if __name__ == "__main__":
     with SCRATCH:
-        sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+        run_tests(chosen_tests(sys.modules[__name__]))

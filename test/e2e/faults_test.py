@@ -23,10 +23,11 @@ import types
 
 from client import Client
 from crash_test import check
-from hub import Hook, Hub, run_tests, wait_until
+from hub import Hook, Hub, wait_until
 from log_files import batches, flip
 from ports import reserved_port
 from raw_client import CONNACK, DISCONNECT, PUBACK, PUBLISH, SUBSCRIBE, RawPublisher, RawSubscriber, packet, text
+from runner import run_tests, skip
 from wire import Wire as DurableWire
 
 PROGRAM = sys.argv[1]
@@ -164,15 +165,13 @@ def test_malformed_packets_close_only_their_connection():
 
 @contextlib.contextmanager
 def small_disk(size):
-    """A tmpfs of `size` bytes, or None where it cannot be mounted."""
+    """A tmpfs of `size` bytes. Where none can be mounted, the case is skipped."""
     folder = tempfile.mkdtemp(prefix="causeway-disk-")
     mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size}", "tmpfs", folder], capture_output=True,
                              text=True)
     if mounted.returncode != 0:
-        print(f"SKIPPED the full disk: cannot mount a tmpfs: {mounted.stderr.strip()}", flush=True)
         shutil.rmtree(folder)
-        yield None
-        return
+        skip(f"a tmpfs cannot be mounted: {mounted.stderr.strip()}")
     try:
         yield pathlib.Path(folder)
     finally:
@@ -222,8 +221,6 @@ def wait_healthy(hub):
 
 def test_full_disk_refuses_and_recovers_without_restart():
     with small_disk("80m") as disk:
-        if disk is None:
-            return
         with hub_on(disk) as hub:
             subscriber = RawSubscriber("keeper", 5, "crash/#")
             subscriber.start(hub.tcp)
@@ -257,8 +254,6 @@ def test_outboxes_that_have_filled_the_disk_give_it_back():
     hook = Hook()
     sinks = ("one", "two")
     with small_disk("300m") as disk:
-        if disk is None:
-            return
         hub = Hub(PROGRAM, [*({"sink": sink, "url": hook.url} for sink in sinks),
                             {"id": "all", "sql": "SELECT VALUE raw_payload() FROM 'owed'",
                              "actions": [{"http": {"sink": sink}} for sink in sinks]}],
@@ -283,8 +278,6 @@ def test_outboxes_that_have_filled_the_disk_give_it_back():
 
 def test_a_backlog_that_is_dropped_in_ranges_gives_the_disk_back():
     with small_disk("300m") as disk:
-        if disk is None:
-            return
         hub = Hub(PROGRAM, [], config={"store": {"disk_reserve_bytes": 64 << 20, "flush_interval_s": 1}})
         (hub.rules / "rules.json").write_text(json.dumps([
             {"sink": "lines", "type": "file", "path": str(hub.folder / "lines"), "max_in_flight": 1000, "keep": 1},
@@ -309,8 +302,6 @@ def test_a_backlog_that_is_dropped_in_ranges_gives_the_disk_back():
 
 def test_a_refusal_that_the_client_missed_does_not_change_the_order():
     with small_disk("80m") as disk:
-        if disk is None:
-            return
         with hub_on(disk) as hub:
             def connect():
                 return DurableWire(types.SimpleNamespace(address=("127.0.0.1", hub.tcp)), "deaf").accepted()
@@ -341,8 +332,6 @@ def start_on_full_disk(hub):
 
 def test_restart_on_a_full_disk():
     with small_disk("80m") as disk:
-        if disk is None:
-            return
         with hub_on(disk) as hub:
             subscriber = Client("keeper", clean=False, expiry=3600).connect(hub)
             subscriber.subscribe("crash/#")
@@ -648,4 +637,4 @@ def test_pipelined_requests_at_the_api():
 
 TESTS = [value for name, value in list(globals().items()) if name.startswith("test_")]
 if __name__ == "__main__":
-    sys.exit(run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]]))
+    run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]])

@@ -15,7 +15,8 @@ import sys
 from backups import api_of
 from client import V5, Client
 from hub import wait_until
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests
+from local_cluster import STEADY_LEADERS, LocalCluster
+from runner import chosen_tests, run_tests
 
 cluster = None
 
@@ -102,9 +103,7 @@ def main():
     with LocalCluster.fresh(sys.argv[1], sets=2, overrides=STEADY_LEADERS | {"alarms": alarms}) as cluster:
         for _ in range(3):
             cluster.add_gateway()
-        for test in chosen_tests(sys.modules[__name__]):
-            test()
-            print(f"ok      {test.__name__}", flush=True)
+        run_tests(chosen_tests(sys.modules[__name__]), chained=True)
 
 
 if __name__ == "__main__":

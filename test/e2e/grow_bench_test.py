@@ -2,10 +2,9 @@
 import struct
 import sys
 
-from hub import run_tests
 from bench_script_test import measured
 from benchmarks import grow, grow_checks
-from local_cluster import chosen_tests
+from runner import chosen_tests, run_tests
 
 SMALL = ("--sessions=120", "--connected=20", "--queued=1000", "--duration=1")
 
@@ -36,4 +35,4 @@ def test_a_node_that_has_split_uses_its_lanes():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

@@ -13,8 +13,9 @@ import time
 
 from client import Client
 from faults_test import fill, hub_on, small_disk
-from hub import Hub, run_tests, wait_until
-from local_cluster import LocalCluster, chosen_tests
+from hub import Hub, wait_until
+from local_cluster import LocalCluster
+from runner import chosen_tests, run_tests
 
 PROGRAM = sys.argv[1]
 GROW = "/v1/cluster/grow"
@@ -130,8 +131,6 @@ def test_copies_keep_to_the_limit():
 
 def test_a_disk_that_fills_during_the_copy():
     with small_disk("400m") as disk:
-        if disk is None:
-            return
         hub = hub_on(disk)
         hub.config["alarms"] = QUICK_ALARMS | {"growth_stuck_s": 2}
         with hub:
@@ -203,4 +202,4 @@ def test_five_replicas_bear_the_loss_of_two_nodes():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

@@ -10,7 +10,8 @@ import sys
 
 from auth_clients import connect_code
 from client import Client
-from hub import Hook, Hub, run_tests, wait_until
+from hub import Hook, Hub, wait_until
+from runner import run_tests
 
 PROGRAM = sys.argv[1]
 
@@ -126,4 +127,4 @@ def test_what_the_hub_asks_does_not_go_through_a_proxy():
 
 TESTS = [value for name, value in list(globals().items()) if name.startswith("test_")]
 if __name__ == "__main__":
-    sys.exit(run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]]))
+    run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]])

@@ -8,7 +8,6 @@ import shutil
 import sys
 import tempfile
 import threading
-import time
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "scripts"))
 import rig.hub  # noqa: E402
@@ -17,7 +16,7 @@ from rig.direct_http import open_url  # noqa: E402
 from rig.hub import Api, Certificates, findings  # noqa: E402
 from rig.process import wait_until  # noqa: E402
 
-__all__ = ["Api", "Certificates", "Hook", "Hub", "findings", "hub_with", "open_url", "run_tests", "wait_until"]
+__all__ = ["Api", "Certificates", "Hook", "Hub", "findings", "hub_with", "open_url", "wait_until"]
 
 
 class Hub(rig.hub.Hub):
@@ -87,19 +86,3 @@ class Hook:
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", port), Handler)
         self.url = f"http://127.0.0.1:{self.server.server_port}"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
-
-
-def run_tests(tests):
-    """Runs the functions, prints a line each, and returns the exit code."""
-    failed = 0
-    for test in tests:
-        begin = time.monotonic()
-        try:
-            test()
-            print(f"ok      {test.__name__} ({time.monotonic() - begin:.1f} s)", flush=True)
-        except Exception:
-            import traceback
-            traceback.print_exc()
-            print(f"FAILED  {test.__name__}", flush=True)
-            failed += 1
-    return 1 if failed else 0

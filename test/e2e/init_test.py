@@ -16,10 +16,11 @@ import sys
 import tempfile
 
 from auth_clients import Wire, connect_packet
-from hub import findings, run_tests, wait_until
+from hub import findings, wait_until
 from ports import reserved_port
 from raw_client import packet, text
 from rig.cluster import own_hosts
+from runner import run_tests
 from websocket_stream import WebSocketStream
 
 PROGRAM = pathlib.Path(sys.argv[1]).resolve()
@@ -311,5 +312,5 @@ def test_a_bootstrap_file_of_ones_own():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests([test for name, test in list(globals().items())
-                        if name.startswith("test_") and name in (sys.argv[2:] or [name])]))
+    run_tests([test for name, test in list(globals().items())
+               if name.startswith("test_") and name in (sys.argv[2:] or [name])])

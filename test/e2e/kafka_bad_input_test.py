@@ -11,10 +11,11 @@ from threading import Event
 
 from client import Client
 from faults_test import disk_is_low, fill, small_disk
-from hub import Hub, run_tests, wait_until
+from hub import Hub, wait_until
 from kafka_wire import APIS, CLOSED, Wire, at, batch, batches_in, frame, only, request
 from rig import kafka
 from rig.process import resident_bytes
+from runner import run_tests
 
 PROGRAM = sys.argv[1]
 MEGABYTE = batch(bytes(1_000_000))
@@ -138,8 +139,6 @@ def test_a_client_that_never_reads():
 
 def test_a_full_disk():
     with small_disk("80m") as disk:
-        if disk is None:
-            return
         small = Hub(PROGRAM, config={"store": {"disk_reserve_bytes": 16 << 20}})
         small.data = disk / "data"
         small.config["node"]["data_dir"] = str(small.data)
@@ -167,5 +166,4 @@ if __name__ == "__main__":
         wire, finished = Wire(access), Event()
         stack.callback(pool.submit(stand_by, finished).result)
         stack.callback(finished.set)
-        code = run_tests([test for name, test in list(globals().items()) if name.startswith("test_")])
-    sys.exit(code)
+        run_tests([test for name, test in list(globals().items()) if name.startswith("test_")])

@@ -14,9 +14,10 @@ import sys
 import tempfile
 
 import stream_api
-from hub import Hub, run_tests, wait_until
+from hub import Hub, wait_until
 from kafka_clients import kafka, three_nodes
 from rig.process import output_of
+from runner import run_tests
 
 PROGRAM = sys.argv[1]
 SASL_HANDSHAKE, API_VERSIONS, SASL_AUTHENTICATE = 17, 18, 36
@@ -218,4 +219,4 @@ def brokers_follow_the_nodes():
 
 if __name__ == "__main__":
     quick = [test for name, test in globals().items() if name.startswith("test_")]
-    sys.exit(run_tests([brokers_follow_the_nodes] if sys.argv[2:] else quick))
+    run_tests([brokers_follow_the_nodes] if sys.argv[2:] else quick)

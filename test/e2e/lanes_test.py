@@ -8,9 +8,9 @@ import subprocess
 import sys
 
 from fleet import names_in_each_set
-from hub import Hub, run_tests, wait_until
-from local_cluster import chosen_tests
+from hub import Hub, wait_until
 from raw_client import PUBACK
+from runner import chosen_tests, run_tests
 from wire import Wire
 
 PROGRAM = sys.argv[1]
@@ -76,4 +76,4 @@ def test_sets_0_takes_what_the_data_has():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

@@ -9,7 +9,7 @@ import subprocess
 import sys
 import tempfile
 
-from hub import run_tests
+from runner import run_tests
 
 PROGRAM = sys.argv[1]
 MIB = 1 << 20
@@ -73,4 +73,4 @@ def test_captures():
 
 TESTS = [value for name, value in list(globals().items()) if name.startswith("test_")]
 if __name__ == "__main__":
-    sys.exit(run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]]))
+    run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]])

@@ -16,7 +16,8 @@ import time
 import urllib.parse
 
 from hub import Certificates, Hub, wait_until
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
+from local_cluster import STEADY_LEADERS, LocalCluster
+from runner import chosen_tests, run_tests
 
 PROGRAM = sys.argv[1]
 LIMIT_S = 90
@@ -307,4 +308,4 @@ if __name__ == "__main__":
         config["api"] |= {"auth": "required"} | ({"public_url": PUBLIC_URL} if member is THREE else {})
         (member.folder / "config.json").write_text(json.dumps(config))
     with CLUSTER:
-        run_tests(CLUSTER, chosen_tests(sys.modules[__name__]))
+        run_tests(chosen_tests(sys.modules[__name__]), CLUSTER)

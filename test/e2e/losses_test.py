@@ -8,7 +8,8 @@ import sys
 
 from client import Client
 from hub import wait_until
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
+from local_cluster import STEADY_LEADERS, LocalCluster
+from runner import chosen_tests, run_tests
 
 PROGRAM = sys.argv[1]
 LIMIT_S = 120
@@ -96,4 +97,4 @@ def test_a_loss_cannot_be_missed():
 
 if __name__ == "__main__":
     with LocalCluster.fresh(PROGRAM, sets=2, overrides=STEADY_LEADERS | CONFIG) as cluster:
-        run_tests(cluster, chosen_tests(sys.modules[__name__]))
+        run_tests(chosen_tests(sys.modules[__name__]), cluster)

@@ -17,6 +17,7 @@ from hub import wait_until
 from local_cluster import LocalCluster
 from log_files import batches, flip
 from rig.cluster import Node
+from runner import run_tests
 
 SETS = 4
 cluster = None
@@ -404,11 +405,7 @@ def main():
         config["cluster"]["balance_leaders_after_s"] = 3
         path.write_text(json.dumps(config))
     with cluster:
-        for test in TESTS:
-            if not only or test.__name__ in only:
-                started = time.monotonic()
-                test()
-                print(f"ok      {test.__name__} ({time.monotonic() - started:.1f} s)", flush=True)
+        run_tests([test for test in TESTS if not only or test.__name__ in only], chained=True)
     print(f"all in {time.monotonic() - begin:.1f} s")
 
 

@@ -22,12 +22,12 @@ import threading
 
 import paho.mqtt.publish
 
-from hub import Api, Certificates, Hub, findings, run_tests, wait_until
+from hub import Api, Certificates, Hub, findings, wait_until
 from migrate_clients import Client, Comparison, Message
 from raw_client import text
+from runner import run_tests, skip
 
 HERE = pathlib.Path(__file__).resolve().parent
-SKIPPED = 77
 ODD_USERS = ["admin", "ann@example.com", "john doe", "50%u", "site/7", "c++", "$root", "jörg"]
 EXPIRY = b"\x02"
 PROPERTIES = (b"\x01\x01" + b"\x03" + text("text/plain") + b"\x08" + text("reply/here") + b"\x09\x00\x02\xff\x00" +
@@ -340,13 +340,12 @@ def main():
     if "CAUSEWAY_OWN_NETWORK" not in os.environ:
         unshare = ["unshare", "--map-root-user", "--net"]
         if subprocess.run([*unshare, "true"]).returncode != 0:
-            print("skipped: no network namespace can be made here")
-            return SKIPPED
+            skip("no network namespace can be made here")
         return subprocess.run([*unshare, sys.executable, *sys.argv],
                               env=os.environ | {"CAUSEWAY_OWN_NETWORK": "1"}).returncode
     subprocess.run([shutil.which("ip") or "/usr/sbin/ip", "link", "set", "lo", "up"], check=True)
-    return run_tests(test for name, test in list(globals().items())
-                     if name.startswith("test_") and (not options.tests or name in options.tests))
+    run_tests(test for name, test in list(globals().items())
+              if name.startswith("test_") and (not options.tests or name in options.tests))
 
 
 if __name__ == "__main__":

@@ -13,7 +13,8 @@ import membership_test
 from client import V5, Client
 from fleet import names_in_each_set
 from hub import wait_until
-from local_cluster import LocalCluster, chosen_tests
+from local_cluster import LocalCluster
+from runner import chosen_tests, run_tests, skip
 
 SETS = 4
 QUEUES = names_in_each_set("jobs-{}", SETS)
@@ -143,8 +144,7 @@ def test_low_disk_space_is_a_problem():
     reserve = 1 << 40  # the largest
     node = cluster.node(3)
     if shutil.disk_usage(node.folder).free > reserve:
-        print("skipped: this disk is too large to be low")
-        return
+        skip("this disk is too large to be low")
     path = node.folder / "config.json"
     config = path.read_text()
     node.stop()
@@ -194,9 +194,7 @@ def main():
         path = node.folder / "config.json"
         path.write_text(json.dumps({**json.loads(path.read_text()), "rules_dir": str(rules)}))
     with cluster:
-        for test in chosen_tests(sys.modules[__name__]):
-            test()
-            print(f"ok      {test.__name__}", flush=True)
+        run_tests(chosen_tests(sys.modules[__name__]), chained=True)
 
 
 if __name__ == "__main__":

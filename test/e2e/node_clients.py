@@ -11,9 +11,9 @@ import subprocess
 import threading
 
 from hub import wait_until
+from runner import skip
 
 HERE = pathlib.Path(__file__).resolve().parent / "node"
-SKIPPED = 77  # ctest shows it as skipped
 INSTALL_MAX_S = 240
 
 
@@ -51,9 +51,9 @@ def install_or_skip(folder, installer=install, what="the clients of the npm regi
     try:
         return installer(folder)
     except NotInstalled as problem:
-        in_ci = os.environ.get("CI", "") not in ("", "0", "false")
-        print(f"{'FAILED ' if in_ci else 'SKIPPED'} {what}: {problem}", flush=True)
-        raise SystemExit(1 if in_ci else SKIPPED)
+        if os.environ.get("CI", "") not in ("", "0", "false"):
+            raise
+        skip(f"{what}: {problem}")
 
 
 class NodeProcess:

@@ -12,8 +12,9 @@ import time
 
 from client import Client
 from client_matrix import TRANSPORTS, V5, V31, V311, VERSIONS, Mosquitto, PahoC, PahoPython, Program, is_tls, play
-from hub import hub_with, run_tests, wait_until
+from hub import hub_with, wait_until
 from node_clients import NodeClient, NodeProcess, install_or_skip
+from runner import run_tests
 
 PROGRAM, FOLDER = sys.argv[1], os.path.abspath(sys.argv[2])
 
@@ -159,4 +160,4 @@ def test_mqttjs_goes_on_when_the_hub_comes_back():
 TESTS = [value for name, value in list(globals().items()) if name.startswith("test_")]
 if __name__ == "__main__":
     install_or_skip(FOLDER)
-    sys.exit(run_tests([test for test in TESTS if not sys.argv[3:] or test.__name__ in sys.argv[3:]]))
+    run_tests([test for test in TESTS if not sys.argv[3:] or test.__name__ in sys.argv[3:]])

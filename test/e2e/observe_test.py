@@ -12,9 +12,10 @@ import time
 
 from auth_clients import connect_code
 from client import Client
-from hub import Certificates, Hub, run_tests, wait_until
+from hub import Certificates, Hub, wait_until
 from local_cluster import LocalCluster
 from ports import reserved_port
+from runner import run_tests
 
 PROGRAM = os.path.abspath(sys.argv[1])
 # What Kubernetes gives every pod beside a service called causeway.
@@ -187,4 +188,4 @@ def test_any_node_has_the_resources_of_all():
 
 TESTS = [value for name, value in list(globals().items()) if name.startswith("test_")]
 if __name__ == "__main__":
-    sys.exit(run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]]))
+    run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]])

@@ -10,7 +10,8 @@ from pathlib import Path
 
 import sqs_clients
 from client import Client
-from hub import Hub, run_tests
+from hub import Hub
+from runner import run_tests
 
 PROGRAM, INSTALLED = sys.argv[1], Path(sys.argv[2]).resolve()
 OWN = Path(__file__).resolve().parent / "openapi"
@@ -77,5 +78,5 @@ def test_so_are_those_for_things_that_exist():
 
 if __name__ == "__main__":
     sqs_clients.install_pinned(INSTALLED, OWN / "requirements.txt", *sqs_clients.PIP)
-    sys.exit(run_tests([test_the_file_is_valid, test_made_up_requests_are_answered_as_the_file_says,
-                        test_so_are_those_for_things_that_exist]))
+    run_tests([test_the_file_is_valid, test_made_up_requests_are_answered_as_the_file_says,
+               test_so_are_those_for_things_that_exist])

@@ -6,8 +6,9 @@ import contextlib
 import sys
 
 from fleet import names_in_each_set
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
+from local_cluster import STEADY_LEADERS, LocalCluster
 from raw_client import PUBLISH, SUBSCRIBE, packet, text
+from runner import chosen_tests, run_tests
 from wire import Wire
 
 SETS = 4
@@ -91,4 +92,4 @@ def test_a_long_burst_of_mixed_qos_keeps_its_order():
 if __name__ == "__main__":
     for nodes, sets in ((1, 1), (3, SETS)):
         with LocalCluster.fresh(sys.argv[1], nodes, sets, overrides=STEADY_LEADERS) as cluster:
-            run_tests(cluster, chosen_tests(sys.modules[__name__]))
+            run_tests(chosen_tests(sys.modules[__name__]), cluster)

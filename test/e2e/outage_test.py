@@ -13,10 +13,11 @@ import time
 
 from fleet import names_in_each_set
 from hub import wait_until
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests
+from local_cluster import STEADY_LEADERS, LocalCluster
 from log_files import batches, flip
 from raw_client import PUBACK
 from rig.small_disk import SmallDisk
+from runner import chosen_tests, run_tests, skip
 from wire import Wire
 
 OVERRIDES = STEADY_LEADERS | {
@@ -148,8 +149,7 @@ def alarms_of(node):
 
 def test_full_disks_give_up_their_sets_and_what_stands_still_is_told():
     if os.geteuid() != 0:
-        print("        skipped: mounting needs root", flush=True)
-        return
+        skip("mounting needs root")
     cluster = LocalCluster.fresh(PROGRAM, 3, 4, overrides=OVERRIDES)
     first, second, third = cluster.nodes
     topics = names_in_each_set("t/{}", 4)
@@ -189,7 +189,4 @@ def test_full_disks_give_up_their_sets_and_what_stands_still_is_told():
 
 if __name__ == "__main__":
     PROGRAM = sys.argv[1]
-    for test in chosen_tests(sys.modules[__name__]):
-        begin = time.monotonic()
-        test()
-        print(f"ok      {test.__name__} ({time.monotonic() - begin:.1f} s)", flush=True)
+    run_tests(chosen_tests(sys.modules[__name__]))

@@ -3,7 +3,7 @@ import os
 import subprocess
 import sys
 
-SKIPPED = 77
+from runner import skip
 
 
 def enter_own_network(*more):
@@ -13,6 +13,5 @@ def enter_own_network(*more):
         return
     unshare = ["unshare", "--net", *more, *([] if os.geteuid() == 0 else ["--map-root-user"])]
     if subprocess.run([*unshare, "true"], capture_output=True).returncode != 0:
-        print("skipped: this user may not make namespaces")
-        sys.exit(SKIPPED)
+        skip("this user may not make namespaces")
     os.execvpe(unshare[0], [*unshare, sys.executable, *sys.argv], {**os.environ, "CAUSEWAY_TEST_UNSHARED": "yes"})

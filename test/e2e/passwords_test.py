@@ -12,7 +12,8 @@ import sys
 import time
 
 from auth_clients import connect_packet
-from hub import Hub, run_tests, wait_until
+from hub import Hub, wait_until
+from runner import run_tests
 
 PROGRAM = sys.argv[1]
 BAD, DISABLED, BANNED, BUSY, LOCKED_OUT = 0x86, 0x87, 0x8A, 0x97, 0x9F
@@ -241,5 +242,5 @@ def test_devices_that_share_a_password_need_one_hash():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests([test for name, test in list(globals().items())
-                        if name.startswith("test_") and name in (sys.argv[2:] or [name])]))
+    run_tests([test for name, test in list(globals().items())
+               if name.startswith("test_") and name in (sys.argv[2:] or [name])])

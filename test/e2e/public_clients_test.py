@@ -8,7 +8,8 @@ import sys
 
 from client import Client
 from client_matrix import TRANSPORTS, Mosquitto, PahoC, PahoCSynchronous, PahoPython, play
-from hub import hub_with, run_tests
+from hub import hub_with
+from runner import run_tests
 
 PROGRAM = sys.argv[1]
 
@@ -41,4 +42,4 @@ def test_request_and_response():
 
 TESTS = [value for name, value in list(globals().items()) if name.startswith("test_")]
 if __name__ == "__main__":
-    sys.exit(run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]]))
+    run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]])

@@ -15,8 +15,9 @@ import threading
 
 from fleet import names_in_each_set, set_of
 from hub import wait_until
-from local_cluster import LocalCluster, chosen_tests, run_tests
+from local_cluster import LocalCluster
 from rig.cluster import own_hosts
+from runner import chosen_tests, run_tests
 
 SETS = 3
 LONG = {"visibility_timeout_s": 3600}
@@ -353,7 +354,7 @@ def main():
     with tempfile.TemporaryDirectory() as rules:
         pathlib.Path(rules, "rules.json").write_text(json.dumps(RULES))
         with LocalCluster.fresh(sys.argv[1], 1, SETS, rules, hosts=own_hosts() + "0") as single:
-            run_tests(single, chosen_tests(sys.modules[__name__]))
+            run_tests(chosen_tests(sys.modules[__name__]), single)
 
 
 if __name__ == "__main__":

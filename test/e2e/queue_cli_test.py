@@ -10,9 +10,10 @@ import shlex
 import subprocess
 import sys
 
-from hub import Hub, run_tests, wait_until
+from hub import Hub, wait_until
 from local_cluster import STEADY_LEADERS, LocalCluster
 from queue_failover import LEASE_S, PATIENCE_S, lose_the_leader
+from runner import run_tests
 
 PROGRAM = sys.argv[1]
 hub = None
@@ -251,5 +252,4 @@ def test_everything_outlives_a_killed_leader():
 
 if __name__ == "__main__":
     with Hub(PROGRAM) as hub:
-        failed = run_tests([function for name, function in list(globals().items()) if name.startswith("test_")])
-    sys.exit(failed)
+        run_tests([function for name, function in list(globals().items()) if name.startswith("test_")])

@@ -9,8 +9,9 @@ import subprocess
 import sys
 import tempfile
 
-from hub import Hook, Hub, run_tests, wait_until
-from local_cluster import ROOT, LocalCluster, chosen_tests
+from hub import Hook, Hub, wait_until
+from local_cluster import ROOT, LocalCluster
+from runner import chosen_tests, run_tests
 
 EXAMPLES = ROOT / "docs/examples"
 ENVIRONMENT = os.environ | {"no_proxy": "*", "PYTHONDONTWRITEBYTECODE": "1", "PYTHONPATH": str(EXAMPLES / "transfer"),
@@ -168,4 +169,4 @@ def test_the_transfer_stays_right_while_everything_is_killed():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

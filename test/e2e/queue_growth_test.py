@@ -12,10 +12,11 @@ import urllib.request
 from endpoint import Endpoint
 from fleet import names_in_each_set, set_of
 from hub import open_url, wait_until
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests
+from local_cluster import STEADY_LEADERS, LocalCluster
 from queue_api_test import LONG, Caller, ask
 from raw_client import PUBACK, PUBLISH, packet, text
 from rig.process import output_of
+from runner import chosen_tests, run_tests
 
 PROGRAM = sys.argv[1]
 GROW = "/v1/cluster/grow"
@@ -148,6 +149,4 @@ def test_a_queue_that_spreads_does_without_its_home():
 
 
 if __name__ == "__main__":
-    for test in chosen_tests(sys.modules[__name__]):
-        test()
-        print(f"ok      {test.__name__}", flush=True)
+    run_tests(chosen_tests(sys.modules[__name__]))

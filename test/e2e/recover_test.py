@@ -14,8 +14,9 @@ import sys
 from backups import ask, run
 from client import Client
 from fleet import names_in_each_set
-from hub import run_tests, wait_until
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests
+from hub import wait_until
+from local_cluster import STEADY_LEADERS, LocalCluster
+from runner import chosen_tests, run_tests
 
 PROGRAM = sys.argv[1]
 SMALL = {"wal": {"segment_bytes": 8 << 20, "bytes_max": 64 << 20}, "store": {"disk_reserve_bytes": 1 << 20}}
@@ -330,4 +331,4 @@ def test_a_cluster_that_shrank_to_one_starts_with_its_old_list():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

@@ -21,7 +21,8 @@ import urllib.error
 import urllib.request
 
 from hub import Certificates, Hub, open_url, wait_until
-from local_cluster import LocalCluster, chosen_tests, run_tests
+from local_cluster import LocalCluster
+from runner import chosen_tests, run_tests
 
 SETS = 4
 PROGRAM = sys.argv[1]
@@ -642,7 +643,7 @@ def main():
 def run():
     global cluster
     with LocalCluster.fresh(PROGRAM, sets=SETS, overrides=OVERRIDES) as cluster:
-        run_tests(cluster, chosen_tests(sys.modules[__name__]))
+        run_tests(chosen_tests(sys.modules[__name__]), cluster)
 
 
 if __name__ == "__main__":

@@ -21,9 +21,10 @@ import threading
 
 from auth_clients import connect_code
 from faults_test import fill, small_disk
-from hub import Certificates, Hook, Hub, run_tests, wait_until
-from local_cluster import LocalCluster, chosen_tests
+from hub import Certificates, Hook, Hub, wait_until
+from local_cluster import LocalCluster
 from raw_client import CONNACK, PUBACK
+from runner import chosen_tests, run_tests, skip
 from wire import Wire
 
 PROGRAM = sys.argv[1]
@@ -179,8 +180,6 @@ def last_words(node, process, status=3):
 
 def test_a_log_that_cannot_be_written_for_lack_of_space_is_not_damaged():
     with small_disk("80m") as disk:
-        if disk is None:
-            return
         hub = Hub(PROGRAM, TO_QUEUE)
         hub.data = disk / "data"
         hub.config["node"]["data_dir"] = str(hub.data)
@@ -284,8 +283,7 @@ def counted_opens(file):
 def test_the_systems_cas_are_read_once_and_trusted_as_they_are_now():
     denied, unavailable = 0x86, 0x88
     if subprocess.run(["unshare", "--mount", "true"], capture_output=True).returncode != 0:
-        print("SKIPPED the system's CAs: cannot make a mount namespace")
-        return
+        skip("cannot make a mount namespace")
     hub = Hub(PROGRAM, [])
     ours, others = Certificates(PROGRAM, hub.folder / "ours"), Certificates(PROGRAM, hub.folder / "others")
     service = Service(ours)
@@ -326,4 +324,4 @@ def test_the_systems_cas_are_read_once_and_trusted_as_they_are_now():
 
 if __name__ == "__main__":
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

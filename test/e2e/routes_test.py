@@ -12,9 +12,10 @@ import sys
 import tempfile
 from pathlib import Path
 
-from hub import Hub, run_tests, wait_until
+from hub import Hub, wait_until
 from released import interface
 from rig.hub import Certificates
+from runner import run_tests
 
 PROGRAM = sys.argv[1]
 LOOPS = 4
@@ -218,4 +219,4 @@ def test_tls_goes_with_its_connection_and_ends_with_its_certificate():
 
 TESTS = [value for name, value in list(globals().items()) if name.startswith("test_")]
 if __name__ == "__main__":
-    sys.exit(run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]]))
+    run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]])

@@ -13,7 +13,8 @@ import sparkplug
 from client import Client, properties
 from fleet import set_of
 from hub import Api, Hub, wait_until
-from local_cluster import LocalCluster, chosen_tests, run_tests
+from local_cluster import LocalCluster
+from runner import chosen_tests, run_tests
 
 PROGRAM = os.path.abspath(sys.argv[1])
 SETS = 3
@@ -252,5 +253,5 @@ def test_a_birth_is_remembered_before_a_rule_asks_for_it():
 if __name__ == "__main__":
     with LocalCluster.fresh(PROGRAM, 1, SETS, overrides=SMALL) as cluster:
         hub = cluster.nodes[0]
-        run_tests(cluster, chosen_tests(sys.modules[__name__]))
+        run_tests(chosen_tests(sys.modules[__name__]), cluster)
         hub.stop()

@@ -17,7 +17,8 @@ import unicodedata
 from client import Client
 from fleet import names_in_each_set
 from hub import Api, Hook, wait_until
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
+from local_cluster import STEADY_LEADERS, LocalCluster
+from runner import chosen_tests, run_tests
 
 PROGRAM = os.path.abspath(sys.argv[1])
 SETS = 3
@@ -274,4 +275,4 @@ if __name__ == "__main__":
         (folder / "rules").mkdir()
         write_rules(SINK, RATIO, POST, SPARE, TAP)
         with LocalCluster.fresh(PROGRAM, 3, SETS, folder / "rules", STEADY_LEADERS) as cluster:
-            run_tests(cluster, chosen_tests(sys.modules[__name__]))
+            run_tests(chosen_tests(sys.modules[__name__]), cluster)

@@ -9,15 +9,15 @@ import json
 import pathlib
 import random
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 
 from client import Client
 from endpoint import Endpoint
-from hub import Hub, run_tests, wait_until
+from hub import Hub, wait_until
 from raw_client import RawPublisher
+from runner import run_tests
 
 PARSER = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
 PARSER.add_argument("program")
@@ -393,4 +393,4 @@ def test_http_sink_chaos():
 
 TESTS = [value for name, value in list(globals().items()) if name.startswith("test_")]
 if __name__ == "__main__":
-    sys.exit(run_tests([test for test in TESTS if not ARGUMENTS.tests or test.__name__ in ARGUMENTS.tests]))
+    run_tests([test for test in TESTS if not ARGUMENTS.tests or test.__name__ in ARGUMENTS.tests])

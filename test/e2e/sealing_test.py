@@ -12,9 +12,9 @@ import time
 
 from auth_clients import connect_code, signed
 from backups import api_of, create, restore, run
-from hub import Hub, run_tests, wait_until
-from local_cluster import chosen_tests
+from hub import Hub, wait_until
 from released.deployment import LINK_ADDRESS, Node, deployment
+from runner import chosen_tests, run_tests
 from stored_secrets import Planted, ask, found_in, new_key, wait_for_sealing
 
 PROGRAM = sys.argv[1]
@@ -291,4 +291,4 @@ def test_a_cluster_whose_keys_differ_and_then_rotate():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

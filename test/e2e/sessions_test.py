@@ -10,8 +10,9 @@ import sys
 from urllib.parse import quote
 
 from hub import wait_until
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
+from local_cluster import STEADY_LEADERS, LocalCluster
 from raw_client import CONNACK, PUBACK
+from runner import chosen_tests, run_tests
 from wire import Wire
 
 PROGRAM = sys.argv[1]
@@ -270,4 +271,4 @@ if __name__ == "__main__":
     limits = {"limits": {"inbox_messages_max": 3, "inflight_max": 2}}
     with LocalCluster.fresh(PROGRAM, overrides=STEADY_LEADERS | limits) as cluster:
         read("clients")
-        run_tests(cluster, chosen_tests(sys.modules[__name__]))
+        run_tests(chosen_tests(sys.modules[__name__]), cluster)

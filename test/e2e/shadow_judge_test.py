@@ -1,7 +1,6 @@
 """The judge of the nemesis's shadows finds each breach, and takes what an unknown outcome explains."""
-import sys
 
-from hub import run_tests
+from runner import run_tests
 from shadow_workload import Seen, breaches
 
 FIRST = Seen(0, 1, version=1, value=11, writes=True)
@@ -35,4 +34,4 @@ def test_each_breach_is_found():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests([test_what_is_linearizable_passes, test_each_breach_is_found]))
+    run_tests([test_what_is_linearizable_passes, test_each_breach_is_found])

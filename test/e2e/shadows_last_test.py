@@ -11,10 +11,11 @@ import tempfile
 from backups import create, restore
 from campus_test import two_campuses
 from fleet import names_in_each_set
-from hub import Hub, run_tests, wait_until
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests
+from hub import Hub, wait_until
+from local_cluster import STEADY_LEADERS, LocalCluster
 from released.mqtt import Connection
 from released.shadows import HASH, PASSWORD
+from runner import chosen_tests, run_tests
 from splits_test import grow
 
 PROGRAM = sys.argv[1]
@@ -220,4 +221,4 @@ def test_switches_of_campus():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

@@ -12,8 +12,8 @@ import time
 import auth_clients as auth
 from auth_test import SECRET, open_hub, put_device, put_product
 from client import V3, V5, Client
-from hub import run_tests, wait_until
-from local_cluster import chosen_tests
+from hub import wait_until
+from runner import chosen_tests, run_tests
 
 PROGRAM = sys.argv[1]
 D1 = "/v1/devices/thermo/d1"
@@ -326,4 +326,4 @@ def test_the_exchanges_of_tencents_documentation():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

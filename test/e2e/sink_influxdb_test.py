@@ -10,9 +10,9 @@ import sys
 import time
 
 import store_cases as cases
-from hub import Hook, run_tests, wait_until
-from local_cluster import chosen_tests
+from hub import Hook, wait_until
 from rig.stores import InfluxDb, VictoriaMetrics
+from runner import chosen_tests, run_tests
 from sink_rig import assert_arrived, manual_example, publish_through_kills
 from store_cases import PROGRAM, Writer, fails_at, serving, tried
 
@@ -173,4 +173,4 @@ def test_the_requests_and_statuses_of_version_2():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

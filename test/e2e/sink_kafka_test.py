@@ -14,11 +14,12 @@ import time
 
 import stream_api
 from client import Client, properties
-from hub import Hub, run_tests, wait_until
+from hub import Hub, wait_until
 from kafka_wire import Wire, at, batches_in, only
 from ports import reserved_port
 from rig import kafka
 from rig.process import output_of
+from runner import run_tests
 from sink_rig import assert_arrived, await_sink, dead_letters, manual_example, publish_through_kills, sink_test
 
 PROGRAM = sys.argv[1]
@@ -366,4 +367,4 @@ if __name__ == "__main__":
     PARTS["broker"] = [test for name, test in globals().items()
                        if name.startswith("test_") and test not in sum(PARTS.values(), [])]
     with tempfile.TemporaryDirectory() as scratch, servers(sys.argv[2], scratch) as real:
-        sys.exit(run_tests([globals()[name] for name in sys.argv[3:]] or PARTS[sys.argv[2]]))
+        run_tests([globals()[name] for name in sys.argv[3:]] or PARTS[sys.argv[2]])

@@ -17,9 +17,8 @@ import time
 import urllib.parse
 
 import store_cases as cases
-from hub import run_tests
-from local_cluster import chosen_tests
 from rig.stores import SeaweedFs
+from runner import chosen_tests, run_tests, skip
 from sink_rig import assert_arrived, manual_example, publish_through_kills
 from store_cases import PROGRAM, Writer, fails_at, serving, tried
 
@@ -165,7 +164,6 @@ def test_each_folder_has_the_whole_timeout():
 
 if __name__ == "__main__":
     if not shutil.which("micromamba"):
-        print("skipped, since it needs micromamba to install SeaweedFS")
-        sys.exit(77)
+        skip("it needs micromamba to install SeaweedFS")
     with AT_THE_END:
-        sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+        run_tests(chosen_tests(sys.modules[__name__]))

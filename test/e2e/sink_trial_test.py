@@ -2,9 +2,9 @@
 import json
 import sys
 
-from hub import Hook, Hub, run_tests
-from local_cluster import chosen_tests
+from hub import Hook, Hub
 from ports import reserved_port
+from runner import chosen_tests, run_tests
 from sink_rig import await_sink, sink_test
 
 PROGRAM = sys.argv[1]
@@ -67,4 +67,4 @@ def test_a_destination_has_no_rights_at_the_hubs_own_api():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

@@ -14,8 +14,9 @@ import threading
 import time
 
 from client import Client
-from hub import hub_with, run_tests, wait_until
+from hub import hub_with, wait_until
 from raw_client import CONNACK, PUBACK, PUBLISH, SUBACK, SUBSCRIBE, packet, text
+from runner import run_tests
 from websocket_stream import WebSocketStream
 
 PROGRAM = sys.argv[1]
@@ -314,4 +315,4 @@ def test_a_products_limit_counts_if_it_is_lower_and_at_once():
 
 TESTS = [value for name, value in list(globals().items()) if name.startswith("test_")]
 if __name__ == "__main__":
-    sys.exit(run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]]))
+    run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]])

@@ -260,7 +260,7 @@ def main():
             failed += play_all(hub, chosen)
             played += len(chosen)
     for reason, titles in sorted(skipped.items()):
-        print(f"skipped {len(titles)}: {reason}")
+        print(f"{len(titles)} are played only by the unit tests: {reason}")
     for line in failed:
         print(f"FAILED  {line}")
     print(f"{played} cases played over TCP and over WebSocket, {len(failed)} failed")

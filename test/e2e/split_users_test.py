@@ -19,9 +19,10 @@ import urllib.request
 import stream_api
 from backups import ask, create, restore, run
 from client import Client
-from hub import Hub, open_url, run_tests, wait_until
+from hub import Hub, open_url, wait_until
 from kafka_clients import Running, await_with, kafka, start_relay, three_nodes
-from local_cluster import LocalCluster, chosen_tests
+from local_cluster import LocalCluster
+from runner import chosen_tests, run_tests
 
 PROGRAM = sys.argv[1]
 SMALL = {"wal": {"segment_bytes": 8 << 20, "bytes_max": 256 << 20}, "store": {"disk_reserve_bytes": 1 << 20}}
@@ -260,4 +261,4 @@ def test_kafkas_clients_devices_and_lists_go_on():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

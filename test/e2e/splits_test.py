@@ -12,10 +12,11 @@ import tempfile
 
 from faults_test import fill, hub_on, small_disk
 from fleet import names_in_each_set
-from hub import Hook, Hub, run_tests, wait_until
+from hub import Hook, Hub, wait_until
 from lanes_test import threads_of
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests
+from local_cluster import STEADY_LEADERS, LocalCluster
 from raw_client import PUBACK
+from runner import chosen_tests, run_tests
 from wire import Wire
 
 PROGRAM = sys.argv[1]
@@ -165,8 +166,6 @@ def test_eight_sets_take_the_room_of_one():
 
 def test_a_copy_stops_before_publishes_are_refused():
     with small_disk("300m") as disk:
-        if disk is None:
-            return
         hub = hub_on(disk)
         hub.config["store"]["disk_reserve_bytes"] = 128 << 20
         with hub:
@@ -232,4 +231,4 @@ def test_one_damaged_set_is_refilled_alone():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

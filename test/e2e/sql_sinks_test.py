@@ -13,9 +13,10 @@ import time
 from backups import api_of, create, restore, run
 from client import Client
 from faults_test import fill, small_disk
-from hub import Certificates, Hook, Hub, run_tests, wait_until
+from hub import Certificates, Hook, Hub, wait_until
 from rig.mariadb import Mariadb
 from rig.postgres import Postgres
+from runner import run_tests
 from sink_rig import assert_arrived, await_sink, dead_letters, manual_example, publish_through_kills, sink_test
 from splits_test import grow
 
@@ -312,8 +313,6 @@ def test_a_server_that_is_read_only():
 
 def test_a_server_that_is_full():
     with small_disk(32 << 20) as disk:
-        if disk is None:
-            return
         SERVER.give(disk)
         sql(f"CREATE TABLESPACE small LOCATION '{disk}'" if POSTGRES else "SELECT 1")
         plain_table("cramped", "TABLESPACE small" if POSTGRES else f"DATA DIRECTORY '{disk}'")
@@ -452,4 +451,4 @@ if __name__ == "__main__":
     tests = {name: test for name, test in globals().items()
              if name.startswith("test_") and not name.startswith("test_mysql" if POSTGRES else "test_postgres")}
     with SERVER:
-        assert run_tests([tests[name] for name in sys.argv[3:] or tests]) == 0
+        run_tests([tests[name] for name in sys.argv[3:] or tests])

@@ -21,9 +21,10 @@ import urllib.error
 import urllib.request
 
 from fleet import names_in_each_set
-from hub import Hub, open_url, run_tests, wait_until
+from hub import Hub, open_url, wait_until
 from local_cluster import STEADY_LEADERS, LocalCluster
 from queue_failover import LEASE_S, lose_the_leader
+from runner import run_tests
 from sqs_clients import REGION, RELAYS, AwsCli, Clients, SdkRelay
 
 PROGRAM, CLIENTS = sys.argv[1], Clients(sys.argv[2])
@@ -577,12 +578,10 @@ def chosen(of_cluster):
 
 if __name__ == "__main__":
     assert chosen(False) or chosen(True), "no test has such a name"
-    status = 0
     if chosen(False):
         with Hub(PROGRAM, rules=RULES) as HUB:
-            status |= run_tests(chosen(False))
+            run_tests(chosen(False))
     if chosen(True):
         CLIENTS.add_other_languages()
         with LocalCluster.fresh(PROGRAM, overrides=STEADY_LEADERS) as CLUSTER:
-            status |= run_tests(chosen(True))
-    sys.exit(status)
+            run_tests(chosen(True))

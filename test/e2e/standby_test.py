@@ -16,9 +16,10 @@ import threading
 import time
 
 from auth_clients import connect_packet
-from hub import Hook, run_tests, wait_until
-from local_cluster import LocalCluster, chosen_tests
+from hub import Hook, wait_until
+from local_cluster import LocalCluster
 from raw_client import CONNACK, DISCONNECT, PUBACK, PUBLISH, PUBREC, SUBACK, SUBSCRIBE, packet, text
+from runner import chosen_tests, run_tests
 from wire import Wire
 
 PROGRAM = sys.argv[1]
@@ -353,4 +354,4 @@ def test_a_long_outage_fills_the_partner():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

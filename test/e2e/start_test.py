@@ -15,8 +15,9 @@ import tempfile
 import time
 
 from client import Client
-from hub import Hook, Hub, run_tests, wait_until
+from hub import Hook, Hub, wait_until
 from ports import reserved_port
+from runner import run_tests
 
 PROGRAM = sys.argv[1]
 
@@ -365,4 +366,4 @@ def test_a_control_state_that_is_gone_is_damage():
 
 TESTS = [value for name, value in list(globals().items()) if name.startswith("test_")]
 if __name__ == "__main__":
-    sys.exit(run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]]))
+    run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]])

@@ -5,9 +5,9 @@ Usage: storm_test.py PATH_OF_CAUSEWAY [TEST...]
 import socket
 import sys
 
-from hub import Hub, run_tests, wait_until
-from local_cluster import chosen_tests
+from hub import Hub, wait_until
 from raw_client import CONNACK, PUBACK, PUBLISH, SUBACK, SUBSCRIBE, packet, text
+from runner import chosen_tests, run_tests
 from wire import Wire
 
 PROGRAM = sys.argv[1]
@@ -45,4 +45,4 @@ def test_each_keeps_its_order_and_every_will_comes():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

@@ -14,8 +14,9 @@ import sys
 from backups import run
 from faults_test import small_disk
 from hub import Api, Hub, wait_until
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
+from local_cluster import STEADY_LEADERS, LocalCluster
 from rig import kafka
+from runner import chosen_tests, run_tests
 from stream_api import append, await_level, bytes_of, create, done, read_all, reset
 
 PROGRAM = sys.argv[1]
@@ -271,8 +272,6 @@ def test_a_full_set_raises_an_alarm_and_a_stop_ends_polls():
 
 def test_a_set_gets_what_another_leaves_of_the_share_of_streams():
     with small_disk("120m") as disk:
-        if disk is None:
-            return
         hub = Hub(PROGRAM, config=SMALL | {"alarms": ALARMS, "cluster": {"sets": 2}})
         hub.data = disk / "data"
         hub.config["node"]["data_dir"] = str(hub.data)
@@ -347,4 +346,4 @@ if __name__ == "__main__":
     with LocalCluster.fresh(PROGRAM, overrides=SMALL | STEADY_LEADERS | {"alarms": ALARMS}) as cluster:
         first, second, third = cluster.nodes
         await_level(first)
-        run_tests(cluster, chosen_tests(sys.modules[__name__]))
+        run_tests(chosen_tests(sys.modules[__name__]), cluster)

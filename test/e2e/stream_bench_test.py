@@ -1,9 +1,8 @@
 """The benchmarks of streams at a tiny size. No case asserts a time or a rate."""
 import sys
 
-from hub import run_tests
 from bench_script_test import measured
-from local_cluster import chosen_tests
+from runner import chosen_tests, run_tests
 
 
 def test_the_hub_and_kafka_take_turns():
@@ -18,4 +17,4 @@ def test_retained_records_are_counted_after_the_restart():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

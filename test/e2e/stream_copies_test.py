@@ -8,8 +8,9 @@ import sys
 import tempfile
 
 import backups
-from hub import Hub, run_tests, wait_until
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests
+from hub import Hub, wait_until
+from local_cluster import STEADY_LEADERS, LocalCluster
+from runner import chosen_tests, run_tests
 from stream_api import append, await_level, create, done, read_all, reset
 
 PROGRAM = sys.argv[1]
@@ -158,4 +159,4 @@ def test_a_replica_gets_streams_by_snapshot():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

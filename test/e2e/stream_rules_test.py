@@ -8,10 +8,11 @@ import sys
 
 from fleet import names_in_each_set
 from hub import wait_until
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
+from local_cluster import STEADY_LEADERS, LocalCluster
 from auth_clients import prop_text
 from bursts_test import burst, client
 from raw_client import PUBLISH, packet, text
+from runner import chosen_tests, run_tests
 from stream_api import append, create, done, read_all
 
 SETS = 4
@@ -152,4 +153,4 @@ def test_a_new_leader_captures_from_its_first_command():
 
 if __name__ == "__main__":
     with LocalCluster.fresh(sys.argv[1], sets=SETS, overrides=STEADY_LEADERS) as cluster:
-        run_tests(cluster, chosen_tests(sys.modules[__name__]))
+        run_tests(chosen_tests(sys.modules[__name__]), cluster)

@@ -4,10 +4,11 @@ import sys
 import tempfile
 import threading
 
-from hub import run_tests, wait_until
+from hub import wait_until
 from rig import kafka, stream_fill
 from rig.cluster import Cluster, own_hosts
 from rig.process import output_of
+from runner import run_tests
 from stream_api import await_level, create, done
 
 PROGRAM, BYTES = sys.argv[1], int(sys.argv[2]) * 10**6
@@ -95,4 +96,4 @@ def test_a_replica_that_was_away_serves_it_and_the_space_comes_back():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests([test_a_replica_that_was_away_serves_it_and_the_space_comes_back]))
+    run_tests([test_a_replica_that_was_away_serves_it_and_the_space_comes_back])

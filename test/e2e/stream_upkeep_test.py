@@ -8,7 +8,8 @@ import sys
 
 from fleet import History, Subscriber, set_of
 from hub import Hub, wait_until
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
+from local_cluster import STEADY_LEADERS, LocalCluster
+from runner import chosen_tests, run_tests
 from stream_api import append, create, done, read_all
 
 PROGRAM = sys.argv[1]
@@ -195,4 +196,4 @@ def test_all_goes_on_through_killed_leaders():
 if __name__ == "__main__":
     with LocalCluster.fresh(PROGRAM, sets=SETS, overrides=STEADY_LEADERS) as cluster:
         node = cluster.node(1)
-        run_tests(cluster, chosen_tests(sys.modules[__name__]))
+        run_tests(chosen_tests(sys.modules[__name__]), cluster)

@@ -16,7 +16,8 @@ import time
 
 import paho.mqtt.client as paho
 
-from hub import Hub, run_tests, wait_until
+from hub import Hub, wait_until
+from runner import run_tests
 
 PROGRAM = sys.argv[1]
 EVERYTHING = [{"effect": "allow", "action": "both", "topics": ["#"]}]
@@ -427,8 +428,8 @@ def test_the_command_line():
     shutil.rmtree(hub.folder)
 
 
-sys.exit(run_tests([test_the_command_line, test_who_gets_in, test_a_revocation_closes_live_connections,
-                    test_a_ca_that_is_taken_out_closes_its_own_clients,
-                    test_a_session_does_not_outlive_its_certificate, test_rotation_under_load,
-                    test_a_broken_file_changes_nothing, test_certificates_by_name, test_pre_shared_keys,
-                    test_versions_and_ciphers, test_hand_over]))
+run_tests([test_the_command_line, test_who_gets_in, test_a_revocation_closes_live_connections,
+           test_a_ca_that_is_taken_out_closes_its_own_clients,
+           test_a_session_does_not_outlive_its_certificate, test_rotation_under_load,
+           test_a_broken_file_changes_nothing, test_certificates_by_name, test_pre_shared_keys,
+           test_versions_and_ciphers, test_hand_over])

@@ -10,8 +10,9 @@ import time
 import urllib.parse
 
 from hub import Api, Hub, wait_until
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
+from local_cluster import STEADY_LEADERS, LocalCluster
 from ports import reserved_port
+from runner import chosen_tests, run_tests
 
 Call = collections.namedtuple("Call", "headers body")
 
@@ -316,4 +317,4 @@ def test_another_node_delivers_what_a_killed_one_had_under_way():
 
 if __name__ == "__main__":
     with LocalCluster.fresh(sys.argv[1], sets=3, overrides=STEADY_LEADERS) as cluster:
-        run_tests(cluster, chosen_tests(sys.modules[__name__]))
+        run_tests(chosen_tests(sys.modules[__name__]), cluster)

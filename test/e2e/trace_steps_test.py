@@ -9,7 +9,8 @@ import urllib.request
 from client import Client, properties
 from fleet import set_of
 from hub import Hook, open_url, wait_until
-from local_cluster import LocalCluster, chosen_tests, run_tests
+from local_cluster import LocalCluster
+from runner import chosen_tests, run_tests
 
 SETS = 2
 
@@ -135,5 +136,5 @@ if __name__ == "__main__":
             hub = cluster.nodes[0]
             eventually("it traces", lambda: hub.read("/v1/traces")["follow_traceparent"])
             device = Client("dev").connect(hub)
-            run_tests(cluster, chosen_tests(sys.modules[__name__]))
+            run_tests(chosen_tests(sys.modules[__name__]), cluster)
             hub.stop()

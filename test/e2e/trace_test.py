@@ -15,8 +15,9 @@ import time
 from client import Client, properties
 from fleet import set_of
 from hub import Hook, wait_until
-from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
+from local_cluster import STEADY_LEADERS, LocalCluster
 from released.deployment import ASAN_WITH_FAKETIME
+from runner import chosen_tests, run_tests
 from trace_audit import Message
 
 PROGRAM = sys.argv[1]
@@ -248,5 +249,5 @@ if __name__ == "__main__":
         with cluster:
             eventually("all trace", lambda: all(one.read("/v1/traces")["follow_traceparent"] for one in cluster.nodes))
             device = connect("dev7", n1)
-            run_tests(cluster, chosen_tests(sys.modules[__name__]))
+            run_tests(chosen_tests(sys.modules[__name__]), cluster)
             n1.stop()  # so that the sanitizers see an orderly end

@@ -12,8 +12,9 @@ import sys
 import time
 
 from client import V3, V5, Client
-from hub import hub_with, run_tests, wait_until
+from hub import hub_with, wait_until
 from raw_client import packet, text
+from runner import run_tests
 from websocket_stream import WebSocketStream, frame, request
 
 PROGRAM = sys.argv[1]
@@ -316,4 +317,4 @@ def test_publish_rate():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests([value for name, value in list(globals().items()) if name.startswith("test_")]))
+    run_tests([value for name, value in list(globals().items()) if name.startswith("test_")])

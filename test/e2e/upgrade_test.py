@@ -13,14 +13,14 @@ import json
 import os
 import random
 import subprocess
-import sys
 import threading
 import time
 
 from bursts_test import NOBODY_LISTENS, burst, client
 from fleet import History, Publisher, QueuePlan, Subscriber
-from hub import Hook, Hub, run_tests, wait_until
+from hub import Hook, Hub, wait_until
 from local_cluster import LocalCluster
+from runner import run_tests
 
 SETS = 4
 SMALL = {"limits": {"inbox_messages_max": 1_000_000}, "wal": {"segment_bytes": 8 << 20, "bytes_max": 64 << 20},
@@ -295,4 +295,4 @@ if __name__ == "__main__":
     options = parser.parse_intermixed_args()
     os.environ["CAUSEWAY_WRITE_BEHIND"] = "1"  # in a test build, kill -9 is a power cut
     chosen = options.tests or [name for name in dir() if name.startswith("test_")]
-    sys.exit(run_tests([globals()[name] for name in chosen] * options.rounds))
+    run_tests([globals()[name] for name in chosen] * options.rounds)

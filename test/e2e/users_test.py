@@ -13,9 +13,10 @@ import urllib.parse
 import backups
 from auth_clients import Wire, connect_code, connect_packet, scram_code, signed
 from client import V3, V5, Client
-from hub import Hub, run_tests, wait_until
-from local_cluster import LocalCluster, chosen_tests
+from hub import Hub, wait_until
+from local_cluster import LocalCluster
 from raw_client import packet, text
+from runner import chosen_tests, run_tests
 
 PROGRAM = sys.argv[1]
 PASSWORD = "correct horse"
@@ -396,4 +397,4 @@ def test_a_full_inbox_refuses_publishers_if_its_product_asks():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

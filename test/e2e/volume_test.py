@@ -5,9 +5,10 @@ Usage: volume_test.py PATH_OF_CAUSEWAY [TEST...]
 import subprocess
 import sys
 
-from hub import Hub, run_tests, wait_until
-from local_cluster import LocalCluster, chosen_tests
+from hub import Hub, wait_until
+from local_cluster import LocalCluster
 from raw_client import PUBACK
+from runner import chosen_tests, run_tests
 from wire import Wire
 
 PROGRAM = sys.argv[1]
@@ -84,4 +85,4 @@ def test_a_cluster_keeps_its_log_until_every_replica_has_it():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

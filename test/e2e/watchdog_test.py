@@ -15,10 +15,10 @@ import sys
 import tempfile
 
 from faults_test import fill, small_disk
-from hub import Hub, run_tests, wait_until
-from local_cluster import chosen_tests
+from hub import Hub, wait_until
 from rig.cluster import own_hosts
 from rig.process import output_of
+from runner import chosen_tests, run_tests
 from wire import Wire, come_in
 
 PROGRAM = sys.argv[1]
@@ -171,8 +171,6 @@ def test_a_stuck_apply_thread_is_noticed():
 
 def test_an_apply_thread_that_waits_for_space_is_not_stuck():
     with small_disk("160m") as disk:
-        if disk is None:
-            return
         hub = Hub(PROGRAM, config={"store": {"flush_interval_s": 1, "disk_reserve_bytes": 1 << 20}})
         hub.data = disk / "data"
         hub.config["node"]["data_dir"] = str(hub.data)
@@ -194,4 +192,4 @@ def test_an_apply_thread_that_waits_for_space_is_not_stuck():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))

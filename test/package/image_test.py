@@ -25,8 +25,9 @@ from clean_debian import run
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "test/e2e"))
-from hub import Hook, open_url, run_tests, wait_until  # noqa: E402
-from own_network import SKIPPED, enter_own_network  # noqa: E402
+from hub import Hook, open_url, wait_until  # noqa: E402
+from own_network import enter_own_network  # noqa: E402
+from runner import run_tests, skip  # noqa: E402
 
 BYTES_MAX = 100_000_000
 PAGE = (ROOT / "docs/image.md").read_text()
@@ -197,8 +198,7 @@ def a_volume_of_another_user_is_named(image):
 
 def main():
     if os.geteuid() != 0:
-        print("skipped: only root can become the image's user")
-        return SKIPPED
+        skip("only root can become the image's user")
     if sys.argv[1] != "--archive":  # Missing tools are installed while there is a network.
         with tempfile.TemporaryDirectory(prefix="causeway-image-") as folder:
             run(ROOT / "scripts/package", "--image", "--from", sys.argv[1], "--output", folder)
@@ -206,7 +206,7 @@ def main():
     enter_own_network()
     with tempfile.TemporaryDirectory(prefix="causeway-image-") as folder:
         image = Image(pathlib.Path(sys.argv[2]), pathlib.Path(folder))
-        return run_tests([functools.wraps(test)(functools.partial(test, image)) for test in (
+        run_tests([functools.wraps(test)(functools.partial(test, image)) for test in (
             it_is_small_and_has_one_volume, without_a_configuration_it_is_closed_and_tells_its_credentials_once,
             it_does_the_job_of_the_readme, rules_know_the_time_zones, a_volume_of_another_user_is_named)])
 

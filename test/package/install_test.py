@@ -11,7 +11,7 @@ import tempfile
 from clean_debian import run
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
-from hub import run_tests  # noqa: E402
+from runner import run_tests  # noqa: E402
 
 DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs"
 FOLDER = tempfile.TemporaryDirectory(prefix="causeway-install-")
@@ -75,4 +75,4 @@ def test_each_shell_completes():
 
 if __name__ == "__main__":
     with FOLDER:
-        sys.exit(run_tests([test for name, test in list(globals().items()) if name.startswith("test_")]))
+        run_tests([test for name, test in list(globals().items()) if name.startswith("test_")])

@@ -15,7 +15,8 @@ from clean_debian import Debian, can_boot, run
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "test/e2e"))
-from hub import run_tests, wait_until  # noqa: E402
+from hub import wait_until  # noqa: E402
+from runner import run_tests, skip  # noqa: E402
 
 CONFIG = "/etc/causeway/causeway.json"
 DROP_INS = "/etc/systemd/system/causeway.service.d"
@@ -204,15 +205,17 @@ def make_package(folder):
 
 
 def take_steps(debian, *steps):
-    for step in steps:
-        if run_tests([functools.wraps(step)(functools.partial(step, debian))]):
-            sys.exit(debian.sh("journalctl -u causeway -n 40 || true; tail background", None))
+    try:
+        run_tests([functools.wraps(step)(functools.partial(step, debian)) for step in steps], chained=True)
+    except AssertionError:
+        print(debian.sh("journalctl -u causeway -n 40 || true; tail background", None))
+        raise
 
 
 def main():
     if not can_boot():
-        print("this test needs root and namespaces")
-        sys.exit(1 if os.environ.get("CI") == "true" else 77)
+        assert os.environ.get("CI") != "true", "this test needs root and namespaces"
+        skip("it needs root and namespaces")
     with tempfile.TemporaryDirectory(prefix="causeway-package-") as folder:
         package = make_package(pathlib.Path(folder))
         needs = [run("dpkg-deb", "--field", package, field).strip() for field in ("Depends", "Recommends", "Suggests")]

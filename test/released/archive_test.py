@@ -8,11 +8,12 @@ from pathlib import Path
 
 from folders_test import current_level
 from auth_clients import connect_code
-from hub import run_tests, wait_until
+from hub import wait_until
 from released import access, contents, runs, sinks, splits
 from released.archive import BACKUP, copy_of, read_manifest
 from released.registry import PASSWORD, password_hash
 from released.report import Report
+from runner import run_tests
 
 PROGRAM, ARCHIVE = sys.argv[1], Path(sys.argv[2])
 STORED_LEVEL = read_manifest(ARCHIVE)["level"]  # None if the program that made it does not tell its level
@@ -307,4 +308,4 @@ if __name__ == "__main__":
             tests += [test_power_cuts_early_in_the_start_and_the_upgrade, test_power_cuts_midway,
                       test_power_cuts_at_the_end]
     tests.append(test_after_splits)
-    sys.exit(run_tests([globals()[name] for name in sys.argv[3:]] or tests))
+    run_tests([globals()[name] for name in sys.argv[3:]] or tests)

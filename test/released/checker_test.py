@@ -5,10 +5,10 @@ import sys
 import tempfile
 from pathlib import Path
 
-from hub import run_tests
 from released import archive, contents
 from released.exchanges import OPEN_ID
 from released.report import Report
+from runner import run_tests
 
 PROGRAM = sys.argv[1]
 OLDEST = Path(__file__).resolve().parent / "level-0/one-node-killed.tar.xz"
@@ -60,4 +60,4 @@ def test_single_losses_are_named():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests([test for name, test in list(globals().items()) if name.startswith("test_")]))
+    run_tests([test for name, test in list(globals().items()) if name.startswith("test_")])

@@ -1,11 +1,10 @@
 """Each level has its folder of archives, and no archive is ever changed or removed."""
 import hashlib
 import re
-import sys
 from pathlib import Path
 
-from hub import run_tests
 from released.archive import BACKUP, SHAPES, read_manifest
+from runner import run_tests
 
 HERE = Path(__file__).resolve().parent
 FIRST_LEVEL_WITH_BACKUPS = 2
@@ -39,5 +38,5 @@ def test_the_archives_are_as_they_were_made():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests([test_the_current_level_has_its_archives, test_each_level_has_its_backup,
-                        test_the_archives_are_as_they_were_made]))
+    run_tests([test_the_current_level_has_its_archives, test_each_level_has_its_backup,
+               test_the_archives_are_as_they_were_made])

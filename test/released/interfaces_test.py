@@ -10,8 +10,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-from hub import Hub, run_tests, wait_until
+from hub import Hub, wait_until
 from released import interface
+from runner import run_tests
 
 PROGRAM = sys.argv[1]
 RULES = [{"id": "a", "sql": "SELECT counter() AS n FROM 'a'", "actions": [{"queue": {"name": "a"}}]}]
@@ -89,5 +90,5 @@ def test_the_release_before_this_one_is_listed():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests([test_commands_and_flags, test_configuration_keys, test_routes_and_metrics,
-                        test_the_release_before_this_one_is_listed]))
+    run_tests([test_commands_and_flags, test_configuration_keys, test_routes_and_metrics,
+               test_the_release_before_this_one_is_listed])

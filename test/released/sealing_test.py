@@ -8,10 +8,10 @@ import json
 import sys
 from pathlib import Path
 
-from hub import run_tests, wait_until
-from local_cluster import chosen_tests
+from hub import wait_until
 from released import access, archive, registry
 from released.report import Report
+from runner import chosen_tests, run_tests
 from stored_secrets import Planted, found_in, new_key, wait_for_sealing
 
 PROGRAM, OLD, ARCHIVES = sys.argv[1], None, Path(__file__).parent / "level-5"
@@ -112,4 +112,4 @@ def test_three_nodes_that_lose_power_on_the_way():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
+    run_tests(chosen_tests(sys.modules[__name__]))
