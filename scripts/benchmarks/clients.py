@@ -23,6 +23,7 @@ from rig import report
 from rig.cluster import Cluster, own_hosts
 from rig.hub import Hub
 from rig.load import MANY_SOURCES, UNTIL_STOPPED_S, Load, run_load
+from rig.mqtt import connect_packet
 from rig.process import cpu_s_at_rest, require, resident_bytes, wait_until
 from rig.report import Json
 
@@ -85,10 +86,8 @@ def connect_devices(hub: Hub, count: int, stack: contextlib.ExitStack) -> None:
         hub.send("PUT", f"/v1/devices/{name}", {"secrets": [base64.b64encode(key).decode()]})
         user = f"{name};1;c;{int(time.time()) + 60}"
         password = hmac.new(key, user.encode(), "sha1").hexdigest() + ";hmacsha1"
-        body = b"\0\4MQTT\4\xc2\0\0" + b"".join(bytes([0, len(text)]) + text.encode()
-                                                for text in (name, user, password))
         device = stack.enter_context(socket.create_connection(("127.0.0.1", port), 30))
-        device.sendall(bytes([0x10, len(body)]) + body)
+        device.sendall(connect_packet(name, user, password, 4, keep_alive_s=0))
         require(device.recv(4) == b"\x20\2\0\0", f"{name} was refused")
 
 

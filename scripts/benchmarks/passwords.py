@@ -22,6 +22,7 @@ from typing import Iterator, NamedTuple, Sequence
 
 from benchmarks import arguments, machine
 from rig.hub import Hub
+from rig.mqtt import connect_packet
 from rig.process import cpu_s, cpu_s_at_rest, output_of, require, wait_until
 from rig.report import Json
 
@@ -41,10 +42,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     arguments.add_output(parser)
 
 
-def connect_packet(device: str, password: str) -> bytes:
-    texts = (device, device, password)
-    body = b"\0\4MQTT\4\xc2\0\0" + b"".join(bytes([0, len(text)]) + text.encode() for text in texts)
-    return bytes([0x10, len(body)]) + body
+def login_of(device: str, password: str) -> bytes:
+    return connect_packet(device, device, password, 4, keep_alive_s=0)
 
 
 class Logins:
@@ -115,7 +114,7 @@ def guess(port: int, devices: Sequence[str], at_once: int) -> None:
     logins, chance = Logins(port), random.Random(1)
     while True:
         while len(logins.waiting) < at_once:
-            logins.begin(connect_packet(chance.choice(devices), f"guess {chance.random()}"))
+            logins.begin(login_of(chance.choice(devices), f"guess {chance.random()}"))
         for wire, _, _ in logins.answers():
             wire.close()
 
@@ -145,7 +144,7 @@ def cold_node(hub: Hub, count: int) -> Json:
     require(len(told) == count and hub.stop()[0] == 0, "the passwords were not all generated and stored")
     hub.start()
     cpu_s_at_rest(hub.pid)
-    seen = storm(hub, [connect_packet(one["key"], one["password"]) for one in told], count)
+    seen = storm(hub, [login_of(one["key"], one["password"]) for one in told], count)
     return {"generated_logins_per_s": round(count / seen.seconds), "generated_refusals": seen.refusals,
             "generated_hub_cpu_us_each": round(seen.hub_cpu_s / count * 1e6),
             "generated_slow_hashes": round(hub.metrics()[HASHES])}
@@ -154,7 +153,7 @@ def cold_node(hub: Hub, count: int) -> Json:
 def returning_fleet(hub: Hub, options: argparse.Namespace) -> Json:
     chosen = {f"c{number}": f"horse {number}" for number in range(options.devices)}
     summary = imported(hub, [{"name": name, "password": one} for name, one in chosen.items()], "--cost", options.cost)
-    packets = [connect_packet(f"meter/{name}", password) for name, password in chosen.items()]
+    packets = [login_of(f"meter/{name}", password) for name, password in chosen.items()]
     first = storm(hub, packets, 64)
     with guesser(hub, [f"meter/{name}" for name in chosen], options.guesses):
         time.sleep(options.lead)

@@ -15,6 +15,7 @@ from pathlib import Path
 
 from benchmarks import arguments, machine
 from rig.hub import Hub
+from rig.mqtt import connect_packet
 from rig.process import cpu_s_at_rest, require, wait_until
 from rig.report import Json, in_turns, spread, table
 
@@ -40,7 +41,7 @@ def publish_to_each(hub: Hub, keys: int) -> float:
     """Returns the seconds that it took. The generator has one topic for each connection, so it cannot do this."""
     began = time.monotonic()
     with socket.create_connection(hub.address, 120) as device, device.makefile("rb") as answers:
-        device.sendall(b"\x10\x0d\0\4MQTT\4\2\0\0\0\1k")
+        device.sendall(connect_packet("k", version=4, keep_alive_s=0))
         require(answers.read(4) == b"\x20\2\0\0", "the publisher is refused")
         for first in range(0, keys, BATCH):
             topics = [b"door/%07d/up" % number for number in range(first, min(first + BATCH, keys))]

@@ -17,6 +17,7 @@ from pathlib import Path
 from benchmarks import arguments, machine, meters
 from benchmarks.rule_keys import BOUNDED
 from rig.hub import Hub
+from rig.mqtt import connect_packet, packet, text
 from rig.process import cpu_s_at_rest, require
 from rig.report import Json, table
 
@@ -39,17 +40,13 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     arguments.add_output(parser)
 
 
-def text(value: str) -> bytes:
-    return struct.pack(">H", len(value)) + value.encode()
-
-
 def packets_of(number: int, topics: list[str]) -> bytes:
     """A device's CONNECT of MQTT 3.1.1, and a PUBLISH to each topic below its key."""
     key, payload = meters.key(number), meters.PAYLOAD.encode()
-    login = b"\0\4MQTT\4\xc2\0\0" + 2 * text(key) + text(meters.password(number))
+    login = connect_packet(key, key, meters.password(number), 4, keep_alive_s=0)
     bodies = [text(f"{key}/{topic}") + struct.pack(">H", packet_id) + payload
               for packet_id, topic in enumerate(topics, 1)]
-    return bytes([0x10, len(login)]) + login + b"".join(bytes([0x32, len(body)]) + body for body in bodies)
+    return login + b"".join(packet(0x32, body) for body in bodies)
 
 
 def visit(hub: Hub, devices: range, topics: list[str]) -> None:

@@ -14,6 +14,7 @@ from typing import Iterator
 
 from auth_clients import b64url
 from hub import Hub, findings, wait_until
+from raw_client import Will
 from released.mqtt import YEAR_S, Connection
 from released.report import Json
 from released.service import Service
@@ -145,7 +146,7 @@ class Deployment:
     def total(self, metric: str) -> float:
         return float(sum(node.metrics().get(metric, 0) for node in self.nodes))
 
-    def connect(self, client: str = "", version: int = 5, will: bytes = b"", password: str = "") -> Connection:
+    def connect(self, client: str = "", version: int = 5, will: Will | None = None, password: str = "") -> Connection:
         """Connects to each node in turn, again while there is no leader."""
         end = time.monotonic() + 60
         while True:

@@ -4,13 +4,14 @@ import select
 import struct
 
 from auth_clients import Wire, prop_text
-from raw_client import CONNACK, PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, SUBACK, SUBSCRIBE, packet, text
+from raw_client import (CONNACK, PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, SUBACK, SUBSCRIBE, Will, connect_packet,
+                        packet, sized, text)
 from released.report import Json, shown
 
 DAY_S = 86_400
 YEAR_S = 365 * DAY_S
 NO_LOCAL, RETAIN_AS_PUBLISHED = 4, 8
-FORMAT, EXPIRY, SUBSCRIPTION_ID, SESSION_EXPIRY, WILL_DELAY, USER_PROPERTY = 0x01, 0x02, 0x0B, 0x11, 0x18, 0x26
+FORMAT, EXPIRY, SUBSCRIPTION_ID, WILL_DELAY, USER_PROPERTY = 0x01, 0x02, 0x0B, 0x18, 0x26
 TEXTS = {0x03: "content type", 0x08: "response topic", 0x09: "correlation data"}
 
 
@@ -21,11 +22,6 @@ def seconds(identifier: int, value: int) -> bytes:
 EVERY_PROPERTY: bytes = (bytes([FORMAT, 0]) + seconds(EXPIRY, 100 * DAY_S) + prop_text(0x03, "image/png")
                          + prop_text(0x08, "reply/here") + prop_text(0x09, b"\0\xff")
                          + prop_text(USER_PROPERTY, "unit") + text("°C") + prop_text(USER_PROPERTY, "unit") + text("K"))
-
-
-def sized(properties: bytes) -> bytes:
-    assert len(properties) < 128, "lengths and subscription identifiers take one byte here"
-    return bytes([len(properties)]) + properties
 
 
 def split_text(data: bytes) -> tuple[bytes, bytes]:
@@ -75,12 +71,10 @@ class Connection(Wire):
     def __enter__(self) -> "Connection":
         return self
 
-    def connect(self, client: str, will: bytes, password: str) -> int:
-        """Returns CONNACK's code. A client with a name has a lasting session. A will is retained, at QoS 1."""
-        flags = (0 if client else 0x02) | (0x2C if will else 0) | (0xC0 if password else 0)
-        self.send(packet(0x10, text("MQTT") + bytes([self.version, flags, 0, 0])
-                         + self._properties(seconds(SESSION_EXPIRY, YEAR_S if client else 0))
-                         + text(client) + will + (text(client) + text(password) if password else b"")))
+    def connect(self, client: str, will: Will | None, password: str) -> int:
+        """Returns CONNACK's code. A client with a name has a lasting session."""
+        self.send(connect_packet(client, client if password else None, password or None, self.version,
+                                 clean=not client, keep_alive_s=0, expiry_s=YEAR_S if client else 0, will=will))
         answer = self._answer(CONNACK)
         self.present = bool(answer[0])
         return answer[1]

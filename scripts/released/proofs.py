@@ -9,7 +9,8 @@ import secrets
 import ssl
 import subprocess
 
-from auth_clients import Wire, connect_code, connect_packet, scram_code, signed, token
+from auth_clients import Wire, connect_code, scram_code, signed, token
+from raw_client import connect_packet
 from released.deployment import JWT_KEY, Deployment
 
 

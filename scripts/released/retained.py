@@ -1,7 +1,7 @@
 """Retained messages, and a delayed will that becomes one when it is due."""
-from raw_client import text
+from raw_client import Will
 from released.deployment import Deployment
-from released.mqtt import DAY_S, EVERY_PROPERTY, EXPIRY, WILL_DELAY, by_topic, message, seconds, sized
+from released.mqtt import DAY_S, EVERY_PROPERTY, EXPIRY, WILL_DELAY, by_topic, message, seconds
 from released.report import Json, Report
 from released.sessions import PAYLOADS
 
@@ -14,7 +14,7 @@ def fill(hub: Deployment) -> Json:
         for topic, payload, qos, properties in [*kept, ("kept/cleared", b"", 1, b"")]:
             publisher.publish(topic, b"replaced", retain=True)
             publisher.publish(topic, payload, qos, properties, retain=True)
-    will = sized(seconds(WILL_DELAY, 10 * DAY_S)) + text("kept/timed/will") + text("farewell")
+    will = Will("kept/timed/will", "farewell", 1, True, seconds(WILL_DELAY, 10 * DAY_S))
     hub.connect("away/mortal", will=will).socket.close()
     return {"now": [message(*one, retain=True) for one in kept],
             "later": [message("kept/timed/will", b"farewell", 1, retain=True)]}

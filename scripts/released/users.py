@@ -13,7 +13,7 @@ def _connect(hub: Deployment, report: Report, listener: int) -> tuple[Connection
 
     def answered() -> bool:
         connection = Connection(hub.next_node().ports()["listeners"][listener]["port"], 5)
-        tries.append((connection, connection.connect(ANN, b"", PASSWORD if listener == USERS else "")))
+        tries.append((connection, connection.connect(ANN, None, PASSWORD if listener == USERS else "")))
         return tries[-1][1] not in UNAVAILABLE
 
     report.wait(answered)

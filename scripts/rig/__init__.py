@@ -6,5 +6,6 @@ cluster  several nodes, which may outlive the script that started them
 kafka    Apache Kafka's tools and brokers, and a hub's listener for its clients
 load     the load generator, `causeway bench`
 losses   the counters of what a hub has evicted
+mqtt     the packets of clients on a bare socket
 report   the order of turns, statistics and tables; it does no I/O
 """

@@ -17,6 +17,7 @@ from client import Client
 from hub import Api, Hook, Hub, wait_until
 from local_cluster import ROOT, STEADY_LEADERS, LocalCluster
 from ports import reserved_port
+from raw_client import connect_packet
 from released.deployment import ASAN_WITH_FAKETIME
 from runner import chosen_tests, run_tests, skip
 
@@ -124,7 +125,7 @@ def test_a_sink_and_its_dead_letters():
 def test_refusals_a_suspended_rule_and_a_broken_file():
     def knock():
         with contextlib.suppress(OSError), socket.create_connection(cluster.node(2).address, LIMIT_S) as device:
-            device.sendall(b"\x10\x0c\x00\x04MQTT\x04\x00\x00\x3c\x00\x00")  # a session that lasts, without an id
+            device.sendall(connect_packet("", version=4, clean=False))  # a session that lasts, without an id
             device.recv(4)
     expect(["refusals/n2"], meanwhile=knock)
 

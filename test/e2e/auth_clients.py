@@ -10,7 +10,7 @@ import socket
 import struct
 import time
 
-from raw_client import packet, text
+from raw_client import connect_packet, cut_packet, packet, text
 
 
 def b64url(data):
@@ -40,21 +40,7 @@ def token(key, algorithm="HS256", header=None, **claims):
 
 
 def prop_text(identifier, value):
-    value = value if isinstance(value, bytes) else value.encode()
-    return bytes([identifier]) + struct.pack(">H", len(value)) + value
-
-
-def connect_packet(client_id, user=None, password=None, version=5, properties=b"", clean=True):
-    flags = (2 if clean else 0) | (0x80 if user is not None else 0) | (0x40 if password is not None else 0)
-    body = text("MQTT") + bytes([version, flags]) + struct.pack(">H", 60)
-    if version == 5:
-        body += bytes([len(properties)]) + properties
-    body += text(client_id)
-    if user is not None:
-        body += text(user)
-    if password is not None:
-        body += struct.pack(">H", len(password.encode())) + password.encode()
-    return packet(0x10, body)
+    return bytes([identifier]) + text(value)
 
 
 class Wire:
@@ -76,18 +62,7 @@ class Wire:
 
     def receive(self):
         """None: the connection ended."""
-        while True:
-            size = shift = 0
-            for at, byte in enumerate(self.buffer[1:5]):
-                size |= (byte & 0x7F) << shift
-                shift += 7
-                if byte < 0x80:
-                    end = 2 + at + size
-                    if len(self.buffer) >= end:
-                        found = self.buffer[0], self.buffer[2 + at:end]
-                        self.buffer = self.buffer[end:]
-                        return found
-                    break
+        while not (cut := cut_packet(self.buffer)):
             try:
                 more = self.socket.recv(65536)
             except ConnectionResetError:
@@ -95,6 +70,8 @@ class Wire:
             if not more:
                 return None
             self.buffer += more
+        first, body, self.buffer = cut
+        return first, body
 
     def connack(self):
         """The code; -1: the connection ended without one."""

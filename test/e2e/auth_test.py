@@ -21,9 +21,9 @@ import paho.mqtt.client as mqtt
 
 import auth_clients as auth
 import hostile
-from auth_clients import Wire, connect_code, connect_packet
+from auth_clients import Wire, connect_code
 from hub import Certificates, Hub, wait_until
-from raw_client import packet, text
+from raw_client import Will, connect_packet, packet, text
 from runner import run_tests
 
 BAD, DENIED, IDENTIFIER, BANNED, RATE, BUSY = 0x86, 0x87, 0x85, 0x8A, 0x9F, 0x97
@@ -441,8 +441,7 @@ def test_permissions(program):
         # A will is checked at CONNECT.
         with Wire(hub.tcp) as wire:
             user, password = auth.signed("thermo/d2", SECRET)
-            body = text("MQTT") + bytes([4, 0xC6]) + b"\0\x3c" + text("thermo/d2") + text("thermo/d1/up/will") + text("w")
-            wire.send(packet(0x10, body + text(user) + text(password)))
+            wire.send(connect_packet("thermo/d2", user, password, 4, will=Will("thermo/d1/up/will", "w")))
             assert wire.connack() == 5
         # A name may be like a wildcard, as a user's is. Such a device does not get in here.
         assert hub.send("PUT", "/v1/devices/thermo/%2B", {"secrets": [SECRET]})[0] == 200

@@ -1,13 +1,12 @@
 """What the tests of the hub's own MQTT bridge share."""
 import contextlib
 import json
-import re
 import socket
 import struct
 import threading
 
 from ports import reserved_port
-from raw_client import PUBACK, PUBCOMP, PUBLISH, packet, text
+from raw_client import PUBACK, PUBCOMP, PUBLISH, packet, take_packets, text
 from wire import Wire
 
 QUICK_RETRY = {"initial_ms": 100, "max_ms": 500}
@@ -30,18 +29,6 @@ def publish_numbers(at, topic_of, numbers, window=500):
             kind, body = wire.read(120)
             assert kind == PUBACK and body[2:3] < b"\x80", (some[0], kind, body)
     wire.close()
-
-
-def packets(buffer):
-    """Takes the whole packets off the front of a bytearray, each as (first byte, body)."""
-    at = 0
-    while head := re.match(rb"(?s).[\x80-\xff]{0,3}[\x00-\x7f]", buffer[at:at + 5]):
-        end = at + head.end() + sum((byte & 127) << 7 * i for i, byte in enumerate(head[0][1:]))
-        if end > len(buffer):
-            break
-        yield buffer[at], bytes(buffer[at + head.end():end])
-        at = end
-    del buffer[:at]
 
 
 class Line:
@@ -84,7 +71,7 @@ class Line:
             target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             while received := source.recv(1 << 18):
                 buffer += received if self.watches else b""
-                for first, body in packets(buffer):
+                for first, body in take_packets(buffer):
                     self._note(first >> 4, body, in_flight)
                 target.sendall(received)
         with contextlib.suppress(OSError):

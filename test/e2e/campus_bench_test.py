@@ -1,5 +1,4 @@
 """scripts/bench campus at a small size. No case asserts a time or a rate."""
-
 from bench_script_test import measured
 from campus_link_test import skip_without_namespaces
 from runner import run_tests

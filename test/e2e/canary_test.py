@@ -13,7 +13,7 @@ import sys
 
 from hub import wait_until
 from local_cluster import STEADY_LEADERS, LocalCluster
-from raw_client import PUBLISH, packet, text
+from raw_client import PUBLISH, connect_packet, packet, text
 from runner import chosen_tests, run_tests
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -85,7 +85,7 @@ def is_acknowledged(client, number):
     """Each round has another node and another topic for the client."""
     nodes = living()
     with contextlib.suppress(OSError), socket.create_connection(nodes[number % len(nodes)].address, 30) as device:
-        device.sendall(packet(0x10, text("MQTT") + b"\4\2\0\0" + text(client)))
+        device.sendall(connect_packet(client, version=4, keep_alive_s=0))
         if device.recv(4, socket.MSG_WAITALL) == b"\x20\2\0\0":
             payload = json.dumps({"round": number, "zero": 0}).encode()
             device.sendall(packet(PUBLISH << 4 | 2, text(f"up/{client}-{number}") + b"\0\1" + payload))

@@ -14,10 +14,10 @@ import sys
 import time
 from urllib.parse import quote
 
-from auth_clients import Wire, connect_packet, prop_text, signed
+from auth_clients import Wire, prop_text, signed
 from hub import Certificates, wait_until
 from local_cluster import STEADY_LEADERS, LocalCluster
-from raw_client import packet, text
+from raw_client import Will, connect_packet, packet, text
 from runner import chosen_tests, run_tests
 
 PROGRAM = sys.argv[1]
@@ -125,13 +125,13 @@ def test_how_a_client_ends_its_connection():
         with come_in(connect_packet("reset")) as wire:
             wire.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
     noted("reset", "disconnected", "broken", reset)
-    silent = packet(0x10, text("MQTT") + b"\4\2\0\1" + text("silent"))
+    silent = connect_packet("silent", version=4, keep_alive_s=1)
     why("silent", "keep_alive", "keep-alive (1 s)", lambda: until_closed(come_in(silent)))
 
 
 def test_refusals_of_clients_that_never_got_in():
     put_device("p/a")
-    will = packet(0x10, text("MQTT") + b"\4\6\0\0" + text("heir") + text("$SYS/will") + text("x"))
+    will = connect_packet("heir", version=4, will=Will("$SYS/will", "x"))
     for key, cause, port, connect in (
             ("p/a", "bad_credentials", DEVICES, login("p/a", WRONG)),
             ("p/a", "expired", DEVICES, connect_packet("p/a", *signed("p/a", SECRET, expiry=1000))),

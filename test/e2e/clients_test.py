@@ -14,7 +14,7 @@ import time
 
 from client import V3, V5, Client, properties
 from hub import Hook, Hub, wait_until
-from raw_client import packet, text
+from raw_client import connect_packet, packet, text
 from runner import run_tests
 from wire import Wire
 
@@ -196,7 +196,7 @@ def test_client_certificates():
         try:
             with context.wrap_socket(socket.create_connection(("127.0.0.1", hub.tls), timeout=10),
                                      server_hostname="localhost") as nobody:
-                nobody.sendall(packet(0x10, text("MQTT") + bytes([4, 2, 0, 60]) + text("nobody")))
+                nobody.sendall(connect_packet("nobody", version=4))
                 assert nobody.recv(1) == b"", "a client without certificate was let in"
         except ssl.SSLError as refused:  # TLS 1.3 tells a client when its handshake is over
             assert "CERTIFICATE_REQUIRED" in str(refused), refused

@@ -11,9 +11,9 @@ import subprocess
 import sys
 import threading
 
-from auth_clients import Wire, connect_packet, signed
+from auth_clients import Wire, signed
 from hub import Hub, wait_until
-from raw_client import packet, text
+from raw_client import connect_packet, packet, text
 from runner import run_tests
 
 PROGRAM = sys.argv[1]

@@ -12,9 +12,10 @@ import struct
 import typing
 
 from differential_scripts import Burst, Client, Connect, Cut, Disconnect, Publish, Subscribe, Unsubscribe
-from raw_client import CONNACK, DISCONNECT, PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, SUBACK, SUBSCRIBE, packet, text
+from raw_client import (CONNACK, DISCONNECT, PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, SUBACK, SUBSCRIBE, Will,
+                        connect_packet, cut_packet, packet, span, text)
 
-CONNECT, UNSUBSCRIBE, UNSUBACK, PINGREQ, PINGRESP = 1, 10, 11, 12, 13
+UNSUBSCRIBE, UNSUBACK, PINGREQ, PINGRESP = 10, 11, 12, 13
 ANSWERS, SHARES = "(answers)", " (shares)"  # These stand where topics do in what a client has.
 
 
@@ -43,16 +44,6 @@ class Stuck(Exception):
 def with_id(kind, packet_id, rest=b""):
     return packet(kind << 4 | (2 if kind in (PUBREL, SUBSCRIBE, UNSUBSCRIBE) else 0),
                   struct.pack(">H", packet_id) + rest)
-
-
-def varint(data, at):
-    """The number at `at` and where it ends, or None if it is not whole."""
-    value = 0
-    for index, byte in enumerate(data[at:at + 4]):
-        value |= (byte & 127) << 7 * index
-        if byte < 128:
-            return value, at + index + 1
-    return None
 
 
 class Connection(asyncio.Protocol):
@@ -115,15 +106,11 @@ class Connection(asyncio.Protocol):
 
     def encode_connect(self, step):
         self.due.add((CONNACK, 0))
-        flags, properties, will = step.clean << 1, self.no_properties, b""
-        if properties and step.persistent:
-            properties = b"\x05\x11" + struct.pack(">I", 3600)
-        if step.will:
-            self.has_will = True
-            flags |= 4 | step.will.qos << 3 | step.will.retain << 5
-            will = self.no_properties + text(self.play.prefix + step.will.topic) + text(step.will.payload)
-        return packet(CONNECT << 4, text("MQTT") + bytes([self.client.version, flags, 0, 0]) + properties +
-                      text(self.play.client_id(self.client)) + will)
+        will = step.will and Will(self.play.prefix + step.will.topic, step.will.payload, step.will.qos,
+                                  step.will.retain)
+        self.has_will |= bool(will)
+        return connect_packet(self.play.client_id(self.client), version=self.client.version, clean=step.clean,
+                              keep_alive_s=0, expiry_s=3600 if step.persistent else None, will=will)
 
     def encode_publish(self, step):
         packet_id = self.expect(PUBACK if step.qos == 1 else PUBCOMP) if step.qos else 0
@@ -136,8 +123,8 @@ class Connection(asyncio.Protocol):
     def data_received(self, data):
         self.buffer += data
         replies = b""
-        while (length := varint(self.buffer, 1)) and (end := sum(length)) <= len(self.buffer):
-            first, body, self.buffer = self.buffer[0], self.buffer[length[1]:end], self.buffer[end:]
+        while cut := cut_packet(self.buffer):
+            first, body, self.buffer = cut
             self.play.packet_count += first >> 4 != PINGRESP
             replies += self.take_publish(first, body) if first >> 4 == PUBLISH else self.take_answer(first >> 4, body)
         if replies and not self.leaving:
@@ -162,7 +149,7 @@ class Connection(asyncio.Protocol):
         topic = body[2:at].decode().removeprefix(self.play.prefix)
         packet_id = int.from_bytes(body[at:at + 2]) if qos else 0
         at += 2 * bool(qos)
-        message = Message(body[sum(varint(body, at)) if self.no_properties else at:].decode(), qos, bool(first & 1))
+        message = Message(body[span(body, at)[1] if self.no_properties else at:].decode(), qos, bool(first & 1))
         # The last PUBACKs of a connection that is taken over may come too late. QoS 1 then allows a repeat with DUP.
         delivery = (self.client, packet_id, topic, message)
         repeated = qos == 1 and first & 8 and delivery in self.play.deliveries

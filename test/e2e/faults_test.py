@@ -26,7 +26,8 @@ from crash_test import check
 from hub import Hook, Hub, wait_until
 from log_files import batches, flip
 from ports import reserved_port
-from raw_client import CONNACK, DISCONNECT, PUBACK, PUBLISH, SUBSCRIBE, RawPublisher, RawSubscriber, packet, text
+from raw_client import (CONNACK, DISCONNECT, PUBACK, PUBLISH, SUBSCRIBE, RawPublisher, RawSubscriber, connect_packet,
+                        cut_packet, packet, text)
 from runner import run_tests, skip
 from wire import Wire as DurableWire
 
@@ -51,14 +52,14 @@ class Wire:
         return self
 
     def connect(self, version, client_id):
-        self.send(connect_packet(version, client_id))
+        self.send(connect_packet(client_id, version=version))
         kind, body = self.read()
         assert kind == CONNACK and body[1] == 0, (kind, body)
         return self
 
     def read(self):
-        """The next packet with a remaining length below 128, or (0, b"") at the end of the stream."""
-        while len(self.buffer) < 2 or len(self.buffer) < 2 + self.buffer[1]:
+        """The next packet, or (0, b"") at the end of the stream."""
+        while not (cut := cut_packet(self.buffer)):
             try:
                 received = self.socket.recv(65536)
             except ConnectionResetError:
@@ -66,18 +67,12 @@ class Wire:
             if not received:
                 return 0, b""
             self.buffer += received
-        size = self.buffer[1]
-        first, body, self.buffer = self.buffer[0], self.buffer[2:2 + size], self.buffer[2 + size:]
+        first, body, self.buffer = cut
         return first >> 4, body
 
     def publish(self, version, topic, payload, packet_id):
         body = text(topic) + struct.pack(">H", packet_id) + (b"\0" if version == 5 else b"")
         return self.send(packet(PUBLISH << 4 | 2, body + payload.encode()))
-
-
-def connect_packet(version, client_id, name="MQTT"):
-    head = text(name) + bytes([version, 2, 0, 60])
-    return packet(0x10, head + (b"\0" if version >= 5 else b"") + text(client_id))
 
 
 def closed_total(hub):
@@ -118,7 +113,7 @@ def bad_packets():
         ("SUBSCRIBE at QoS 3", *subscribe(text("a") + b"\3"), 0x82, "malformed"),
         ("UNSUBSCRIBE without a filter", packet(0xA2, b"\0\1"), packet(0xA2, b"\0\1\0"), 0x82, "protocol_error"),
         ("packet of the server", *both(b"\xd0\x00"), 0x82, "protocol_error"),
-        ("second CONNECT", connect_packet(4, "bad"), connect_packet(5, "bad"), 0x82, "protocol_error"),
+        ("second CONNECT", connect_packet("bad", version=4), connect_packet("bad", version=5), 0x82, "protocol_error"),
         ("oversized packet", *both(b"\x30\xff\xff\xff\x7f\0\1a"), 0x95, "malformed"),
     ]
 
@@ -154,8 +149,8 @@ def test_malformed_packets_close_only_their_connection():
             early = packet(0x30, text("a") + (b"\0" if version == 5 else b""))
             refused("PUBLISH before CONNECT", version, early, [], "protocol_error", connect=False)
         refused("no MQTT at all", 4, b"GET / HTTP/1.1\r\n\r\n", [], "malformed", connect=False)
-        refused("protocol level 6", 5, connect_packet(6, "bad"), [(CONNACK, "008400")], "malformed", connect=False)
-        refused("protocol level 2", 4, connect_packet(2, "bad"), [(CONNACK, "0001")], "malformed", connect=False)
+        refused("protocol level 6", 5, connect_packet("bad", version=6), [(CONNACK, "008400")], "malformed", connect=False)
+        refused("protocol level 2", 4, connect_packet("bad", version=2), [(CONNACK, "0001")], "malformed", connect=False)
         refused("reserved CONNECT flag", 5, packet(0x10, text("MQTT") + b"\5\3\0\x3c\0\0\0"),
                 [(CONNACK, "008100")], "malformed", connect=False)
         refused("reserved CONNECT flag", 4, packet(0x10, text("MQTT") + b"\4\3\0\x3c\0\0"), [], "malformed",

@@ -12,7 +12,8 @@ import struct
 import threading
 import time
 
-from raw_client import CONNACK, DISCONNECT, PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, SUBACK, SUBSCRIBE, packet, text
+from raw_client import (CONNACK, DISCONNECT, PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, SUBACK, SUBSCRIBE,
+                        connect_packet, cut_packet, packet, text)
 
 CONNECT_LIMIT_S = 1.0
 ANSWER_LIMIT_S = 4.0  # a CONNACK comes, or a refusal after two seconds without a leader
@@ -147,10 +148,9 @@ class Device:
                     self._watch()
 
     def _connect(self):
-        expiry = b"\x05\x11" + struct.pack(">I", 3600 if self.persistent else 0) if self.version == 5 else b""
-        head = text("MQTT") + bytes([self.version, 0 if self.persistent else 2]) + struct.pack(">H", 60)
         self.connection = self.history.next_connection()
-        self.socket.sendall(packet(0x10, head + expiry + text(self.name)))
+        self.socket.sendall(connect_packet(self.name, version=self.version, clean=not self.persistent,
+                                           expiry_s=3600 if self.persistent else 0))
         until = time.monotonic() + ANSWER_LIMIT_S
         while not (got := self._packet()):
             if time.monotonic() > until:
@@ -199,20 +199,13 @@ class Device:
         return True
 
     def _packet(self):
-        size, shift = 0, 0
-        for at, byte in enumerate(self.buffer[1:5], 1):
-            size |= (byte & 127) << shift
-            shift += 7
-            if byte < 128:
-                if len(self.buffer) < at + 1 + size:
-                    return None
-                first, body = self.buffer[0], self.buffer[at + 1:at + 1 + size]
-                self.buffer = self.buffer[at + 1 + size:]
-                self.flags = first & 15
-                if first >> 4 == DISCONNECT:
-                    raise OSError(f"DISCONNECT 0x{body[0] if body else 0:02x}")
-                return first >> 4, body
-        return None
+        if not (cut := cut_packet(self.buffer)):
+            return None
+        first, body, self.buffer = cut
+        self.flags = first & 15
+        if first >> 4 == DISCONNECT:
+            raise OSError(f"DISCONNECT 0x{body[0] if body else 0:02x}")
+        return first >> 4, body
 
     def send(self, kind, packet_id, flags=0):
         self.socket.sendall(packet(kind << 4 | flags, struct.pack(">H", packet_id)))

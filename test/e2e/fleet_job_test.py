@@ -20,7 +20,7 @@ import time
 from fleet import set_of
 from hub import wait_until
 from local_cluster import LocalCluster
-from raw_client import CONNACK, DISCONNECT, PUBACK, PUBLISH, SUBACK, SUBSCRIBE, packet, text
+from raw_client import CONNACK, DISCONNECT, PUBACK, PUBLISH, SUBACK, SUBSCRIBE, connect_packet, packet, text
 from rig.process import output_of
 
 SETS = 4
@@ -79,9 +79,8 @@ class Device:
             await asyncio.sleep(random.uniform(0.1, min(2, 0.5 * (1 + tries))))
 
     async def talk(self, reader, writer):
-        flags, expiry_s = (0xC0, 86_400) if self.is_persistent else (0xC2, 0)
-        writer.write(packet(0x10, text("MQTT") + struct.pack(">BBHBBI", 5, flags, 0, 5, 0x11, expiry_s) +
-                            2 * text(self.key) + text(self.record()["password"])))
+        writer.write(connect_packet(self.key, self.key, self.record()["password"], clean=not self.is_persistent,
+                                    keep_alive_s=0, expiry_s=86_400 if self.is_persistent else 0))
         while True:
             first, size = await reader.readexactly(2)
             if size >= 128:

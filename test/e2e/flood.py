@@ -17,7 +17,7 @@ import time
 from typing import Callable, Iterator, NamedTuple, Sequence
 
 from fleet import History, Subscriber, set_of
-from raw_client import PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, packet, text
+from raw_client import PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, connect_packet, packet, text
 from rig.load import Address
 from rig.process import require
 from rig.report import Json
@@ -77,7 +77,7 @@ class Sender:
     def connect(self, address: Address) -> None:
         self.socket = socket.create_connection(address, STALL_S)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        self.socket.sendall(packet(0x10, text("MQTT") + b"\4\2\0\0" + text(self.name)))
+        self.socket.sendall(connect_packet(self.name, version=4, keep_alive_s=0))
 
     def is_accepted(self) -> bool:
         with contextlib.suppress(OSError):

@@ -13,7 +13,8 @@ import struct
 import subprocess
 import threading
 
-from auth_clients import Wire, aliyun, connect_code, connect_packet, signed, token
+from auth_clients import Wire, aliyun, connect_code, signed, token
+from raw_client import connect_packet
 
 
 class Connects:

@@ -15,10 +15,10 @@ import subprocess
 import sys
 import tempfile
 
-from auth_clients import Wire, connect_packet
+from auth_clients import Wire
 from hub import findings, wait_until
 from ports import reserved_port
-from raw_client import packet, text
+from raw_client import connect_packet, packet, text
 from rig.cluster import own_hosts
 from runner import run_tests
 from websocket_stream import WebSocketStream

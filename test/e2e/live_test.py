@@ -17,6 +17,7 @@ import urllib.parse
 
 from hub import Certificates, Hub, wait_until
 from local_cluster import STEADY_LEADERS, LocalCluster
+from raw_client import connect_packet
 from runner import chosen_tests, run_tests
 
 PROGRAM = sys.argv[1]
@@ -185,7 +186,7 @@ def test_messages_come_under_ones_own_rights():
 def send_by_mqtt(node, count):
     """Publishes `count` messages to the topic t at QoS 0, at once."""
     with contextlib.suppress(OSError), socket.create_connection(node.address, LIMIT_S) as client:
-        client.sendall(b"\x10\x0c\0\x04MQTT\x04\x02\0\0\0\0")
+        client.sendall(connect_packet("", version=4, keep_alive_s=0))
         client.recv(4)
         client.sendall(b"\x30\x04\0\x01tx" * count + b"\xe0\0")
         client.recv(1)

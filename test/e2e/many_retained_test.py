@@ -8,7 +8,7 @@ import sys
 import time
 
 from local_cluster import STEADY_LEADERS, LocalCluster
-from raw_client import PUBACK, PUBLISH, SUBSCRIBE, packet, text
+from raw_client import PUBACK, PUBLISH, SUBSCRIBE, connect_packet, packet, take_packets, text
 
 WINDOW = 1000
 PATIENCE_S = 60
@@ -22,31 +22,19 @@ def connect(node, name, version, persistent=False, receive_maximum=0):
     client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     client.settimeout(PATIENCE_S)
     client.connect(node.address)
-    properties = b"\3\x21" + struct.pack(">H", receive_maximum) if version == 5 else b""
-    flags = 0 if persistent else 2
-    client.sendall(packet(0x10, text("MQTT") + bytes([version, flags, 0, 0]) + properties + text(name)))
+    properties = b"\x21" + struct.pack(">H", receive_maximum) if version == 5 else b""
+    client.sendall(connect_packet(name, version=version, properties=properties, clean=not persistent, keep_alive_s=0))
     return client
 
 
 def batches(client):
     """For each read, the (first byte, body) of the packets that it completes."""
-    data = b""
+    data = bytearray()
     while True:
         more = client.recv(1 << 18)
         assert more, "the hub has closed the connection"
-        data, at, packets = data + more, 0, []
-        while at + 2 <= len(data):
-            size, begin = data[at + 1], at + 2
-            if size > 127:
-                if begin == len(data):
-                    break
-                size, begin = size - 128 + data[begin] * 128, begin + 1
-            if begin + size > len(data):
-                break
-            packets.append((data[at], data[begin:begin + size]))
-            at = begin + size
-        data = data[at:]
-        yield packets
+        data += more
+        yield take_packets(data)
 
 
 def retain(node, count, payload):

@@ -4,11 +4,11 @@ import dataclasses
 import random
 import socket
 import ssl
-import struct
 import typing
 
-from differential_player import CONNECT, PINGREQ, PINGRESP, UNSUBACK, UNSUBSCRIBE, varint, with_id
-from raw_client import CONNACK, DISCONNECT, PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, SUBACK, SUBSCRIBE, packet, text
+from differential_player import PINGREQ, PINGRESP, UNSUBACK, UNSUBSCRIBE, with_id
+from raw_client import (CONNACK, DISCONNECT, PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, SUBACK, SUBSCRIBE, Will,
+                        connect_packet, cut_packet, packet, sized, span, text)
 
 
 class Message(typing.NamedTuple):
@@ -23,10 +23,6 @@ class Closed(Exception):
     """The broker has closed the connection."""
 
 
-def sized(properties):
-    return packet(0, properties)[1:]
-
-
 class Client:
     """`code` is that of its CONNACK, and `got` has the messages that it was sent."""
 
@@ -37,15 +33,8 @@ class Client:
             self.socket = ssl.create_default_context(cafile=ca).wrap_socket(self.socket, server_hostname="localhost")
         self.version, self.buffer, self.got, self.unreleased = version, b"", [], 0
         self.none = b"\0" if version == 5 else b""
-        flags, rest = 0 if persistent else 2, text(client_id)
-        if will:
-            flags |= 4 | will.qos << 3 | will.retain << 5
-            rest += self.none + text(will.topic) + text(will.payload.decode())
-        for flag, value in ((0x80, user), (0x40, password)):
-            if value is not None:
-                flags, rest = flags | flag, rest + text(value)
-        properties = sized(b"\x11" + struct.pack(">I", 3600 * persistent) + b"\x21\xff\xff") if self.none else b""
-        self.socket.sendall(packet(CONNECT << 4, text("MQTT") + bytes([version, flags, 2, 0]) + properties + rest))
+        self.socket.sendall(connect_packet(client_id, user, password, version, b"\x21\xff\xff", not persistent,
+                                           keep_alive_s=512, expiry_s=3600 * persistent, will=will and Will(*will[:4])))
         self.session_present, self.code = self.answer(CONNACK)[:2]
 
     def __enter__(self):
@@ -56,18 +45,18 @@ class Client:
 
     def read(self):
         """Takes one packet, and answers it if it belongs to a delivery."""
-        while not ((length := varint(self.buffer, 1)) and sum(length) <= len(self.buffer)):
+        while not (cut := cut_packet(self.buffer)):
             if not (more := self.socket.recv(16384)):
                 raise Closed()
             self.buffer += more
-        first, body, self.buffer = self.buffer[0], self.buffer[length[1]:sum(length)], self.buffer[sum(length):]
+        first, body, self.buffer = cut
         if first >> 4 == PUBREL:
             self.unreleased -= 1
             self.socket.sendall(packet(PUBCOMP << 4, body[:2]))
         elif first >> 4 == PUBLISH:
             qos, end = first >> 1 & 3, 2 + int.from_bytes(body[:2])
-            size, at = varint(body, end + 2 * bool(qos)) if self.none else (0, end + 2 * bool(qos))
-            self.got.append(Message(body[2:end].decode(), body[at + size:], qos, bool(first & 1), body[at:at + size]))
+            at, rest = span(body, end + 2 * bool(qos)) if self.none else [end + 2 * bool(qos)] * 2
+            self.got.append(Message(body[2:end].decode(), body[rest:], qos, bool(first & 1), body[at:rest]))
             self.unreleased += qos == 2
             if qos:
                 self.socket.sendall(packet((PUBACK if qos == 1 else PUBREC) << 4, body[end:end + 2]))

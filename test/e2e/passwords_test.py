@@ -11,8 +11,8 @@ import subprocess
 import sys
 import time
 
-from auth_clients import connect_packet
 from hub import Hub, wait_until
+from raw_client import connect_packet
 from runner import run_tests
 
 PROGRAM = sys.argv[1]

@@ -14,7 +14,7 @@ from fleet import names_in_each_set, set_of
 from hub import open_url, wait_until
 from local_cluster import STEADY_LEADERS, LocalCluster
 from queue_api_test import LONG, Caller, ask
-from raw_client import PUBACK, PUBLISH, packet, text
+from raw_client import PUBACK, PUBLISH, connect_packet, packet, text
 from rig.process import output_of
 from runner import chosen_tests, run_tests
 
@@ -36,7 +36,7 @@ class MqttConsumer:
     def __init__(self, node, queue):
         self.socket = socket.create_connection(node.address, 90)
         self.input = self.socket.makefile("rb")
-        self.socket.sendall(packet(0x10, text("MQTT") + b"\4\2\0\0" + text("consumer"))
+        self.socket.sendall(connect_packet("consumer", version=4, keep_alive_s=0)
                             + packet(0x82, b"\0\1" + text(f"$queue/{queue}") + b"\1"))
 
     def take(self):

@@ -5,27 +5,20 @@ QoS 2 as MQTT 5.0 §4.3.3: PUBLISH (again with DUP) until PUBREC, then PUBREL un
 accepted once its PUBREC is here.
 """
 import contextlib
+import pathlib
 import socket
 import struct
+import sys
 import threading
 import time
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "scripts"))
+from rig.mqtt import Will, connect_packet, cut_packet, packet, sized, span, take_packets, text  # noqa: E402
+
+__all__ = ["Will", "connect_packet", "cut_packet", "packet", "sized", "span", "take_packets", "text"]
+
 CONNACK, PUBLISH, PUBACK, PUBREC, PUBREL, PUBCOMP, SUBSCRIBE, SUBACK = 2, 3, 4, 5, 6, 7, 8, 9
 DISCONNECT = 14
-
-
-def packet(first, body):
-    size, length = len(body), b""
-    while True:
-        length += bytes([size % 128 | (0x80 if size >= 128 else 0)])
-        size //= 128
-        if size == 0:
-            return bytes([first]) + length + body
-
-
-def text(value):
-    value = value.encode()
-    return struct.pack(">H", len(value)) + value
 
 
 class RawClient:
@@ -69,9 +62,7 @@ class RawClient:
             self.problem = problem
 
     def _connect(self):
-        expiry = b"\x05\x11" + struct.pack(">I", 3600) if self.version == 5 else b""
-        head = text("MQTT") + bytes([self.version, 0]) + struct.pack(">H", 60)
-        self.socket.sendall(packet(0x10, head + expiry + text(self.name)))
+        self.socket.sendall(connect_packet(self.name, version=self.version, clean=False, expiry_s=3600))
         kind, body = self._read()
         if kind != CONNACK or body[1] != 0:
             self.last = f"packet {kind}: {body.hex()}"
@@ -88,24 +79,16 @@ class RawClient:
     host = "127.0.0.1"
 
     def _read(self):
-        while True:
-            size, shift = 0, 0
-            for at, byte in enumerate(self.buffer[1:5], 1):
-                size |= (byte & 127) << shift
-                shift += 7
-                if byte < 128:
-                    if len(self.buffer) >= at + 1 + size:
-                        first, body = self.buffer[0], self.buffer[at + 1:at + 1 + size]
-                        self.buffer = self.buffer[at + 1 + size:]
-                        self.flags = first & 15
-                        if first >> 4 == DISCONNECT:
-                            raise OSError(f"DISCONNECT {body.hex()}")
-                        return first >> 4, body
-                    break
+        while not (cut := cut_packet(self.buffer)):
             received = self.socket.recv(65536)
             if not received:
                 raise OSError("closed")
             self.buffer += received
+        first, body, self.buffer = cut
+        self.flags = first & 15
+        if first >> 4 == DISCONNECT:
+            raise OSError(f"DISCONNECT {body.hex()}")
+        return first >> 4, body
 
     def send(self, kind, packet_id, flags=0):
         self.socket.sendall(packet(kind << 4 | flags, struct.pack(">H", packet_id)))

@@ -1,5 +1,4 @@
 """The judge of the nemesis's shadows finds each breach, and takes what an unknown outcome explains."""
-
 from runner import run_tests
 from shadow_workload import Seen, breaches
 

@@ -17,10 +17,10 @@ import time
 import urllib.parse
 
 import store_cases as cases
-from rig.stores import SeaweedFs
 from runner import chosen_tests, run_tests, skip
 from sink_rig import assert_arrived, manual_example, publish_through_kills
-from store_cases import PROGRAM, Writer, fails_at, serving, tried
+from store_cases import PROGRAM, Writer, fails_at, serving, tried  # also puts scripts/ on the path
+from rig.stores import SeaweedFs
 
 HOUR_MS = 3_600_000
 AT_THE_END = contextlib.ExitStack()

@@ -15,7 +15,7 @@ import time
 
 from client import Client
 from hub import hub_with, wait_until
-from raw_client import CONNACK, PUBACK, PUBLISH, SUBACK, SUBSCRIBE, packet, text
+from raw_client import CONNACK, PUBACK, PUBLISH, SUBACK, SUBSCRIBE, connect_packet, cut_packet, packet, text
 from runner import run_tests
 from websocket_stream import WebSocketStream
 
@@ -91,29 +91,17 @@ class Device:
         self.stream, self.buffer = stream, b""
         self.longest_read = 0  # over WebSocket, a frame
         self.payloads, self.unacknowledged = [], []
-        flags = (2 if clean else 0) | (0xC0 if password else 0)
-        login = text(name) + text(password) if password else b""
-        stream.sendall(packet(0x10, text("MQTT") + bytes([4, flags, 0, 0]) + text(name) + login))
+        stream.sendall(connect_packet(name, password and name, password, 4, clean=clean, keep_alive_s=0))
         kind, body = self.read()
         assert (kind, body[1]) == (CONNACK, 0), (kind, body)
 
-    def _take(self, size):
-        while len(self.buffer) < size:
+    def read(self):
+        while not (cut := cut_packet(self.buffer)):
             more = self.stream.recv(65536)
             assert more, "the connection has ended"
             self.longest_read = max(self.longest_read, len(more))
             self.buffer += more
-        taken, self.buffer = self.buffer[:size], self.buffer[size:]
-        return taken
-
-    def read(self):
-        first, size, shift = self._take(1)[0], 0, 0
-        while True:
-            byte = self._take(1)[0]
-            size, shift = size | (byte & 127) << shift, shift + 7
-            if byte < 128:
-                break
-        body = self._take(size)
+        first, body, self.buffer = cut
         if first >> 4 == PUBLISH:
             at = 2 + int.from_bytes(body[:2], "big")
             if first & 6:

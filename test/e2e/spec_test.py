@@ -14,7 +14,7 @@ import sys
 import time
 
 from hub import Hub, wait_until
-from raw_client import packet, text
+from raw_client import connect_packet, packet, span, text
 from websocket_stream import WebSocketStream
 
 PROGRAM = sys.argv[1]
@@ -69,16 +69,9 @@ class Connection:
         """The next packet; b"" when the connection has ended, None when nothing came."""
         end = time.monotonic() + seconds
         while True:
-            if len(self.buffer) >= 2:
-                size, shift, at = 0, 0, 1
-                while at < len(self.buffer):
-                    size |= (self.buffer[at] & 0x7F) << shift
-                    shift, at = shift + 7, at + 1
-                    if not self.buffer[at - 1] & 0x80:
-                        if len(self.buffer) >= at + size:
-                            data, self.buffer = self.buffer[:at + size], self.buffer[at + size:]
-                            return data
-                        break
+            if body := span(self.buffer, 1):
+                data, self.buffer = self.buffer[:body[1]], self.buffer[body[1]:]
+                return data
             left = end - time.monotonic()
             if left <= 0:
                 return None
@@ -94,18 +87,13 @@ class Connection:
             self.buffer += more
 
 
-def connect_packet(version, words):
-    name = {"3.1": "MQIsdp"}.get(version, "MQTT")
-    level = {"3.1": 3, "3.1.1": 4, "5.0": 5}[version]
-    body = text(name) + bytes([level, 2, 0, 60])
-    if version == "5.0":
-        properties = b""
-        for key, number, size in (("receive_maximum", 0x21, 2), ("expiry", 0x11, 4),
-                                  ("topic_alias_maximum", 0x22, 2), ("maximum_packet_size", 0x27, 4)):
-            if key in words:
-                properties += bytes([number]) + int(words[key]).to_bytes(size, "big")
-        body += packet(0, properties)[1:]
-    return packet(0x10, body + text("dev"))
+def connect_of(version, words):
+    properties = b""
+    for key, number, size in (("receive_maximum", 0x21, 2), ("expiry", 0x11, 4),
+                              ("topic_alias_maximum", 0x22, 2), ("maximum_packet_size", 0x27, 4)):
+        if key in words:
+            properties += bytes([number]) + int(words[key]).to_bytes(size, "big")
+    return connect_packet("dev", version={"3.1": 3, "3.1.1": 4, "5.0": 5}[version], properties=properties)
 
 
 class Case:
@@ -156,7 +144,7 @@ class Case:
             words = line.split()
             if words[0] == "online":
                 options = dict(word.split("=") for word in words[2:])
-                connection.send(connect_packet(words[1], options))
+                connection.send(connect_of(words[1], options))
                 assert connection.take()[0] == 0x20, "CONNACK"
             elif words[0] == "->":
                 unsent += wire(line.split(" ", 2)[2])
@@ -213,7 +201,7 @@ def open_stream(hub, transport):
 def play_all(hub, chosen):
     """Plays the cases on this hub; returns how many by transport."""
     watcher = socket.create_connection(("127.0.0.1", hub.tcp))  # so that publishes have a subscriber
-    watcher.sendall(packet(0x10, text("MQTT") + bytes([4, 2, 0, 0]) + text("watcher")))
+    watcher.sendall(connect_packet("watcher", version=4, keep_alive_s=0))
     watcher.sendall(packet(0x82, b"\x00\x01" + text("#") + b"\x00"))
     wait_until("the watcher", lambda: hub.metrics()["causeway_subscriptions"] >= 1)
     failed = []
@@ -225,8 +213,7 @@ def play_all(hub, chosen):
             def connect_before(expiry):
                 """The session of "dev" begins anew, and stays if it may expire later."""
                 with socket.create_connection(("127.0.0.1", hub.tcp)) as before:
-                    before.sendall(packet(0x10, text("MQTT") + b"\x05\x02\x00\x3c\x05\x11" +
-                                          expiry.to_bytes(4, "big") + text("dev")))
+                    before.sendall(connect_packet("dev", expiry_s=expiry))
                     assert Connection(before).take()[0] == 0x20
                     before.sendall(b"\xe0\x00")
                     assert Connection(before).take() == b""

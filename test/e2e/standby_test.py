@@ -15,10 +15,9 @@ import tempfile
 import threading
 import time
 
-from auth_clients import connect_packet
 from hub import Hook, wait_until
 from local_cluster import LocalCluster
-from raw_client import CONNACK, DISCONNECT, PUBACK, PUBLISH, PUBREC, SUBACK, SUBSCRIBE, packet, text
+from raw_client import CONNACK, DISCONNECT, PUBACK, PUBLISH, PUBREC, SUBACK, SUBSCRIBE, connect_packet, packet, text
 from runner import chosen_tests, run_tests
 from wire import Wire
 

@@ -17,6 +17,7 @@ import time
 import paho.mqtt.client as paho
 
 from hub import Hub, wait_until
+from raw_client import connect_packet
 from runner import run_tests
 
 PROGRAM = sys.argv[1]
@@ -400,7 +401,7 @@ def test_hand_over():
                 context.maximum_version = version
                 with socket.create_connection(("localhost", hub.tls), timeout=60) as raw:
                     with context.wrap_socket(raw, server_hostname="localhost") as tls:
-                        tls.sendall(b"\x10\x0d\x00\x04MQTT\x04\x02\x00\x00\x00\x01d")
+                        tls.sendall(connect_packet("d", version=4))
                         assert tls.recv(4) == b"\x20\x02\x00\x00"
             assert hub.metrics()["causeway_tls_handed_over_total"] == count
 

@@ -13,13 +13,13 @@ import time
 
 from client import V3, V5, Client
 from hub import hub_with, wait_until
-from raw_client import packet, text
+from raw_client import Will, connect_packet, packet, text
 from runner import run_tests
 from websocket_stream import WebSocketStream, frame, request
 
 PROGRAM = sys.argv[1]
 hub_with = functools.partial(hub_with, PROGRAM)
-CONNECT = packet(0x10, text("MQTT") + bytes([4, 2, 0, 60]) + text("raw"))
+CONNECT = connect_packet("raw", version=4)
 CONNACK = b"\x20\x02\x00\x00"
 PROXY1 = b"PROXY TCP4 192.0.2.7 198.51.100.1 50123 1883\r\n"
 PROXY2 = b"\r\n\r\n\0\r\nQUIT\n\x21\x11\x00\x0c" + bytes([192, 0, 2, 7, 198, 51, 100, 1, 195, 203, 7, 91])
@@ -135,7 +135,7 @@ def streams_of(hub):
 
 def lasting(client_id):
     """CONNECT of a session that outlives its connection."""
-    return packet(0x10, text("MQTT") + bytes([4, 0, 0, 60]) + text(client_id))
+    return connect_packet(client_id, version=4, clean=False)
 
 
 def test_who_acknowledges_and_leaves_has_the_message():
@@ -195,7 +195,7 @@ def test_a_will_comes_before_the_first_word_of_the_next_connection():
     with hub_with("tcp") as hub:
         watcher = Client().connect(hub)
         watcher.subscribe("status")
-        connect = packet(0x10, text("MQTT") + bytes([4, 0x2E, 0, 60]) + text("d") + text("status") + text("Offline"))
+        connect = connect_packet("d", version=4, will=Will("status", "Offline", 1, retain=True))
         streams = []
         for _ in range(50):
             streams.append(stream_to(hub.tcp))

@@ -11,11 +11,11 @@ import tempfile
 import urllib.parse
 
 import backups
-from auth_clients import Wire, connect_code, connect_packet, scram_code, signed
+from auth_clients import Wire, connect_code, scram_code, signed
 from client import V3, V5, Client
 from hub import Hub, wait_until
 from local_cluster import LocalCluster
-from raw_client import packet, text
+from raw_client import connect_packet, packet, text
 from runner import chosen_tests, run_tests
 
 PROGRAM = sys.argv[1]

@@ -4,7 +4,7 @@ import socket
 import struct
 import time
 
-from raw_client import CONNACK, PUBLISH, SUBACK, SUBSCRIBE, packet, text
+from raw_client import CONNACK, PUBLISH, SUBACK, SUBSCRIBE, Will, connect_packet, cut_packet, packet, text
 
 
 class Wire:
@@ -13,12 +13,8 @@ class Wire:
     def __init__(self, node, client_id, clean=False, expiry=3600, will=None, limit_s=15):
         self.socket = socket.create_connection(node.address, timeout=limit_s)
         self.buffer = b""
-        connect_properties = b"\x05\x11" + struct.pack(">I", expiry)
-        flags = (2 if clean else 0) | (0x0C if will else 0)
-        tail = b"\0" + text(will[0]) + text(will[1]) if will else b""
         self.began = time.monotonic()
-        self.socket.sendall(packet(0x10, text("MQTT") + bytes([5, flags, 0, 60]) + connect_properties +
-                                   text(client_id) + tail))
+        self.socket.sendall(connect_packet(client_id, clean=clean, expiry_s=expiry, will=will and Will(*will, qos=1)))
 
     def accepted(self):
         kind, body = self.read()
@@ -29,15 +25,7 @@ class Wire:
     def read(self, limit_s=15):
         """The next packet, (0, b"") at the end of the stream, None when none comes in time."""
         self.socket.settimeout(limit_s)
-        while True:
-            if len(self.buffer) >= 2:
-                size, at = self.buffer[1], 2
-                if size > 127 and len(self.buffer) > 2:
-                    size, at = size - 128 + self.buffer[2] * 128, 3
-                if len(self.buffer) >= at + size:
-                    self.first, body = self.buffer[0], self.buffer[at:at + size]
-                    self.buffer = self.buffer[at + size:]
-                    return self.first >> 4, body
+        while not (cut := cut_packet(self.buffer)):
             try:
                 received = self.socket.recv(65536)
             except TimeoutError:
@@ -47,6 +35,8 @@ class Wire:
             if not received:
                 return 0, b""
             self.buffer += received
+        self.first, body, self.buffer = cut
+        return self.first >> 4, body
 
     def expect(self, kind, start=b""):
         got = self.read()
