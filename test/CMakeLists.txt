@@ -10,6 +10,8 @@ causeway_add_test(docs_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}
 causeway_add_test(sizes COMMAND ${checks}/sizes ${PROJECT_SOURCE_DIR})
 causeway_add_test(sizes_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sizes_test.py)
 causeway_add_test(runs_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/runs_test.py ${PROJECT_BINARY_DIR})
+causeway_add_test(release_check_test SECONDS 10
+                  COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/release_check_test.py)
 causeway_add_test(lint_test LONG tools SECONDS 10 LABELS lint
                   COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
 

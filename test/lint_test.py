@@ -12,9 +12,10 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 class Lint(unittest.TestCase):
     def setUp(self):
         self.tree = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.write("scripts/checks/lint_exempt.txt", "scripts/lint\nscripts/checks/lint_tidy.py\ncore/old.h\nold.py\n")
+        tools = ["scripts/lint", "scripts/checks/areas.py", "scripts/checks/lint_tidy.py"]
+        self.write("scripts/checks/lint_exempt.txt", "\n".join([*tools, "core/old.h", "old.py\n"]))
         self.write("build/dev/compile_commands.json", "[]")
-        for name in (".clang-format", ".clang-tidy", "scripts/lint", "scripts/checks/lint_tidy.py"):
+        for name in (".clang-format", ".clang-tidy", *tools):
             shutil.copy(ROOT / name, self.tree / name)
 
     def write(self, name, text):

@@ -6,6 +6,7 @@ import tempfile
 import unittest
 
 SCRIPT = pathlib.Path(__file__).resolve().parent.parent / "scripts/checks/sizes"
+RECORD = "scripts/checks/large_classes.txt"
 
 TRICKY = r"""
 template <class T>
@@ -56,6 +57,7 @@ class Sizes(unittest.TestCase):
         self.assertEqual((0, "sizes: ok\n"), check({
             "core/state/limit.h": class_of(30, 20),
             "core/state/reason.h": "// Large because it is\n// a record.\ntemplate <class T>\n" + class_of(31, 21),
+            RECORD: "31 methods of Big in core/state/reason.h\n21 data members of Big in core/state/reason.h\n",
             "test/elsewhere.h": class_of(31, 21),
             "rules/sql/limit.cc": "\n" * 600,
             "test/long.cc": "\n" * 601}))
@@ -63,6 +65,8 @@ class Sizes(unittest.TestCase):
     def test_what_is_over_a_limit_is_named(self):
         status, text = check({
             "rules/sql/long.cc": "// Large because files have no excuse.\n" + "\n" * 600,
+            RECORD: "21 data members of Big in gateway/clients/net/empty_reason.cc\n"
+                    "21 data members of Big in gateway/clients/transport/other.h\n",
             "rules/sql/methods.h": class_of(31, 0),
             "gateway/clients/net/empty_reason.cc": "// Large because\n" + class_of(0, 21),
             "gateway/clients/transport/other.h": "// Large because it is.\nstruct A {};\n" + class_of(0, 21)})
@@ -71,6 +75,14 @@ class Sizes(unittest.TestCase):
         self.assertIn("methods.h:1: Big has 31 methods", text)
         self.assertIn("empty_reason.cc:2: Big has 21 data members", text)
         self.assertIn("other.h:3: Big has 21 data members", text)
+
+    def test_a_large_class_keeps_to_its_record(self):
+        for methods, members, words in ((41, 0, "more than 40"), (39, 0, "Lower its 40"), (30, 0, "Remove their line"),
+                                        (40, 21, "21 data members, more than 20")):
+            status, text = check({"core/a.h": "// Large because it is.\n" + class_of(methods, members),
+                                  RECORD: "40 methods of Big in core/a.h\n"})
+            self.assertEqual(1, status)
+            self.assertIn(words, text)
 
     def test_methods_and_members_are_told_apart(self):
         _, text = check({"core/state/a.h": TRICKY}, "--list")

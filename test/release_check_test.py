@@ -1,0 +1,104 @@
+"""scripts/release-check, scripts/test and the runner of cases, in a small project with real CMake, ctest and git."""
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[1]
+COPIED = ["scripts/release-check", "scripts/test", "scripts/cmake/tests.cmake", "test/e2e/runner.py",
+          *(f"scripts/checks/{name}" for name in ("__init__.py", "areas.py", "outcomes.py", "can_fail"))]
+CMAKE = f"""cmake_minimum_required(VERSION 3.25)
+project(small NONE)
+enable_testing()
+include(scripts/cmake/tests.cmake)
+add_custom_target(causeway)
+foreach(area "" north south)
+  causeway_add_test(e2e_${{area}} LONG "${{area}}" COMMAND {sys.executable}
+                    ${{PROJECT_SOURCE_DIR}}/test/e2e/${{area}}_test.py ${{PROJECT_BINARY_DIR}}/causeway)
+endforeach()
+"""
+PRESETS = {"version": 6, "configurePresets": [{"name": "dev", "generator": "Ninja", "binaryDir": "build/dev"}]}
+NOTICES_FALSE = "assert sys.argv[1] != '/bin/false'"
+
+
+def cases(*bodies):
+    return ("import os, sys\nfrom runner import *\n"
+            + "".join(f"def test_{number}(): {body}\n" for number, body in enumerate(bodies))
+            + "run_tests(chosen_tests(sys.modules[__name__]))\n")
+
+
+class ReleaseCheck(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
+        self.root, self.results = self.folder / "first", self.folder / "results.json"
+        self.root.mkdir()
+        self.git("init")
+        self.commit({name: (ROOT / name).read_text() for name in COPIED} | {
+            "CMakeLists.txt": CMAKE, "CMakePresets.json": json.dumps(PRESETS), ".gitignore": "build\n__pycache__\n",
+            "scripts/deps": "#!/bin/sh\n", "scripts/lint": "#!/bin/sh\n", "scripts/packages.txt": "",
+            "test/areas.txt": "north dev 0 A.\nsouth dev 0 B.\n", "test/area_paths.txt": "north core/n\nsouth core/s\n",
+            **{f"test/e2e/{area}_test.py": cases(NOTICES_FALSE) for area in ("", "north", "south")}})
+
+    def git(self, *words):
+        subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@localhost", *words], cwd=self.root,
+                       check=True, capture_output=True)
+
+    def commit(self, files):
+        for name, text in files.items():
+            (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.root / name).write_text(text)
+            (self.root / name).chmod(0o755)
+        self.git("add", "-A")
+        self.git("commit", "-m", "change")
+
+    def check(self, status, steps, *options):
+        done = subprocess.run([self.root / "scripts/release-check", "--results", self.results, *options], text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True,
+                              env=os.environ | {"MARK": str(self.folder / "mark")})
+        ran = [line.split()[1][:-1] for line in done.stdout.splitlines() if line.startswith("== ")]
+        self.assertEqual((done.returncode, ran), (status, steps.split()), done.stdout)
+        return done.stdout
+
+    def test_after_a_fix_what_failed_and_what_it_touches_runs_again(self):
+        self.commit({"test/e2e/north_test.py": cases("skip('no moon')", "assert os.path.exists(os.environ['MARK'])",
+                                                     NOTICES_FALSE)})
+        said = self.check(1, "lint quick north south can_fail")
+        self.assertIn("min  0 passed, 1 failed, 1 skipped\n  FAILED  e2e_north\n", said)
+        (self.folder / "mark").touch()
+        self.assertIn("min  1 passed, 0 failed, 1 skipped\n  skipped e2e_north: test_0: no moon\n",
+                      self.check(0, "north"))
+        self.commit({"core/s.cc": ""})
+        self.assertIn("south        to run", self.check(1, "", "--list"))
+        self.check(0, "lint quick south")
+
+    def test_it_goes_on_in_another_clone_after_it_was_killed(self):
+        self.commit({"scripts/deps": '#!/bin/sh\n[ $# != 0 ] || [ -e "$MARK" ] || kill -KILL 0\n'})
+        self.check(-9, "lint quick north south can_fail")
+        (self.folder / "mark").touch()
+        self.git("clone", ".", "../second")
+        shutil.rmtree(self.root)
+        self.root = self.folder / "second"
+        self.check(0, "can_fail")
+
+    def test_what_cannot_fail_or_did_not_run_has_not_passed(self):
+        self.commit({"test/e2e/north_test.py": cases("pass"), "test/e2e/_test.py": "import nothing_like_it",
+                     "test/e2e/south_test.py": "import runner\nrunner.skip('no tools')"})
+        said = self.check(1, "south can_fail", "south", "can_fail")
+        for words in ("e2e_north: it passes", "e2e_: it fails for a reason of its own",
+                      "min  0 passed, 0 failed, 1 skipped\n  skipped e2e_south: no tools"):
+            self.assertIn(words, said)
+
+    def test_mistakes_are_named(self):
+        self.assertIn("no step west", self.check(2, "", "west"))
+        self.results.write_text("[1]")
+        self.assertIn("no file of results", self.check(2, ""))
+        (self.root / "new.cc").touch()
+        self.assertIn("commit or remove", self.check(2, ""))
+
+
+if __name__ == "__main__":
+    unittest.main()
