@@ -80,11 +80,7 @@ void SetReplica::refuse(const Sender& from, wire::LoopId loop, wire::Attachment 
     refused.loop = loop;
     refused.attachment = attachment;
     refused.leader = replica_.leader();
-    if (from.node == view_.self) {
-        view_.ports.tell_loop(loop, refused);
-    } else {
-        view_.ports.send(from.node, refused);
-    }
+    view_.answer_loop(from.node, refused);
 }
 
 void SetReplica::take(const Sender& from, const wire::OpenStream& open) {
@@ -123,6 +119,8 @@ void SetReplica::take(const Sender& from, const wire::AttachStream& attach) {
         return;
     }
     attached = Attached{from.uuid, from.boot, attach.attachment, attach.stream};
+    // The welcome waits behind all that apply has to do, and would be void if the loop tried again.
+    view_.answer_loop(from.node, wire::StreamNews{id(), attach.loop, attach.attachment, {}, {}});
     const replica::Route route{{from.node, attach.loop}, attach.attachment};
     view_.ports.apply(id(), replica::AttachRoute{route, attach.stream, attach.received});
 }

@@ -69,6 +69,14 @@ struct NodeView {
     bool keeps_for_campus = false;       // another campus follows this one, or has until lately
     std::set<GroupId> leaderless{};      // no leader of these was heard for a while
 
+    // Effect: the frame goes to the gateway loop that it names, on this node or another.
+    void answer_loop(NodeId node, const auto& frame) const {
+        if (node == self) {
+            ports.tell_loop(frame.loop, frame);
+        } else {
+            ports.send(node, frame);
+        }
+    }
     [[nodiscard]] LeaderIs leader_of(GroupId set) const {
         const auto found = leaders.find(set);
         return found == leaders.end() ? LeaderIs{set, {}, {}} : found->second;

@@ -42,29 +42,44 @@ struct LoopStream {
     std::uint32_t level = 0;        // StreamOutputs::level
     GroupId last_child;
     bool open = false;             // attached: commands may be sent
+    bool welcome_due = false;      // the leader has confirmed the attach, so it is not tried again
     bool listed = false;           // among those with work
     mutable bool blocked = false;  // somebody was told that there is no room
     bool newborn = false;          // it was made by a split, and has not been open since
     bool owes_crossed = false;
     bool braked = false;
     // The connections, by slot, of which a standby publish was refused while the commands below
-    // `refused_upto` were under way. Only this set knows to refuse theirs too (INV-refusal-order).
-    absl::flat_hash_set<std::uint32_t> refused;
-    std::uint64_t refused_upto = 0;
+    // `upto` were under way. Only this set knows to refuse theirs too (INV-refusal-order).
+    struct Refusals {
+        absl::flat_hash_set<std::uint32_t> slots;
+        std::uint64_t upto = 0;
+    } refused;
 
+    // Effect: it is as if it had never been opened. Its commands stay.
+    void begin_anew(MonoMs now, std::size_t window_bytes) {
+        id = 0;
+        attachment = 0;
+        received = {};
+        level = 0;
+        acks = {};
+        heard_at = now;
+        unlogged = Uncredited(window_bytes);
+        welcomed_at = 0;
+        newborn = owes_crossed = false;
+    }
     void set_brake(bool shut) {
         blocked = blocked || (braked && !shut);  // so that those who wait are told of room
         braked = shut;
     }
     void note_refusal(const CommandTag& tag) {
-        if (commands.first() >= std::exchange(refused_upto, commands.next())) {
-            refused.clear();
+        if (commands.first() >= std::exchange(refused.upto, commands.next())) {
+            refused.slots.clear();
         }
-        refused.insert(tag.slot);
+        refused.slots.insert(tag.slot);
     }
     // True of its later publishes too, which must not go on without the earlier ones.
     [[nodiscard]] bool may_follow_refusal(const CommandTag& tag) const {
-        return commands.first() < refused_upto && refused.contains(tag.slot);
+        return commands.first() < refused.upto && refused.slots.contains(tag.slot);
     }
     // The set has split, and the news of that is still to come.
     [[nodiscard]] bool split_ahead() const { return welcomed_at >= commands.next(); }

@@ -290,6 +290,7 @@ void Streams::reach(Stream& stream) {
 }
 
 void Streams::detach(Stream& stream) {
+    stream.welcome_due = false;
     if (!stream.open) {
         return;
     }
@@ -408,10 +409,15 @@ void Streams::take(const wire::StreamNews& news) {
 void Streams::take_news(GroupId set, wire::Attachment attachment, Index upto,
                         const StreamOutputs* outputs) {
     Stream* stream = find(set, attachment);
-    if (stream == nullptr || !stream->open) {
+    // News up to no entry confirms an attach.
+    if (stream == nullptr || (!stream->open && upto)) {
         return;
     }
     stream->heard_at = now_;
+    if (!stream->open) {
+        stream->welcome_due = true;
+        return;
+    }
     stream->received = std::max(stream->received, upto);
     if (outputs == nullptr) {
         return;
@@ -499,15 +505,7 @@ void Streams::settle(Stream& stream, const Settled& settled) {
 void Streams::lose(Stream& stream) {
     ++streams_lost_;
     detach(stream);
-    stream.id = 0;
-    stream.attachment = 0;
-    stream.received = {};
-    stream.level = 0;
-    stream.acks = {};
-    stream.heard_at = now_;
-    stream.unlogged = Uncredited(options_.window_bytes);
-    stream.welcomed_at = 0;
-    stream.newborn = stream.owes_crossed = false;
+    stream.begin_anew(now_, options_.window_bytes);
     for (Unnumbered& one :
          crossing_.take_if([&](const auto& it) { return it.set == stream.set; })) {
         stream.commands.add(std::move(one));
@@ -559,7 +557,8 @@ MonoMs Streams::on_tick(MonoMs now) {
             send_acks(stream);
         }
         follow_told_layout(stream);
-        if (!stream.open && stream.leader && now - stream.tried_at >= options_.retry_ms) {
+        if (!stream.open && !stream.welcome_due && stream.leader &&
+            now - stream.tried_at >= options_.retry_ms) {
             reach(stream);
         }
         // The client that asked is gone, or it would have been settled. Its connection counts until

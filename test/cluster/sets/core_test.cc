@@ -22,6 +22,14 @@ TEST_F(CoreTest, NoTimeWithoutAMajorityOfClocks) {
 }
 
 // The boot clock counts on from what they agreed about, a day long.
+TEST_F(CoreTest, AnAttachIsConfirmedBeforeApplyHasSeenIt) {
+    lead_beside_another();
+    attach();
+    ask(wire::AttachStream{kSet, 0, 2, stream_, state_->machine().applied()});
+    EXPECT_EQ(std::get<wire::StreamNews>(told_).attachment, 2U);
+    EXPECT_EQ(std::get<wire::StreamNews>(told_).upto, Index{});
+}
+
 TEST_F(CoreTest, WhatTheClocksAgreedAboutStands) {
     ping(2, 0);
     run(kSecondMs);

@@ -201,6 +201,7 @@ protected:
             to_other_.push_back(*items);
         }
     }
+    void tell_loop(wire::LoopId, ToLoop message) override { told_ = std::move(message); }
     [[nodiscard]] bool link_has_room(NodeId) const override {
         constexpr std::size_t kCrowdedBytes = 16U << 20;
         return std::accumulate(items_sent_.begin(), items_sent_.end(), std::size_t{0}) <=
@@ -248,6 +249,7 @@ protected:
     std::function<void()> answer_;         // what the gateway does when it hears something
     std::vector<std::size_t> items_sent_;  // bytes
     std::vector<wire::PeerItems> to_other_;
+    ToLoop told_;  // last
     bool crowded_ = false;
 };
 

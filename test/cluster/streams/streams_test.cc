@@ -362,6 +362,34 @@ TEST_F(StreamsTest, HearsNothingFromAnAttachmentThatANewerOneReplaced) {
     EXPECT_THAT(events.take(), ElementsAre("result 1 0"));
 }
 
+TEST_F(StreamsTest, WaitsForTheWelcomeOfABusyLeaderThatHasConfirmedTheAttach) {
+    open();
+    submit(1);
+    tell(LeaderIs{kSet, kSecond, Term(2)});
+    const auto first = attachment();
+    now += options.give_up_ms - 1;
+    tell(wire::StreamNews{kSet, 0, first, {}, {}});
+    now += options.give_up_ms - 1;
+    streams->on_tick(now);
+    tell(wire::Welcome{kSet, 0, first, 0});
+    tell(news(first, 11, {1}));
+    EXPECT_THAT(events.take(), ElementsAre("result 1 0"));
+}
+
+TEST_F(StreamsTest, AConfirmedAttachEndsWithARefusalOrWithSilence) {
+    open();
+    tell(LeaderIs{kSet, kSecond, Term(2)});
+    const auto first = attachment();
+    tell(wire::StreamNews{kSet, 0, first, {}, {}});
+    tell(wire::StreamRefused{kSet, 0, first, wire::StreamRefused::Reason::kNotLeader, {}});
+    tell(news(first, 11, {}));
+    streams->on_tick(now += options.retry_ms);
+    ASSERT_EQ(attachment(), first + 1);
+    tell(wire::StreamNews{kSet, 0, first + 1, {}, {}});
+    streams->on_tick(now += options.give_up_ms);
+    EXPECT_THAT(events.take(), ElementsAre("home lost 1"));
+}
+
 TEST_F(StreamsTest, TriesAgainWhileNobodyAnswers) {
     open();
     tell(LeaderIs{kSet, kSecond, Term(2)});
