@@ -118,11 +118,11 @@ void ApplyThread::run() {
             began = now;
             // A replay, or a long backlog, does not keep what it has done to itself.
             if (now - finished >= kFinishAfter) {
-                finished = now;
                 take_beats();
                 resume_parked();
                 yielded_ = finish();
-                began = std::chrono::steady_clock::now();
+                // Counted from before, a parked set would have a turn behind every single item.
+                began = finished = std::chrono::steady_clock::now();
             }
         }
         items.clear();

@@ -14,8 +14,11 @@
 namespace causeway::replica {
 namespace {
 
-// Entries, far less than a moment's work: who has more to apply does not stand for election.
+// Who has more entries to apply does not stand for election.
 constexpr std::uint64_t kStandBehindMax = 128;
+// Who lags by more declines a transfer. It would serve nobody until it has caught up, and gateways
+// close the clients of a set that is silent (INV-dead-gateway).
+constexpr unsigned kTakeOverLagTicksMax = 100;
 
 // Planted bugs only: whether a message leaves before the disk is done.
 bool leaves_early(const raft::Message& message, NodeId self) {
@@ -46,7 +49,7 @@ void Replica::tick() {
     stalled_ticks_ = waits ? stalled_ticks_ + 1 : 0;
     ticked_seq_ = durable_seq_;
     const bool has_work = leader() && raft_.log().applied() < raft_.log().last() && !installing_;
-    stuck_ticks_ = has_work ? stuck_ticks_ + 1 : 0;
+    apply_watch_.tick(raft_.log().commit(), applied_, has_work);
     const bool behind = raft_.log().commit().value() > applied_.value() + kStandBehindMax;
     raft_.hold_elections(held_back_ || behind || log_stalls() || lacks_owed());
     raft_.tick();
@@ -61,7 +64,8 @@ void Replica::step(raft::Message message) {
     if (vote != nullptr && lacks_owed() && LogEnd{vote->last_term, vote->last_index} < owed_) {
         return;
     }
-    if (std::holds_alternative<raft::TimeoutNow>(message.body) && lacks_owed()) {
+    if (std::holds_alternative<raft::TimeoutNow>(message.body) &&
+        (lacks_owed() || apply_watch_.lag_ticks() > kTakeOverLagTicksMax)) {
         return;
     }
     // Whoever may be elected holds every committed entry, so this costs no rightful election.
@@ -228,7 +232,9 @@ void Replica::release_messages() {
 }
 
 void Replica::on_applied(Index index) {
-    stuck_ticks_ = index > applied_ ? 0 : stuck_ticks_;
+    if (index > applied_) {
+        apply_watch_.on_progress();
+    }
     applied_ = index;
     raft_.on_apply_done(index);
 }

@@ -22,6 +22,7 @@
 #include "core/base/time.h"
 #include "core/raft/log_reader.h"
 #include "core/raft/raft.h"
+#include "core/replica/apply_watch.h"
 #include "core/replica/entry_steps.h"
 #include "core/replica/snapshot_transfer.h"
 #include "core/state/cost.h"
@@ -152,7 +153,7 @@ public:
     [[nodiscard]] bool log_stalls() const { return stalled_ticks_ >= options_.stalled_ticks; }
     [[nodiscard]] const ReplicaOptions& options() const { return options_; }
     // For so long it has had a leader and entries to commit or apply, and has applied none.
-    [[nodiscard]] unsigned stuck_ticks() const { return stuck_ticks_; }
+    [[nodiscard]] unsigned stuck_ticks() const { return apply_watch_.stuck_ticks(); }
     [[nodiscard]] GroupId group() const { return options_.group; }
     bool transfer_leadership(NodeId to) { return raft_.transfer_leadership(to); }
     // Effect: hands leadership to the voter that has most of the log; false: it does not lead, or
@@ -243,7 +244,7 @@ private:
     bool time_known_ = true;
     std::uint64_t ticked_seq_ = 0;  // durable_seq_ at the last tick
     unsigned stalled_ticks_ = 0;
-    unsigned stuck_ticks_ = 0;
+    ApplyWatch apply_watch_;
 };
 
 // The hard state as the write-ahead log keeps it.

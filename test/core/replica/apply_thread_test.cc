@@ -51,6 +51,10 @@ protected:
     }
 
     [[nodiscard]] bool entries_wait(GroupId set) const override {
+        if (set == kSlow && long_turns) {
+            ++turns;
+            std::this_thread::sleep_for(std::chrono::milliseconds(21));
+        }
         return set == kSlow && slow->applied().value() >= allowed;
     }
     void on_applied(Applied&) override {}
@@ -64,6 +68,8 @@ protected:
 
     std::atomic<std::uint64_t> allowed = 2;
     int news = 0;
+    bool long_turns = false;
+    mutable int turns = 0;
     sim::MemoryKv slow_kv;
     sim::MemoryKv other_kv;
     state::Machine* slow = nullptr;
@@ -133,6 +139,23 @@ TEST_F(ParkedSet, ABeatPassesALongBacklog) {
         thread.ask(kOther, [&](SetState&) { beats.set_value(news); });
     });
     EXPECT_EQ(beats.get_future().get(), 1);
+}
+
+TEST_F(ParkedSet, HasNoTurnBehindEachItemOfTheOthers) {
+    constexpr int kItems = 100;
+    std::promise<int> seen;
+    thread.ask(kOther, [&](SetState&) {
+        thread.ask(kOther, [this](SetState&) {
+            long_turns = true;
+            std::this_thread::sleep_for(std::chrono::milliseconds(21));
+        });
+        for (int i = 0; i < kItems; ++i) {
+            thread.ask(kOther, [](SetState&) {});
+        }
+        thread.ask(kOther, [&](SetState&) { seen.set_value(turns); });
+    });
+    EXPECT_LT(seen.get_future().get(), kItems);
+    thread.stop();
 }
 
 // A flush is such a task. It would never reach its target if a parked set were left out.

@@ -180,6 +180,25 @@ TEST_F(ReplicaTest, WhoHasMuchToApplyDoesNotStand) {
     EXPECT_GT(pre_votes_, 0);
 }
 
+TEST_F(ReplicaTest, WhoseApplyLagsDeclinesATransfer) {
+    const auto from_leader = [this](auto body) {
+        replica_->step({.from = NodeId(2), .to = NodeId(1), .term = Term(1), .body = body});
+        wait(2);
+        sync();
+    };
+    replica_->drain();
+    for (std::uint64_t left = 70; left > 10; --left) {
+        replica_->on_applied(Index(kEntries - left));
+        from_leader(raft::Heartbeat{});
+    }
+    from_leader(raft::TimeoutNow{});
+    EXPECT_EQ(replica_->term(), Term(1));
+    replica_->on_applied(Index(kEntries));
+    from_leader(raft::Heartbeat{});
+    from_leader(raft::TimeoutNow{});
+    EXPECT_EQ(replica_->term(), Term(2));
+}
+
 TEST_F(ReplicaTest, WhileSnapshotChunksComeItDoesNotStand) {
     replica_->drain();
     replica_->on_applied(given_);
