@@ -94,7 +94,7 @@ def _routes(commit: str) -> Iterator[str]:
 
 def of_release(commit: str, program: str | None) -> set[str]:
     [configuration] = _files(commit, r"docs/configuration\.md")
-    code = "\n".join(_files(commit, r"(?:gateway|rules|cluster)/.*\.cc"))
+    code = "\n".join(_files(commit, r"(?!rules/destination/)(?:gateway|rules|cluster)/.*\.cc"))
     return {*(commands_in_help(program) if program else _commands_in_sources(commit)), *_routes(commit),
             *(f"key {key}" for key in re.findall(r"^\| `([a-z][^`]*)` \|", configuration, re.MULTILINE)),
             *(f"metric {name}" for name in re.findall(r'"(?:# TYPE )?(causeway_\w+)', code))}
