@@ -119,7 +119,7 @@ CampusApi::CampusApi(io::Loop& loop, node::Node& node, api::Routes& routes, bool
             timer_.stop();
         }
     });
-}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it misses the end of the list of rows
+}
 
 // Without a leader nothing is copied, so the lag goes on growing.
 void CampusApi::look() {

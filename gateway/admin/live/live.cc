@@ -67,7 +67,7 @@ Live::Served::Served(Own& own, api::Api& api, api::Routes& routes)
          "Read the log", "{lines!:[{}] next!}"},
     });
     // clang-format on
-}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it misses the end of the list of rows
+}
 
 void Live::Served::samples(io::HttpResponder responder) {
     own_.questions.ask_all(

@@ -314,6 +314,6 @@ void add_backfill_routes(api::Routes& routes, partitions::Client& streams,
          "{published!:int unfit!:int missed!:int behind!:int waiting!:bool missing_sets!:[int]}"},
     });
     // clang-format on
-}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it misses the end of the list of rows
+}
 
 }  // namespace causeway::rulewatch

@@ -206,7 +206,7 @@ void RuleWatch::Parts::add_routes(api::Routes& routes) {
          "{id! paused!:bool}"},
     });
     // clang-format on
-}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it misses the end of the list of rows
+}
 
 RuleWatch::RuleWatch(io::Loop& loop, router::RulesRouter& router,
                      std::function<void(const std::string&)> warn)

@@ -47,7 +47,7 @@ Keeper::Keeper(Parts parts)
     parts_.routes.add("sealing.md", {{"GET /v1/sealing", api::kReader, api::by(this, &Keeper::show),
                                       "Show the state of sealing"}});
     timer_.start(0);
-}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it misses the end of the list of rows
+}
 
 State Keeper::own_state() const {
     const std::vector<std::string> given = parts_.node.keys().given();

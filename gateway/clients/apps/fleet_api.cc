@@ -90,7 +90,7 @@ void add_job_routes(FleetApi& api, Routes& routes) {
         {"DELETE /v1/jobs/{job}", kSteer, with(does::steer_job), "Delete a job", "FleetJob"},
     });
     // clang-format on
-}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it misses the end of the list of rows
+}
 
 }  // namespace
 
@@ -130,6 +130,6 @@ void add_fleet_routes(FleetApi& api, Routes& routes) {
     });
     // clang-format on
     add_job_routes(api, routes);
-}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it misses the end of the list of rows
+}
 
 }  // namespace causeway::api

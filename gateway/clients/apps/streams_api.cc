@@ -139,6 +139,6 @@ void add_stream_routes(StreamsApi& api, Routes& routes) {
          "{stream! partition:0..1023 to:any since:any confirm:bool}"},
     }, &ApiLatencies::streams);
     // clang-format on
-}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it misses the end of the list of rows
+}
 
 }  // namespace causeway::api

@@ -63,6 +63,15 @@ struct Routes::Found {
     const Route* route = nullptr;
 };
 
+Row::Row(std::string_view method_and_path, Right needed, Handler handles,
+         std::string_view summary_text, std::string_view answer_shape, std::string_view body_shape)
+    : request(method_and_path),
+      right(needed),
+      handler(std::move(handles)),
+      summary(summary_text),
+      answer(answer_shape),
+      body(body_shape) {}
+
 void Routes::add(std::string_view page, std::initializer_list<Row> rows,
                  LatencyCounts ApiLatencies::*timed) {
     for (const Row& row : rows) {

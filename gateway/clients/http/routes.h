@@ -67,12 +67,17 @@ Handler by(Object object, Method method) {
 
 // Its texts are literals. openapi.h explains how shapes and their limits are written.
 struct Row {
+    // Not inline: clang's analyzer misses the end of a list of rows, and would see handlers leak.
+    Row(std::string_view method_and_path, Right needed, Handler handles,
+        std::string_view summary_text = {}, std::string_view answer_shape = "{}",
+        std::string_view body_shape = {});
+
     std::string_view request;  // "GET /v1/things/{id}?max:1..100 after"
     Right right;
     Handler handler;
-    std::string_view summary{};  // empty: the OpenAPI file leaves it out
-    std::string_view answer = "{}";
-    std::string_view body{};
+    std::string_view summary;  // empty: the OpenAPI file leaves it out
+    std::string_view answer;
+    std::string_view body;
 };
 
 // How long requests took until their answer.
