@@ -53,9 +53,11 @@ NodeId Orders::leader_of(GroupId set) const {
     return found == sets_.end() ? NodeId{} : found->second.node;
 }
 
-// The leader of a set that stands by is not announced, so the nodes are asked in turn.
-NodeId Orders::next_node(GroupId set, NodeId after) const {
-    if (const NodeId serving = site_.core.leader_of(set).node; serving && serving != after) {
+// The leader of a set that stands by is not announced, and the last one that was may be long gone.
+// So every other try goes to the next node in turn.
+NodeId Orders::next_node(GroupId set, Known& known) {
+    const NodeId serving = site_.core.leader_of(set).node;
+    if (serving && serving != known.node && site_.core.hears(serving)) {
         return serving;
     }
     std::vector<NodeId> heard;
@@ -64,8 +66,11 @@ NodeId Orders::next_node(GroupId set, NodeId after) const {
             heard.push_back(id);
         }
     }
-    const auto next = std::ranges::upper_bound(heard, after);
-    return next != heard.end() ? *next : heard.empty() ? site_.core.options().self : heard.front();
+    const auto next = std::ranges::upper_bound(heard, known.turn);
+    known.turn = next != heard.end() ? *next
+                 : heard.empty()     ? site_.core.options().self
+                                     : heard.front();
+    return known.turn;
 }
 
 void Orders::give(GroupId set, CampusOrder order) {
@@ -74,7 +79,7 @@ void Orders::give(GroupId set, CampusOrder order) {
         return;
     }
     if (!known.node || !site_.core.hears(known.node)) {
-        known.node = next_node(set, known.node);
+        known.node = next_node(set, known);
     }
     order.number = {steward_, ++count_};
     order.cut = position_in(site_.campus().cut, set);
@@ -109,7 +114,7 @@ void Orders::on_answer(GroupId set, OrderNumber number, const Result<Replicas>& 
     known.fault = answer ? known.fault : answer.error().message;
     known.refusal = known.stages && !answer ? known.fault : known.refusal;
     known.next_at = site_.now() + kOrderAgainMs;
-    known.node = word.leader ? word.leader : next_node(set, known.node);
+    known.node = word.leader ? word.leader : next_node(set, known);
 }
 
 std::string Orders::take_refusal(GroupId set) { return std::exchange(sets_[set].refusal, ""); }

@@ -40,13 +40,14 @@ private:
         bool current = false;
         bool under_way = false;
         NodeId node;
+        NodeId turn;  // that was last asked without being named as the leader
         MonoMs next_at = 0;
         MonoMs failing_since = 0;
         std::string fault;
         bool stages = false;  // the last order
         std::string refusal;
     };
-    [[nodiscard]] NodeId next_node(GroupId set, NodeId after) const;
+    NodeId next_node(GroupId set, Known& known);
     void on_answer(GroupId set, OrderNumber number, const Result<Replicas>& answer);
 
     const Site& site_;
