@@ -6,6 +6,7 @@
 #include <absl/strings/str_cat.h>
 
 #include "cluster/control/campus.h"
+#include "core/base/check.h"
 
 namespace causeway::campus {
 namespace {
@@ -13,6 +14,7 @@ namespace {
 using absl::StrCat;
 using control::SealCause;
 
+constexpr std::uint64_t kClocksApartMsMax = 10'000;
 constexpr const char* kBeginEmpty = "start this campus with empty data directories";
 
 // A campus that is sealed for a switch may still serve again.
@@ -24,6 +26,13 @@ bool may_serve(const Word& word) {
 bool outranks(const Word& other, const control::Campus& own) {
     return may_serve(other) && std::tie(other.generation, other.forced, other.era) >
                                    std::tie(own.generation, own.forced, own.era);
+}
+
+std::uint64_t clocks_apart_ms(const Status& status) {
+    const std::uint64_t there = status.other.wall_ms + status.silent_ms;
+    return status.other.name.empty()
+               ? 0
+               : std::max(there, status.own.wall_ms) - std::min(there, status.own.wall_ms);
 }
 
 }  // namespace
@@ -66,17 +75,57 @@ bool is_caught_up(const Word& first, const Word& second) {
 }
 
 void seal(SealCause cause, control::Campus& own) {
+    CW_CHECK(own.role != Role::kSecond && own.role != Role::kPromoting,
+             "only sets that serve or are sealed have an end to seal");
     own.role = Role::kSealed;
     own.cause = cause;
 }
 
 void promote(bool forced, std::uint64_t new_era, control::Campus& own) {
+    CW_CHECK(own.role == Role::kSecond || is_wholly_sealed(own), "INV-one-campus-serves");
+    CW_CHECK(new_era != 0, "era 0 means that there is none");
     own.role = Role::kPromoting;
     own.origin = own.cut;
     own.generation = std::max(own.generation, own.cut.generation) + 1;
     own.forced = forced;
     own.era = new_era;
     own.follows = 0;
+}
+
+Result<> pair(const Word& second, std::uint64_t new_era, control::Campus& own) {
+    if (!control::serves(own)) {
+        return fail("the other campus does not serve, so it cannot be followed");
+    }
+    if (own.role == Role::kFirst && own.other != second.name) {
+        return fail("the other campus is followed by " + own.other +
+                    " already: run `causeway campus leave` there first");
+    }
+    own.role = Role::kFirst;
+    own.other = second.name;
+    own.reference = second.reference;
+    own.generation = std::max({own.generation, second.generation, std::uint64_t{1}});
+    own.era = own.era == 0 ? new_era : own.era;
+    return {};
+}
+
+Result<> begin_following(const Word& first, const control::Model& model, std::uint64_t new_era,
+                         control::Campus& own) {
+    if (own.role == Role::kFirst || own.role == Role::kPromoting) {
+        return fail("this campus has begun to serve meanwhile");
+    }
+    if (const std::string why = misfit(model, first); !why.empty()) {
+        return fail(why);
+    }
+    if (own.role == Role::kAlone) {
+        own.era = new_era;
+    }
+    if (own.role != Role::kSecond) {
+        seal(SealCause::kFollow, own);
+    }
+    own.other = first.name;
+    own.reference = first.reference;
+    own.follows = first.era;
+    return {};
 }
 
 // A campus that is alone has been told to let the other one go, and so is never sealed by it.
@@ -142,6 +191,91 @@ std::string against_following(const control::Model& model, const Word& other) {
                       " has let this campus go: `causeway campus follow --discard` begins again");
     }
     return misfit(model, other);
+}
+
+std::vector<std::string> against_promote(const control::Campus& own, const Status& status,
+                                         const std::string& trouble) {
+    if (own.role == Role::kAlone) {
+        return {"this campus has no second one, and follows none: see `causeway campus follow`"};
+    }
+    if (own.role == Role::kFirst || own.role == Role::kPromoting) {
+        return {"this campus serves; ask the second one"};
+    }
+    if (own.cut.generation == 0 || (own.role == Role::kSealed && !is_wholly_sealed(own))) {
+        return {own.role == Role::kSealed ? "not all sets of this campus are sealed yet"
+                                          : "this campus has no whole copy yet"};
+    }
+    if (!trouble.empty() && !status.own.doing.starts_with("copy")) {
+        return {trouble};
+    }
+    return {};
+}
+
+std::vector<std::string> against_force(const control::Campus& own, const Status& status,
+                                       const std::string& trouble, bool gives_cuts) {
+    std::vector<std::string> reasons = against_promote(own, status, trouble);
+    const bool heard = !status.other.name.empty() && status.silent_ms <= kFreshMs;
+    const bool serves = heard && status.other.role == Role::kFirst;
+    if (reasons.empty() && (status.own.role == Role::kSecond ? gives_cuts : serves)) {
+        reasons.push_back(
+            status.other_name +
+            " has served within the last 3 s; `causeway campus switch` loses nothing");
+    }
+    if (heard && status.other.role == Role::kAlone) {
+        reasons.push_back(status.other_name + " serves alone, and would go on: stop it first");
+    }
+    return reasons;
+}
+
+std::vector<std::string> against_switch(const control::Model& model, const Status& status) {
+    const bool first = status.own.role == Role::kFirst;
+    const Word& serving = first ? status.own : status.other;
+    const Word& second = first ? status.other : status.own;
+    if (status.own.role == Role::kAlone) {
+        return {"no second campus follows this one"};
+    }
+    if (status.other.name.empty() || status.silent_ms > kFreshMs) {
+        return {status.other_name + " does not answer"};
+    }
+    if (serving.role != Role::kFirst || second.role != Role::kSecond) {
+        return {StrCat("this campus is ", name_of(status.own.role), ", and ", status.other_name,
+                       " is ", name_of(status.other.role))};
+    }
+    std::vector<std::string> reasons;
+    // A sealed set cannot be copied, so the second campus must have the child of the last split.
+    if (!is_caught_up(serving, second) || (first && second.cut.sets.size() != model.sets)) {
+        reasons.push_back(StrCat(second.name, " has not caught up",
+                                 second.trouble.empty() ? "" : ": ", second.trouble));
+    }
+    if (first && control::is_growing(model)) {
+        reasons.emplace_back("sets are splitting: wait, or run `causeway cluster grow --cancel`");
+    }
+    if (clocks_apart_ms(status) > kClocksApartMsMax) {
+        reasons.emplace_back("the clocks of the campuses are more than 10 s apart: set them");
+    }
+    return reasons;
+}
+
+std::vector<std::string> remarks_on(const control::Campus& own, const Status& status) {
+    std::vector<std::string> remarks;
+    const bool first = control::serves(own);
+    if (status.own.role != Role::kAlone && (first ? status.own : status.other).has_own_rules) {
+        remarks.emplace_back(
+            "rules are read from each node's rules_dir, which is not copied: keep the folders "
+            "alike, or run `causeway rules apply`");
+    }
+    if (const std::uint64_t apart_ms = clocks_apart_ms(status); apart_ms > kClocksApartMsMax) {
+        remarks.push_back(StrCat(
+            "the clocks of the campuses are ", apart_ms / 1000,
+            " s apart; if the second one's is ahead, a promotion lets sessions and messages expire "
+            "so much earlier"));
+    }
+    if (!status.other.name.empty() && status.other.level != status.own.level) {
+        remarks.emplace_back(
+            "the campuses have different format levels, and the lower one cannot follow the "
+            "higher");
+    }
+    return remarks;
 }
 
 std::string news_of(const control::Campus& before, const control::Campus& now) {

@@ -5,10 +5,14 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "cluster/campus/words.h"
 
 namespace causeway::campus {
+
+// The other campus counts as there if it has spoken within this time.
+inline constexpr std::uint64_t kFreshMs = 3'000;
 
 [[nodiscard]] const char* name_of(Role role);
 // They have the same entries of the same logs.
@@ -25,11 +29,30 @@ void react(const Word& other, std::uint64_t new_era, control::Campus& own);
 void seal(control::SealCause cause, control::Campus& own);
 // Precondition: it has a cut, and does not serve.
 void promote(bool forced, std::uint64_t new_era, control::Campus& own);
+// Effect: `second` follows this campus from now on. An error leaves `own` as it is.
+Result<> pair(const Word& second, std::uint64_t new_era, control::Campus& own);
+// Effect: this campus gives up its data to follow `first`. An error leaves `own` as it is.
+Result<> begin_following(const Word& first, const control::Model& model, std::uint64_t new_era,
+                         control::Campus& own);
 
 // Why a cluster with this model cannot hold that campus's sets, with the remedy. Empty: it can.
 [[nodiscard]] std::string misfit(const control::Model& model, const Word& other);
 // The same, and also why a second campus must not go on following by itself.
 [[nodiscard]] std::string against_following(const control::Model& model, const Word& other);
+
+// Why this campus could not be promoted. `trouble` is that of a set which takes no orders. Whether
+// the first campus is down is not asked, so that this can be checked while it serves.
+[[nodiscard]] std::vector<std::string> against_promote(const control::Campus& own,
+                                                       const Status& status,
+                                                       const std::string& trouble);
+// The same, and also why it must not be promoted now: the first campus `gives_cuts`, or serves.
+[[nodiscard]] std::vector<std::string> against_force(const control::Campus& own,
+                                                     const Status& status,
+                                                     const std::string& trouble, bool gives_cuts);
+[[nodiscard]] std::vector<std::string> against_switch(const control::Model& model,
+                                                      const Status& status);
+// What an operator should know, although it prevents nothing yet.
+[[nodiscard]] std::vector<std::string> remarks_on(const control::Campus& own, const Status& status);
 
 // For the program's log. Empty: nothing that an operator cares about has changed.
 [[nodiscard]] std::string news_of(const control::Campus& before, const control::Campus& now);

@@ -21,22 +21,6 @@ constexpr MonoMs kSwitchPatienceMs = 10'000;
 // A try that fails is no trouble yet.
 constexpr MonoMs kQuietFaultMs = 2'000;
 
-Result<> pair(const Word& second, std::uint64_t new_era, control::Campus& own) {
-    if (!control::serves(own)) {
-        return fail("the other campus does not serve, so it cannot be followed");
-    }
-    if (own.role == Role::kFirst && own.other != second.name) {
-        return fail("the other campus is followed by " + own.other +
-                    " already: run `causeway campus leave` there first");
-    }
-    own.role = Role::kFirst;
-    own.other = second.name;
-    own.reference = second.reference;
-    own.generation = std::max({own.generation, second.generation, std::uint64_t{1}});
-    own.era = own.era == 0 ? new_era : own.era;
-    return {};
-}
-
 }  // namespace
 
 Steward::Steward(const Site& site)

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
 #include "cluster/campus/roles.h"
@@ -12,9 +11,6 @@
 namespace causeway::campus {
 namespace {
 
-// The other campus counts as there if it has spoken within this time.
-constexpr MonoMs kFreshMs = 3'000;
-constexpr std::uint64_t kClocksApartMsMax = 10'000;
 constexpr MonoMs kWishMs = 5'000;
 
 // It is answered once: with a failure if nobody else has done so by its end.
@@ -42,33 +38,6 @@ StateChanges::Done answering(Answered answered) {
     };
 }
 
-std::uint64_t clocks_apart_ms(const Status& status) {
-    const std::uint64_t there = status.other.wall_ms + status.silent_ms;
-    return status.other.name.empty()
-               ? 0
-               : std::max(there, status.own.wall_ms) - std::min(there, status.own.wall_ms);
-}
-
-Result<> begin_following(const Word& first, const control::Model& model, std::uint64_t new_era,
-                         control::Campus& own) {
-    if (own.role == Role::kFirst || own.role == Role::kPromoting) {
-        return fail("this campus has begun to serve meanwhile");
-    }
-    if (const std::string why = misfit(model, first); !why.empty()) {
-        return fail(why);
-    }
-    if (own.role == Role::kAlone) {
-        own.era = new_era;
-    }
-    if (own.role != Role::kSecond) {
-        seal(control::SealCause::kFollow, own);
-    }
-    own.other = first.name;
-    own.reference = first.reference;
-    own.follows = first.era;
-    return {};
-}
-
 }  // namespace
 
 void Wishes::take(const Request& request, Answered answered) {
@@ -93,76 +62,10 @@ void Wishes::take(const Request& request, Answered answered) {
 
 Status Wishes::status() const {
     Status status = describe_();
-    status.against_promote = against_promote(status);
-    status.against_switch = against_switch(status);
-    const bool first = control::serves(site_.campus());
-    if (status.own.role != Role::kAlone && (first ? status.own : status.other).has_own_rules) {
-        status.remarks.emplace_back(
-            "rules are read from each node's rules_dir, which is not copied: keep the folders "
-            "alike, or run `causeway rules apply`");
-    }
-    if (const std::uint64_t apart_ms = clocks_apart_ms(status); apart_ms > kClocksApartMsMax) {
-        status.remarks.push_back(absl::StrCat(
-            "the clocks of the campuses are ", apart_ms / 1000,
-            " s apart; if the second one's is ahead, a promotion lets sessions and messages expire "
-            "so much earlier"));
-    }
-    if (!status.other.name.empty() && status.other.level != status.own.level) {
-        status.remarks.emplace_back(
-            "the campuses have different format levels, and the lower one cannot follow the "
-            "higher");
-    }
+    status.against_promote = against_promote(site_.campus(), status, orders_.trouble());
+    status.against_switch = against_switch(site_.model(), status);
+    status.remarks = remarks_on(site_.campus(), status);
     return status;
-}
-
-// Whether the first campus is down is not asked here, so that this can be checked while it serves.
-std::vector<std::string> Wishes::against_promote(const Status& status) const {
-    const control::Campus& own = site_.campus();
-    if (own.role == Role::kAlone) {
-        return {"this campus has no second one, and follows none: see `causeway campus follow`"};
-    }
-    if (own.role == Role::kFirst || own.role == Role::kPromoting) {
-        return {"this campus serves; ask the second one"};
-    }
-    if (own.cut.generation == 0 || (own.role == Role::kSealed && !is_wholly_sealed(own))) {
-        return {own.role == Role::kSealed ? "not all sets of this campus are sealed yet"
-                                          : "this campus has no whole copy yet"};
-    }
-    std::vector<std::string> reasons;
-    if (std::string why = orders_.trouble();
-        !why.empty() && !status.own.doing.starts_with("copy")) {
-        reasons.push_back(std::move(why));
-    }
-    return reasons;
-}
-
-std::vector<std::string> Wishes::against_switch(const Status& status) const {
-    const bool first = status.own.role == Role::kFirst;
-    const Word& serving = first ? status.own : status.other;
-    const Word& second = first ? status.other : status.own;
-    if (status.own.role == Role::kAlone) {
-        return {"no second campus follows this one"};
-    }
-    if (status.other.name.empty() || status.silent_ms > kFreshMs) {
-        return {status.other_name + " does not answer"};
-    }
-    if (serving.role != Role::kFirst || second.role != Role::kSecond) {
-        return {absl::StrCat("this campus is ", name_of(status.own.role), ", and ",
-                             status.other_name, " is ", name_of(status.other.role))};
-    }
-    std::vector<std::string> reasons;
-    // A sealed set cannot be copied, so the second campus must have the child of the last split.
-    if (!is_caught_up(serving, second) || (first && second.cut.sets.size() != site_.model().sets)) {
-        reasons.push_back(absl::StrCat(second.name, " has not caught up",
-                                       second.trouble.empty() ? "" : ": ", second.trouble));
-    }
-    if (first && control::is_growing(site_.model())) {
-        reasons.emplace_back("sets are splitting: wait, or run `causeway cluster grow --cancel`");
-    }
-    if (clocks_apart_ms(status) > kClocksApartMsMax) {
-        reasons.emplace_back("the clocks of the campuses are more than 10 s apart: set them");
-    }
-    return reasons;
 }
 
 void Wishes::follow(bool sure, Answered answered) {
@@ -218,7 +121,7 @@ void Wishes::follow(bool sure, Answered answered) {
 }
 
 void Wishes::switch_over(const Request& request, Answered answered) {
-    if (const auto reasons = against_switch(describe_()); !reasons.empty()) {
+    if (const auto reasons = against_switch(site_.model(), describe_()); !reasons.empty()) {
         answered(fail(absl::StrJoin(reasons, "; ")));
     } else if (site_.campus().role == Role::kSecond && request.era == 0) {
         site_.ports.call_other({.step = Step::kSwitch, .era = site_.campus().follows},
@@ -240,18 +143,8 @@ void Wishes::switch_over(const Request& request, Answered answered) {
 
 void Wishes::promote_by_force(Answered answered) {
     const Status known = describe_();
-    std::vector<std::string> reasons = against_promote(known);
-    const bool heard = !known.other.name.empty() && known.silent_ms <= kFreshMs;
-    const bool serves = heard && known.other.role == Role::kFirst;
     const bool gives_cuts = cut_at_ != 0 && site_.now() - cut_at_ <= kFreshMs;
-    if (reasons.empty() && (known.own.role == Role::kSecond ? gives_cuts : serves)) {
-        reasons.push_back(
-            known.other_name +
-            " has served within the last 3 s; `causeway campus switch` loses nothing");
-    }
-    if (heard && known.other.role == Role::kAlone) {
-        reasons.push_back(known.other_name + " serves alone, and would go on: stop it first");
-    }
+    const auto reasons = against_force(site_.campus(), known, orders_.trouble(), gives_cuts);
     if (!reasons.empty()) {
         answered(fail(absl::StrJoin(reasons, "; ")));
         return;

@@ -1,5 +1,4 @@
-// What an operator may ask of a campus, and what speaks against it. Core loop of the control
-// group's leader.
+// What an operator may ask of a campus. Core loop of the control group's leader.
 #pragma once
 
 #include <functional>
@@ -24,8 +23,6 @@ public:
 
 private:
     [[nodiscard]] Status status() const;
-    [[nodiscard]] std::vector<std::string> against_promote(const Status& status) const;
-    [[nodiscard]] std::vector<std::string> against_switch(const Status& status) const;
     void follow(bool sure, Answered answered);
     void switch_over(const Request& request, Answered answered);
     void promote_by_force(Answered answered);

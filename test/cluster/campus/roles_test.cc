@@ -1,0 +1,216 @@
+#include "cluster/campus/roles.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace causeway::campus {
+namespace {
+
+using control::SealCause;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+constexpr std::uint64_t kEra = 10;
+constexpr std::uint64_t kNewEra = 99;
+
+Cut cut_at(std::uint64_t index) {
+    return {.era = kEra, .generation = 1, .sets = {{GroupId(1), Index(index)}}};
+}
+
+// What `from` says to `to`.
+Word word_of(const control::Campus& from, const control::Campus& to) {
+    return {.name = to.other,
+            .role = from.role,
+            .cause = from.cause,
+            .generation = from.generation,
+            .forced = from.forced,
+            .era = from.era,
+            .refused = from.refused,
+            .origin = from.origin};
+}
+
+struct Roles : testing::Test {
+    static void tell(const control::Campus& from, control::Campus& to) {
+        react(word_of(from, to), kNewEra, to);
+    }
+    control::Campus east{.role = Role::kFirst, .generation = 1, .era = kEra, .other = "west"};
+    control::Campus west{.role = Role::kSecond, .other = "east", .follows = kEra, .cut = cut_at(7)};
+};
+
+TEST_F(Roles, AfterASwitchTheFormerFirstFollows) {
+    seal(SealCause::kSwitch, east);
+    east.cut = cut_at(7);
+    promote(false, 5, west);
+    EXPECT_EQ(west.generation, 2U);
+    tell(west, east);
+    EXPECT_EQ(east.role, Role::kSecond);
+    EXPECT_EQ(east.follows, 5U);
+}
+
+TEST_F(Roles, ACampusThatHasAcknowledgedMoreThanTheOtherHoldsStaysSealed) {
+    promote(true, 5, west);
+    tell(west, east);
+    EXPECT_FALSE(is_wholly_sealed(east));
+    east.cut = cut_at(8);
+    tell(west, east);
+    EXPECT_TRUE(is_superseded(east.role, east.cause));
+    EXPECT_EQ(east.origin, cut_at(7));
+}
+
+TEST_F(Roles, OfTwoThatServeExactlyOneSealsItself) {
+    struct Case {
+        std::uint64_t generation;
+        bool forced;
+        std::uint64_t era;
+        bool wins;
+    };
+    for (const Case& rival :
+         {Case{2, false, 1, true}, Case{1, true, 1, true}, Case{1, false, 11, true},
+          Case{1, false, 9, false}, Case{0, true, 11, false}}) {
+        control::Campus one = east;
+        control::Campus two{.role = Role::kFirst,
+                            .generation = rival.generation,
+                            .forced = rival.forced,
+                            .era = rival.era};
+        tell(two, one);
+        tell(east, two);  // The two words cross on the line.
+        tell(one, two);
+        tell(two, one);
+        EXPECT_EQ(control::serves(two), rival.wins);
+        EXPECT_EQ(control::serves(one), !rival.wins);
+    }
+}
+
+TEST_F(Roles, ASwitchIsCalledOffOnlyOnceTheSecondHasRenouncedIt) {
+    seal(SealCause::kSwitch, east);
+    east.cut = cut_at(8);
+    tell(west, east);
+    EXPECT_EQ(east.role, Role::kSealed);
+    Word back = word_of(east, west);
+    back.wish = Word::Wish::kBack;
+    react(back, kNewEra, west);
+    tell(west, east);
+    EXPECT_EQ(east.role, Role::kPromoting);
+    EXPECT_EQ(east.era, kNewEra);
+    EXPECT_EQ(west.role, Role::kSecond);
+}
+
+TEST_F(Roles, NeitherAStrangerNorACampusThatWasLetGoSealsAnother) {
+    promote(true, 5, west);
+    react(word_of(west, {.other = "north"}), kNewEra, east);
+    EXPECT_EQ(east.role, Role::kFirst);
+    east.role = Role::kAlone;
+    tell(west, east);
+    EXPECT_EQ(east.role, Role::kAlone);
+}
+
+TEST_F(Roles, ACopyIsNotOverwrittenByACampusOfAnotherHistory) {
+    control::Model model;
+    model.campus = west;
+    Word first = word_of(east, west);
+    EXPECT_EQ(against_following(model, first), "");
+    first.era = kNewEra;
+    EXPECT_THAT(against_following(model, first), HasSubstr("restored"));
+    first.origin = cut_at(8);
+    EXPECT_EQ(against_following(model, first), "");
+    ++first.founding_sets;
+    EXPECT_THAT(against_following(model, first), HasSubstr("cluster.sets"));
+    ++first.level;
+    EXPECT_THAT(against_following(model, first), HasSubstr("upgrade this campus first"));
+}
+
+TEST_F(Roles, ACampusThatServesCannotBePromotedAndACopyCannotBeSealed) {
+    EXPECT_DEATH(promote(true, kNewEra, east), "INV-one-campus-serves");
+    EXPECT_DEATH(seal(SealCause::kSwitch, west), "have an end to seal");
+}
+
+TEST_F(Roles, ACampusHasOneSecondAndOnlyWhileItServes) {
+    control::Campus alone;
+    ASSERT_TRUE(pair({.name = "west", .generation = 4}, kNewEra, alone));
+    EXPECT_EQ(alone, (control::Campus{
+                         .role = Role::kFirst, .generation = 4, .era = kNewEra, .other = "west"}));
+    const control::Campus before = east;
+    EXPECT_TRUE(pair({.name = "west"}, kNewEra, east));
+    EXPECT_FALSE(pair({.name = "north"}, kNewEra, east));
+    EXPECT_EQ(east, before);
+    EXPECT_FALSE(pair({.name = "east"}, kNewEra, west));
+}
+
+TEST_F(Roles, ACampusSealsItsSetsBeforeItFollows) {
+    const control::Model model;
+    Word first = word_of(east, west);
+    first.founding_sets = control::founding_sets(model);
+    control::Campus alone;
+    ASSERT_TRUE(begin_following(first, model, kNewEra, alone));
+    EXPECT_EQ(alone.role, Role::kSealed);
+    EXPECT_EQ(alone.cause, SealCause::kFollow);
+    EXPECT_EQ(alone.follows, kEra);
+    EXPECT_FALSE(begin_following(first, model, kNewEra, east));
+    EXPECT_EQ(east.role, Role::kFirst);
+    ++first.level;
+    alone = {};
+    EXPECT_FALSE(begin_following(first, model, kNewEra, alone));
+    EXPECT_EQ(alone, control::Campus{});
+}
+
+// Two campuses that are well, as each of them sees it.
+struct Objections : Roles {
+    Objections() {
+        model.sets = 1;
+        at_east.other.cut = at_west.own.cut = west.cut;
+    }
+    control::Model model;
+    Status at_east{word_of(east, west), word_of(west, east), "west"};
+    Status at_west{word_of(west, east), word_of(east, west), "east"};
+};
+
+auto only(const char* words) { return testing::ElementsAre(HasSubstr(words)); }
+
+TEST_F(Objections, ASwitchWaitsForAFreshWordAndAFreshCut) {
+    at_east.silent_ms = at_east.other.lag_ms = 3'000;
+    EXPECT_THAT(against_switch(model, at_east), IsEmpty());
+    EXPECT_THAT(against_switch(model, at_west), IsEmpty());
+    ++at_east.other.lag_ms;
+    EXPECT_THAT(against_switch(model, at_east), only("west has not caught up"));
+    ++at_east.silent_ms;
+    EXPECT_THAT(against_switch(model, at_east), only("west does not answer"));
+}
+
+TEST_F(Objections, ASwitchWaitsForTheChildOfTheLastSplit) {
+    ++model.sets;
+    EXPECT_THAT(against_switch(model, at_east), only("west has not caught up"));
+}
+
+TEST_F(Objections, ClocksThatAreApartPreventASwitchAndAreRemarkedOn) {
+    at_west.own.wall_ms = 10'000;
+    EXPECT_THAT(against_switch(model, at_west), IsEmpty());
+    EXPECT_THAT(remarks_on(west, at_west), IsEmpty());
+    ++at_west.own.wall_ms;
+    EXPECT_THAT(against_switch(model, at_west), only("clocks"));
+    EXPECT_THAT(remarks_on(west, at_west), only("10 s apart"));
+}
+
+TEST_F(Objections, OnlyAWholeCopyOrAWhollySealedCampusCanBePromoted) {
+    EXPECT_THAT(against_promote(west, at_west, ""), IsEmpty());
+    EXPECT_THAT(against_promote(west, at_west, "set 1 takes no order"), only("set 1"));
+    EXPECT_THAT(against_promote(east, at_east, ""), only("ask the second one"));
+    west.cut = {};
+    EXPECT_THAT(against_promote(west, at_west, ""), only("no whole copy"));
+    seal(SealCause::kSwitch, east);
+    EXPECT_THAT(against_promote(east, at_east, ""), only("not all sets"));
+    east.cut = cut_at(8);
+    EXPECT_THAT(against_promote(east, at_east, ""), IsEmpty());
+}
+
+TEST_F(Objections, ForceIsRefusedWhileASwitchWouldLoseNothing) {
+    EXPECT_THAT(against_force(west, at_west, "", true), only("campus switch"));
+    // A first campus that speaks but gives no cuts has lost a set.
+    EXPECT_THAT(against_force(west, at_west, "", false), IsEmpty());
+    at_west.other.role = Role::kAlone;
+    EXPECT_THAT(against_force(west, at_west, "", false), only("stop it first"));
+    at_west.silent_ms = kFreshMs + 1;
+    EXPECT_THAT(against_force(west, at_west, "", false), IsEmpty());
+}
+
+}  // namespace
+}  // namespace causeway::campus
