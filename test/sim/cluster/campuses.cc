@@ -68,7 +68,6 @@ void Campuses::join(SimCluster& first, SimCluster& second) {
     first.checker.other_campus = &second.checker;
     check_.watch(0, first.truth());
     check_.watch(1, second.truth());
-    fleet_.has_grace = true;
 }
 
 void Campuses::start() {

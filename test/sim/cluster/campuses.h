@@ -31,6 +31,9 @@ public:
     // Empty: one campus serves, the other holds a fresh cut of it, and they have changed roles.
     [[nodiscard]] std::string unfinished() const;
 
+    [[nodiscard]] std::uint64_t generation() const {
+        return std::max({std::uint64_t{1}, campus(0).generation, campus(1).generation});
+    }
     // That serves, or has done so last.
     [[nodiscard]] SimCluster& serving() const { return *sides_.at(serving_side()); }
     // For a client that connects: mostly that one.

@@ -5,6 +5,8 @@
 
 #include "cluster/control/model.h"
 #include "core/base/hash.h"
+#include "core/message/body.h"
+#include "core/message/run.h"
 #include "core/raft/configuration.h"
 #include "core/replica/replica.h"
 
@@ -68,6 +70,23 @@ void ClusterChecker::note_ids(GroupId group, std::uint64_t index, Term term,
          at = payload.find(kIdMark, at + 1)) {
         if (const std::uint64_t id = id_of(payload.substr(at)); id != 0) {
             places_[id].push_back(Place{group, index, term});
+        }
+    }
+    ByteReader frames(payload.substr(std::min(payload.size(), kEntryHeaderBytes)));
+    for (std::string_view command; group && next_frame(frames, command);) {
+        ByteReader in(command);
+        CommandHeader header;
+        if (!decode_header(in, header)) {
+            continue;
+        }
+        if (Publish one;
+            header.kind == CommandKind::kPublish && decode(in, one) && one.cover != 0) {
+            given_to_partner.insert(id_of(parse_body(one.body).payload));
+        } else if (PublishRun run;
+                   header.kind == CommandKind::kRun && decode(in, run) && run.cover != 0) {
+            for (RunReader reader(header, run); reader.next();) {
+                given_to_partner.insert(id_of(parse_body(reader.publish().body).payload));
+            }
         }
     }
 }

@@ -89,7 +89,8 @@ public:
     absl::AnyInvocable<void(GroupId, const raft::Configuration&)> on_configuration;
 
     CheckTotals totals;
-    ClusterChecker* other_campus = nullptr;  // whose disks may have what was acknowledged
+    ClusterChecker* other_campus = nullptr;    // whose disks may have what was acknowledged
+    std::set<std::uint64_t> given_to_partner;  // ids of messages
 
 private:
     struct Fact {

@@ -118,7 +118,7 @@ void SimDevice::note(EventKind kind, std::uint64_t id, std::uint8_t qos, std::st
     if (world_.traced()) {
         constexpr const char* kNames[] = {"sends",   "has acknowledged", "is refused",   "gets",
                                           "drained", "is subscribed",    "unsubscribes", "ends",
-                                          "LOST",    "evicted"};
+                                          "LOST"};
         world_.note(options_.name + "." + std::to_string(connection_) + " " +
                     kNames[static_cast<int>(kind)] + " " + std::to_string(id) + " qos " +
                     std::to_string(qos) + " " + std::string(topic) + (late ? " late" : ""));
@@ -307,7 +307,7 @@ void SimDevice::connect() {
     std::string will_payload;
     if (options_.will) {
         ++totals_.wills;
-        wills_.push_back(WillRecord{fleet_.next_id++});
+        wills_.push_back(WillRecord{fleet_.next_id++, fleet_.generation()});
         will_payload = fleet_.payloads.payload(wills_.back().id);
         packet.will = mqtt::Will{};
         packet.will->topic = will_topic;
@@ -411,12 +411,15 @@ void SimDevice::settle_wills() {
         }
     }
     // A delayed will is cancelled by the next connection: when that was in time is not known here.
-    if (options_.will_delay_s != 0 || fleet_.has_grace) {
+    if (options_.will_delay_s != 0) {
         return;
     }
     for (const WillRecord& will : wills_) {
         const bool stands = online_ && will.id == wills_.back().id;
-        if (will.accepted && !will.normal && !stands) {
+        // docs/guarantees.md, "Ended by somebody's choice": its connection met a change of campus.
+        const bool had_grace = will.generation < (will.next_generation != 0 ? will.next_generation
+                                                                            : fleet_.generation());
+        if (will.accepted && !will.normal && !stands && !had_grace) {
             ++totals_.wills_due;
             note(EventKind::kAcknowledged, will.id, options_.will_qos,
                  "w/" + options_.name + "/will");
@@ -471,7 +474,7 @@ void SimDevice::greet() {
         outgoing_.size() >= kOutgoingMax) {
         return;
     }
-    const bool risen = fleet_.risen();
+    const bool risen = fleet_.has_level(1);  // Before that, wills have no place.
     if (risen) {
         fleet_.presence[wills_.back().id] = {who_, connection_, world_.now(), true};
     }
@@ -504,6 +507,9 @@ void SimDevice::send_publish(Outgoing& out) {
         write.value = out.id;
         write.call_us = world_.now();
         fleet_.history.operations.push_back(write);
+    }
+    if (options_.version == mqtt::Version::k5 && !fleet_.has_level(kLevelOfRefusalOrder)) {
+        fleet_.refusal_not_remembered.insert(out.id);
     }
     out.sent_before = true;
     out.sent_at = world_.now();

@@ -36,8 +36,10 @@ public:
     virtual Gateway pick_gateway() = 0;
     // A will with a delay was delivered.
     virtual void will_delivered(std::uint64_t id) = 0;
-    // Whether every set performs entries at level 1 or above: before that wills have no place.
-    [[nodiscard]] virtual bool risen() = 0;
+    // Whether every set performs entries at this level or above.
+    [[nodiscard]] virtual bool has_level(std::uint32_t level) = 0;
+    // It rises whenever a campus is promoted, also in a switch.
+    [[nodiscard]] virtual std::uint64_t generation() const = 0;
     [[nodiscard]] virtual std::vector<GroupId> sets() const = 0;
     // Whoever asks leaves out its next piece of work. Runs that split spend their time on the
     // moments of the splits, and have a trickle in between.
@@ -53,9 +55,10 @@ public:
         bool is_will = false;
     };
     std::map<std::uint64_t, Presence> presence;  // by id of the message
+    // The ids of what clients of 5.0 have sent below kLevelOfRefusalOrder.
+    std::set<std::uint64_t> refusal_not_remembered;
     std::uint64_t next_id = 1;
     bool finishing = false;  // nothing new is begun
-    bool has_grace = false;  // a change of campus may have cancelled any will
     bool went_back = false;  // a campus was promoted by force, so sessions may be as they once were
 };
 
@@ -155,11 +158,13 @@ private:
     };
     struct WillRecord {
         std::uint64_t id = 0;
-        std::size_t event = 0;  // where the history has it
-        bool accepted = false;  // CONNACK came
-        bool normal = false;    // DISCONNECT was sent, or the connection still stands
-        bool at_once = false;   // its session was asked to end since
-        TimeUs known_at = 0;    // the last answer of the core on this connection
+        std::uint64_t generation = 0;       // when its CONNECT was sent
+        std::uint64_t next_generation = 0;  // at the next CONNACK after its own; 0: none came
+        std::size_t event = 0;              // where the history has it
+        bool accepted = false;              // CONNACK came
+        bool normal = false;                // DISCONNECT was sent, or the connection still stands
+        bool at_once = false;               // its session was asked to end since
+        TimeUs known_at = 0;                // the last answer of the core on this connection
     };
 
     void act();

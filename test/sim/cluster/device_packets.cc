@@ -50,6 +50,11 @@ void SimDevice::take(const mqtt::Connack& packet) {
     }
     online_ = true;
     waiting_since_ = 0;
+    for (WillRecord& will : wills_) {
+        if (will.accepted && will.next_generation == 0) {
+            will.next_generation = fleet_.generation();
+        }
+    }
     if (!wills_.empty()) {
         wills_.back().accepted = true;
     }

@@ -34,7 +34,6 @@ constexpr TimeUs kLeaderWithin = 2 * kSecond;  // INV-liveness
 constexpr TimeUs kQuietWithin = 60 * kSecond;
 constexpr TimeUs kLinksWithin = 5 * kSecond;
 constexpr TimeUs kSettledWithin = 60 * kSecond;
-constexpr std::uint64_t kConfigurationsMax = 100'000;  // of a register; then nothing is said of it
 
 class ClusterRun final : public Fleet {
 public:
@@ -43,7 +42,10 @@ public:
 
     Gateway pick_gateway() override;
     void will_delivered(std::uint64_t id) override;
-    bool risen() override;
+    bool has_level(std::uint32_t level) override;
+    [[nodiscard]] std::uint64_t generation() const override {
+        return campuses_ ? campuses_->generation() : 1;
+    }
     bool rests() override {
         return options_.splits && !finishing && !split_faults_.is_near_a_moment() &&
                world_.random.chance(7, 8);
@@ -89,7 +91,7 @@ private:
     void check_queue_history();
     void check_rules();
     void check_shadow_history();
-    [[nodiscard]] bool speaks_5(std::string_view client_id) const;
+    void check_retained();
     void collect(RunTotals& totals);
     [[nodiscard]] bool converged();
 
@@ -131,6 +133,8 @@ ClusterRun::ClusterRun(const RunOptions& options)
     world_.trace_lines = options.trace_lines;
     payloads = settings_.bounds.payloads;
     if (settings_.first_level < kLevel) {
+        world_.note("the nodes begin with programs of level " +
+                    std::to_string(settings_.first_level));
         upgrade_ = std::make_unique<RollingUpgrade>(world_, at_->nodes, at_->faults.totals,
                                                     settings_.first_level);
     }
@@ -204,10 +208,10 @@ Fleet::Gateway ClusterRun::pick_gateway() {
     return {node->gateway(), node};
 }
 
-bool ClusterRun::risen() {
-    return std::ranges::all_of(sets(), [this](GroupId set) {
-        return std::ranges::any_of(serving().nodes, [set](SimNode* node) {
-            return node->replica_of(set) != nullptr && node->machine(set).limits().level >= 1;
+bool ClusterRun::has_level(std::uint32_t level) {
+    return !upgrade_ || std::ranges::all_of(sets(), [&](GroupId set) {
+        return std::ranges::any_of(serving().nodes, [&](SimNode* node) {
+            return node->replica_of(set) != nullptr && node->machine(set).limits().level >= level;
         });
     });
 }
@@ -219,8 +223,11 @@ void ClusterRun::expect(const char* invariant, TimeUs within,
     const TimeUs until = world_.now() + within;
     while (world_.failure.empty() && !missing().empty()) {
         if (world_.now() >= until) {
-            world_.fail(invariant + (": " + missing()) +
-                        describe_replicas(at_->around, at_->nodes));
+            std::string replicas = describe_replicas(founded_.around, founded_.nodes);
+            if (second_) {
+                replicas += "\nin campus 1:" + describe_replicas(second_->around, second_->nodes);
+            }
+            world_.fail(invariant + (": " + missing()) + replicas);
         }
         world_.run_until(world_.now() + 20 * kMs);
     }
@@ -508,12 +515,21 @@ bool ClusterRun::all_detached() {
            std::cmp_equal(sum.attached, std::ranges::count_if(devices_, &SimDevice::online));
 }
 
-bool ClusterRun::speaks_5(std::string_view client_id) const {
-    return std::any_of(devices_.begin(), devices_.end(), [&](const auto& device) {
-        const std::string& name = device->options().name;
-        return device->options().version == mqtt::Version::k5 &&
-               (client_id == name || client_id.starts_with(name + "/"));
-    });
+void ClusterRun::check_retained() {
+    // What a partner took is retained only after its PUBACK, and perhaps twice. The rows on a
+    // standby in docs/guarantees.md, "Repeated" and "Overtaken", allow that.
+    for (std::size_t at = history.operations.size(); at-- != 0;) {
+        Operation& one = history.operations[at];
+        if (one.write && history.given_to_partner.contains(one.value)) {
+            one.return_us = Operation::kNever;
+            history.operations.push_back(Operation{one});
+        }
+    }
+    const RegisterReport report = check_registers(history);
+    if (!report.ok()) {
+        world_.fail("retained: " +
+                    (report.violations.empty() ? report.undecided : report.violations).front());
+    }
 }
 
 void ClusterRun::check_queue_history() {
@@ -541,13 +557,8 @@ void ClusterRun::check_history() {
     if (std::string wrong = crew.judge(history); !wrong.empty()) {
         world_.fail(std::move(wrong));
     }
-    if (options_.covers) {  // A retained message is acknowledged before its set has it.
-        history.operations.clear();
-    }
-    const RegisterReport registers = check_registers(history, kConfigurationsMax);
-    for (const std::string& violation : registers.violations) {
-        world_.fail("retained: " + violation);
-    }
+    history.given_to_partner = at_->checker.given_to_partner;
+    check_retained();
     const DeliveryReport report = check_deliveries(history);
     totals_.sent = report.totals.sent;
     totals_.acknowledged = report.totals.acknowledged;
@@ -555,9 +566,9 @@ void ClusterRun::check_history() {
     totals_.redelivered = report.totals.redelivered;
     totals_.owed = report.totals.owed;
     for (const Violation& violation : report.violations) {
-        // Levels before kLevelOfRefusalOrder do not remember a refusal that a 5.0 client missed.
-        if (violation.rule == Rule::kOrder && upgrade_ && at_->faults.totals.full_disks != 0 &&
-            speaks_5(violation.publisher)) {
+        // docs/guarantees.md, "Overtaken": a refused publish that is sent again, below level 2.
+        if (at_->faults.totals.full_disks != 0 &&
+            refusal_not_remembered.contains(violation.sent_again)) {
             continue;
         }
         world_.fail(std::string(name_of(violation.rule)) + ": " + violation.text);

@@ -21,7 +21,7 @@ std::vector<SlotWatch::Routed> SlotWatch::new_commands(const state::Machine& mac
             continue;
         }
         if (CoverOrder order; header.kind == CommandKind::kCover && decode(in, order)) {
-            was_covered_ = was_covered_ || order.action == CoverOrder::Action::kReturn;
+            returns_ += order.action == CoverOrder::Action::kReturn ? 1 : 0;
         }
         // What a partner takes is performed again by the set that it is for.
         if (Open open; header.kind == CommandKind::kOpen && decode(in, open)) {
@@ -29,12 +29,12 @@ std::vector<SlotWatch::Routed> SlotWatch::new_commands(const state::Machine& mac
         } else if (Publish one;
                    header.kind == CommandKind::kPublish && decode(in, one) && one.cover == 0) {
             all.push_back({header, one.client_id, one.qos == 2 ? one.client_id : one.topic,
-                           one.epoch, one.body});
+                           one.epoch, one.body, returns_});
         } else if (PublishRun run;
                    header.kind == CommandKind::kRun && decode(in, run) && run.cover == 0) {
             for (RunReader reader(header, run); reader.next();) {
                 all.push_back({reader.header(), run.client_id, reader.publish().topic, run.epoch,
-                               reader.publish().body});
+                               reader.publish().body, returns_});
             }
         }
     }
@@ -60,7 +60,9 @@ std::string SlotWatch::judge(const Routed& command, state::Outputs& out) {
     }
     // A device sends a message once on each connection.
     const std::uint64_t id = command.epoch == 0 ? 0 : id_of(parse_body(command.body).payload);
-    if (id != 0 && !taken_.emplace(command.epoch, id).second && !was_covered_) {
+    // docs/guarantees.md, "Repeated": it may come again if it was under way when a cover began.
+    const auto [taken, first] = taken_.try_emplace({command.epoch, id}, command.returns);
+    if (id != 0 && !first && taken->second == command.returns) {
         return "INV-one-set-acts: message " + std::to_string(id) + " is taken again";
     }
     return "";

@@ -6,7 +6,6 @@
 
 #include <cstdint>
 #include <map>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,14 +26,16 @@ private:
         std::string_view key{};   // decides its set
         std::uint64_t epoch = 0;  // of a publish
         std::string_view body{};
+        std::uint64_t returns = 0;  // before it
     };
     std::vector<Routed> new_commands(const state::Machine& machine, std::string_view entry);
     std::string judge(const Routed& command, state::Outputs& out);
 
     std::map<std::string, std::uint64_t, std::less<>> newest_epochs_;
-    std::set<std::pair<std::uint64_t, std::uint64_t>> taken_;  // epoch and id of the message
-    std::map<std::uint64_t, std::string> clients_;             // by epoch
-    bool was_covered_ = false;  // A loop sends again what its partner has not answered.
+    // By the epoch and the id of a message, the returns before it was taken.
+    std::map<std::pair<std::uint64_t, std::uint64_t>, std::uint64_t> taken_;
+    std::map<std::uint64_t, std::string> clients_;  // by epoch
+    std::uint64_t returns_ = 0;                     // of loops from a partner
 };
 
 }  // namespace causeway::sim

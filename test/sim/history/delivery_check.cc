@@ -32,7 +32,6 @@ struct Subscription {
 
 struct Subscriber {
     std::vector<Subscription> subscriptions;
-    std::uint64_t evicted = 0;
 };
 
 // Publisher, topic, QoS and subscriber.
@@ -88,9 +87,6 @@ private:
                 [[fallthrough]];
             case EventKind::kEnded:
                 subscribers_[event.who].subscriptions.clear();
-                return;
-            case EventKind::kEvicted:
-                subscribers_[event.who].evicted += event.id;
                 return;
         }
     }
@@ -164,10 +160,9 @@ private:
             newest_.find(OrderKey{{message.publisher, message.topic}, {message.qos, event.who}});
         if (message.times_sent == 1 && message.acknowledged && newest != newest_.end() &&
             message.acknowledged_place < newest->second.first) {
-            violate(Rule::kOrder,
-                    describe(message, event.id) + " reaches " + text(event.who) + " again after " +
-                        std::to_string(newest->second.second) + ", which followed its PUBACK",
-                    text(message.publisher));
+            violate(Rule::kOrder, describe(message, event.id) + " reaches " + text(event.who) +
+                                      " again after " + std::to_string(newest->second.second) +
+                                      ", which followed its PUBACK");
         }
     }
 
@@ -178,15 +173,16 @@ private:
             return;
         }
         if (message.place < newest->second.first) {
-            // A subscription that began between two sendings gets the second of them alone.
-            if ((message.times_sent > 1 || history_.has_covers) &&
+            // A subscription that began between two sendings gets the second of them alone. The
+            // first row of docs/guarantees.md, "Repeated", and that on a standby allow the second.
+            if ((message.times_sent > 1 || history_.given_to_partner.contains(event.id)) &&
                 subscribed_since(event.who, event.topic) > message.place) {
                 return;
             }
             violate(Rule::kOrder,
                     describe(message, event.id) + " reaches " + text(event.who) + " after " +
                         std::to_string(newest->second.second) + ", which was sent later",
-                    text(message.publisher));
+                    message.times_sent > 1 ? event.id : 0);
             return;
         }
         newest->second = {message.place, event.id};
@@ -238,7 +234,7 @@ private:
     }
 
     void check_owed(Name topic, Name who) {
-        Subscriber& subscriber = subscribers_[who];
+        const Subscriber& subscriber = subscribers_[who];
         std::uint64_t since = ~std::uint64_t{0};
         for (const Subscription& subscription : subscriber.subscriptions) {
             if (subscription.persistent && subscription.qos > 0 &&
@@ -252,11 +248,6 @@ private:
             ++report_.totals.owed;
             const Taken taken{who, owed->second};
             if (delivered_.contains(taken) || stored_.contains(taken)) {
-                continue;
-            }
-            if (subscriber.evicted > 0) {
-                --subscriber.evicted;
-                ++report_.totals.evicted;
                 continue;
             }
             violate(Rule::kAcknowledged,
@@ -276,10 +267,10 @@ private:
         return nullptr;
     }
 
-    void violate(Rule rule, std::string what, std::string_view publisher = {}) {
+    void violate(Rule rule, std::string what, std::uint64_t sent_again = 0) {
         ++report_.counts[static_cast<std::size_t>(rule)];
         if (report_.violations.size() < kShownMax) {
-            report_.violations.push_back({rule, std::move(what), std::string(publisher)});
+            report_.violations.push_back({rule, std::move(what), sent_again});
         }
     }
     [[nodiscard]] const std::string& text(Name name) const { return history_.names.text(name); }

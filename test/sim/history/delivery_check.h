@@ -35,7 +35,7 @@ std::string_view name_of(Rule rule);
 struct Violation {
     Rule rule;
     std::string text;
-    std::string publisher = {};  // kOrder: of the message that came late
+    std::uint64_t sent_again = 0;  // kOrder: the id of the late message, if it was sent again
 };
 
 // How much was looked at: a run that asserts nothing of these may have tested nothing.
@@ -47,8 +47,7 @@ struct DeliveryTotals {
     std::uint64_t delivered = 0;    // First deliveries, per subscriber.
     std::uint64_t redelivered = 0;  // Further ones.
     std::uint64_t drained = 0;
-    std::uint64_t owed = 0;     // Pairs of acknowledged message and subscriber that were checked.
-    std::uint64_t evicted = 0;  // Of these, missing but covered by an eviction the hub counted.
+    std::uint64_t owed = 0;  // Pairs of acknowledged message and subscriber that were checked.
 };
 
 struct DeliveryReport {

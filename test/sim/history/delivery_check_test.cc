@@ -315,17 +315,6 @@ TEST(DeliveryCheck, ALostSessionIsAViolation) {
     expect_only(s, Rule::kLost);
 }
 
-TEST(DeliveryCheck, EvictionsTheHubCountedExcuseAsManyAndNoMore) {
-    Story s;
-    s.subscribed("app", "a");
-    for (std::uint64_t id = 1; id <= 3; ++id) {
-        s.published("dev", "a", id);
-    }
-    s.add(EventKind::kEvicted, "app").id = 2;
-    expect_only(s, Rule::kAcknowledged);
-    EXPECT_EQ(check_deliveries(s.history).totals.evicted, 2U);
-}
-
 TEST(DeliveryCheck, Filters) {
     EXPECT_TRUE(filter_selects("#", "a/b"));
     EXPECT_TRUE(filter_selects("a/#", "a"));

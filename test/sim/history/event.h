@@ -10,6 +10,7 @@
 #include <deque>
 #include <limits>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -59,7 +60,6 @@ enum class EventKind : std::uint8_t {
     kUnsubscribed,  // `who` sends UNSUBSCRIBE for `filter`.
     kEnded,         // The session of `who` ends because it asked for it: clean start, expiry.
     kLost,          // The session of `who` is gone and it did not ask: itself a violation.
-    kEvicted,       // The hub counts `id` messages dropped from the inbox of `who`, which was full.
 };
 
 struct Event {
@@ -93,8 +93,9 @@ struct History {
     std::vector<Operation> operations;
     std::vector<QueueOperation> queue_operations;
     std::vector<QueueMove> queue_moves;
-    // A partner may have repeated what was sent once. Event::dup and Event::late are then told.
-    bool has_covers = false;
+    // The ids of the messages that a partner has taken. The hub may have repeated these.
+    std::set<std::uint64_t> given_to_partner;
+    bool has_covers = false;  // Event::dup and Event::late are told.
 };
 
 }  // namespace causeway::sim

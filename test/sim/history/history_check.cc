@@ -55,8 +55,8 @@ bool show_deliveries(const History& history, std::uint64_t owed_min) {
                 ", unknown %" PRIu64 "\n",
                 t.sent, t.acknowledged, t.refused, t.unknown);
     std::printf("deliveries: first %" PRIu64 ", repeated %" PRIu64 ", drained %" PRIu64
-                ", owed %" PRIu64 ", evicted %" PRIu64 "\n",
-                t.delivered, t.redelivered, t.drained, t.owed, t.evicted);
+                ", owed %" PRIu64 "\n",
+                t.delivered, t.redelivered, t.drained, t.owed);
     for (const Violation& violation : report.violations) {
         std::printf("FAIL %.*s: %s\n", static_cast<int>(name_of(violation.rule).size()),
                     name_of(violation.rule).data(), violation.text.c_str());

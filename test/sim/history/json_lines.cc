@@ -15,7 +15,7 @@ struct KindName {
     std::string_view name;
     EventKind kind;
 };
-constexpr std::array<KindName, 10> kKinds{{
+constexpr std::array<KindName, 9> kKinds{{
     {"sent", EventKind::kSent},
     {"acknowledged", EventKind::kAcknowledged},
     {"refused", EventKind::kRefused},
@@ -25,7 +25,6 @@ constexpr std::array<KindName, 10> kKinds{{
     {"unsubscribed", EventKind::kUnsubscribed},
     {"ended", EventKind::kEnded},
     {"lost", EventKind::kLost},
-    {"evicted", EventKind::kEvicted},
 }};
 constexpr std::string_view kOperation = "operation";
 
