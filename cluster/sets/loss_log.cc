@@ -14,6 +14,13 @@ std::optional<std::string> LossLog::line(MonoMs now) {
         return std::nullopt;
     }
     said_at_ = now;
+    return rest();
+}
+
+std::optional<std::string> LossLog::rest() {
+    if (losses_.empty()) {
+        return std::nullopt;
+    }
     const Losses losses = std::exchange(losses_, {});
     return ("messages lost: " + losses.summary() + " ").append(loss_remedy(losses.largest().cause));
 }

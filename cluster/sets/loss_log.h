@@ -15,6 +15,8 @@ public:
     void add(const Losses& losses) { losses_.add(losses); }
     // What is to be said now, if anything.
     std::optional<std::string> line(MonoMs now);
+    // What was not said yet, without waiting.
+    std::optional<std::string> rest();
 
 private:
     Losses losses_;

@@ -3,6 +3,7 @@
 Usage: losses_test.py PROGRAM [TEST...]
 """
 import json
+import re
 import subprocess
 import sys
 
@@ -31,9 +32,9 @@ def causes(alarm):
             for node in living()]
 
 
-def command(word):
+def command(*words):
     def answered():
-        done = subprocess.run([PROGRAM, "alarm", word, "--api", living()[0].api], capture_output=True, text=True,
+        done = subprocess.run([PROGRAM, "alarm", *words, "--api", living()[0].api], capture_output=True, text=True,
                               timeout=LIMIT_S)
         return done.returncode != 2 and done
     return until("every set answers", answered)
@@ -81,10 +82,13 @@ def test_a_loss_cannot_be_missed():
 
     assert node.send("DELETE", "/v1/losses?count=3", {})[0] == 409
     assert node.send("DELETE", "/v1/losses?count=all", {})[0] == 400
-    cleared = command("clear")
+    other = subprocess.run([PROGRAM, "alarm", "clear", "inbox_full/app", "--api", node.api], capture_output=True)
+    assert other.returncode == 2 and b"Only messages_lost" in other.stderr, other
+    cleared = command("clear", "messages_lost")
     assert cleared.returncode == 0 and "lost 4 messages" in cleared.stdout, cleared
     until("the alarm clears", lambda: not any(causes("messages_lost")))
     assert "lost 4 messages" in json.dumps(node.read("/v1/audit"))
+    assert command("clear").stdout == "No loss is recorded.\n"
 
     publish(2)
     all_tell_of(2)
@@ -93,6 +97,15 @@ def test_a_loss_cannot_be_missed():
     all_tell_of(2)  # A purge is no loss, and the alarm outlasts its cause.
     ways = node.read("/v1/overview")["balance"]["ways"]
     assert ways["made"] > 0 and ways["unaccounted"] == 0, ways
+
+    publish(11)
+    publish(100)
+    all_tell_of(103)
+    for node in cluster.nodes:
+        node.stop()
+    logs = "".join(node.log_text() for node in cluster.nodes)
+    told = sum(map(int, re.findall(r"messages lost: The hub lost (\d+)", logs)))
+    assert told >= 101, "the last line waited for its turn, and was not written at the stop"
 
 
 if __name__ == "__main__":

@@ -407,4 +407,11 @@ void find_losses(const LossesBySet& sets, std::vector<Finding>& findings) {
                         StrCat(all.summary(), " That was ", when, ".")});
 }
 
+// Names stand before the last sentence, so they cannot be taken for a part of it.
+std::string_view begin_of_losses(std::string_view cause) {
+    cause.remove_prefix(std::min(cause.rfind(" That was "), cause.size()));
+    cause.remove_prefix(std::min(cause.find_first_of("0123456789"), cause.size()));
+    return cause.substr(0, cause.find('Z'));
+}
+
 }  // namespace causeway::alarms

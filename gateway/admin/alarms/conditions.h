@@ -38,5 +38,8 @@ struct Facts {
 [[nodiscard]] std::vector<Finding> findings_of(const Facts& facts, const Options& options);
 // Effect: if there are losses, adds the one finding that stands for them all.
 void find_losses(const LossesBySet& sets, std::vector<Finding>& findings);
+// The second in which the losses began, from the cause of that finding. It stays the same until an
+// operator clears them.
+[[nodiscard]] std::string_view begin_of_losses(std::string_view cause);
 
 }  // namespace causeway::alarms

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "gateway/admin/alarms/conditions.h"
+
 namespace causeway::alarms {
 namespace {
 
@@ -70,6 +72,12 @@ bool follows_its_cause(Kind kind, bool all_sets_seen) {
     return kind == Kind::kMessagesLost ? all_sets_seen : cause_is_kept_fresh(kind);
 }
 
+// Else the alarm would go on telling of what an operator has cleared, and hide what came since.
+bool tells_of_cleared_losses(const Alarm& alarm, const Finding& seen) {
+    return alarm.kind == Kind::kMessagesLost &&
+           begin_of_losses(alarm.cause) != begin_of_losses(seen.cause);
+}
+
 }  // namespace
 
 bool Judge::has_lasted(const std::string& id, Change change, const Finding& from, MonoMs now) {
@@ -91,7 +99,8 @@ void Judge::revise(Book& book, const std::map<std::string, Finding>& seen, const
         if (severity == alarm.severity) {
             if (follows_its_cause(alarm.kind, round.all_sets) &&
                 found->second.cause != alarm.cause &&
-                has_lasted(id, Change::kOtherCause, alarm, round.now)) {
+                (tells_of_cleared_losses(alarm, found->second) ||
+                 has_lasted(id, Change::kOtherCause, alarm, round.now))) {
                 alarm.cause = found->second.cause;
                 alarm.raised_number = loss ? next_number(book, round) : alarm.raised_number;
             }

@@ -13,8 +13,11 @@
 namespace causeway::root {
 namespace {
 
+constexpr const char* kAlarmOfLosses = "messages_lost";
+
 struct AlarmArguments {
     std::string api = kDefaultApi;
+    std::string id = kAlarmOfLosses;
     bool cleared = false;
     bool json = false;
 };
@@ -110,12 +113,20 @@ int list_losses(const AlarmArguments& arguments) {
 }
 
 int clear_losses(const AlarmArguments& arguments) {
+    if (arguments.id != kAlarmOfLosses) {
+        std::cerr << "Only " << kAlarmOfLosses
+                  << " is cleared by hand. Any other alarm clears when its cause is gone, and "
+                     "`causeway alarm list` has the remedy.\n";
+        return 2;
+    }
     const nlohmann::json answer = ask_api("DELETE", arguments.api + "/v1/losses");
     if (answer.is_null()) {
         return 2;
     }
     if (arguments.json) {
         display::print_json(answer);
+    } else if (answer.at("count") == 0 && answer.at("left") == 0) {
+        std::cout << "No loss is recorded.\n";
     } else {
         print_losses(answer.at("losses"));
         std::cout << "Cleared the record of "
@@ -141,7 +152,7 @@ void add_alarm_commands(CLI::App& app, int& exit_code) {
         "  causeway alarm list --cleared\n"
         "  causeway alarm losses\n"
         "  causeway alarm clear\n"
-        "Exit code: 0 done, 1 there are alarms or losses, 2 the hub cannot be asked.");
+        "Exit code: 0 done, 1 `list` shows alarms or losses are left, 2 the hub cannot be asked.");
     CLI::App* listing =
         alarm->add_subcommand("list", "The alarms of the cluster, with cause, effect and remedy");
     add_api(listing, arguments->api, arguments->json);
@@ -153,6 +164,7 @@ void add_alarm_commands(CLI::App& app, int& exit_code) {
     losses->callback([arguments, &exit_code] { exit_code = list_losses(*arguments); });
     CLI::App* clear =
         alarm->add_subcommand("clear", "Show the losses once more, and clear their alarm");
+    clear->add_option("id", arguments->id, "messages_lost, the only alarm that is cleared by hand");
     add_api(clear, arguments->api, arguments->json);
     clear->callback([arguments, &exit_code] { exit_code = clear_losses(*arguments); });
 }

@@ -139,6 +139,23 @@ TEST_F(Judging, ALossIsRaisedAtOnceAndAgainWhenItGrows) {
     EXPECT_FALSE(sight_of(R"({"findings":[],"losses":[[1,0]]})"));
 }
 
+TEST_F(Judging, ALossRightAfterAClearReplacesTheClearedOneAtOnce) {
+    LossesBySet losses;
+    const auto lose = [&](const char* whose, SetMs at) {
+        losses[1].add(Loss::kInboxFull, whose, 1, at, at);
+        std::vector<Finding> found;
+        find_losses(losses, found);
+        see(found, 0);
+        return book.raised.begin()->second.cause == found.at(0).cause;
+    };
+    EXPECT_TRUE(lose("old That was 7Z", 1'000));
+    const std::uint64_t number = book.number;
+    EXPECT_FALSE(lose("old", 9'000)) << "a loss that goes on pages once a minute";
+    losses.clear();
+    EXPECT_TRUE(lose("old That was 7Z", 20'000));
+    EXPECT_GT(book.number, number);
+}
+
 TEST_F(Judging, TheLargestBookFitsItsDocument) {
     round.now = 4'000'000'000'000;
     // These have neither a node nor a subject, so there is one of each.
