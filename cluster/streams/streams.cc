@@ -427,16 +427,19 @@ void Streams::take_news(GroupId set, wire::Attachment attachment, Index upto,
         stream->set_brake(outputs->brake == Brake::kShut);
     }
     stream->unlogged.credit(outputs->unlogged_bytes_done, now_);
+    // The next attach asks only for what follows these outputs, so all of them are taken first.
+    bool in_step = true;
     for (const CommandResult& result : outputs->results) {
-        if (result.code != ResultCode::kResync || !outputs->child) {  // a split sends all again
-            answer(*stream, result);
+        // A split sends all again.
+        if (stream->open && (result.code != ResultCode::kResync || !outputs->child)) {
+            in_step = answer(*stream, result) && in_step;
         }
-        if (!stream->open) {
-            if (outputs->child && stream->id != 0) {
-                lose(*stream);  // nobody knows what was performed before the split
-            }
-            return;
-        }
+    }
+    if (outputs->child && stream->id != 0 && !(in_step && stream->open)) {
+        lose(*stream);  // nobody knows what was performed before the split
+    }
+    if (stream->id == 0) {
+        return;
     }
     for (const Settled& settled : outputs->settled) {
         settle(*stream, settled);
@@ -448,23 +451,24 @@ void Streams::take_news(GroupId set, wire::Attachment attachment, Index upto,
         lose(*stream);
     } else if (outputs->child && stream->open) {
         take_split(*stream, outputs->child);
+    } else if (!in_step && stream->open) {
+        reach(*stream);
     }
 }
 
-void Streams::answer(Stream& stream, const CommandResult& result) {
+bool Streams::answer(Stream& stream, const CommandResult& result) {
     if (result.seq < stream.commands.first() || stream.commands.waiting().empty()) {
-        return;  // answered before
+        return true;  // answered before
     }
     if (result.code == ResultCode::kDead) {
         lose(stream);
-        return;
+        return true;
     }
     if (result.seq != stream.commands.first() || result.code == ResultCode::kResync) {
-        reach(stream);  // it sees another order than we sent: begin again where it stands
-        return;
+        return false;
     }
     if (covers_.on_result(stream, result.code) || stream.commands.pop_withdrawn(result)) {
-        return;
+        return true;
     }
     const CommandTag tag = stream.commands.waiting().front().tag;
     const bool unknown = tag.sent_before && result.code == ResultCode::kQuotaExceeded;
@@ -473,7 +477,7 @@ void Streams::answer(Stream& stream, const CommandResult& result) {
         packet_ids_.clear();
         stream.commands.pop_range(range_of(result), packet_ids_);
         events_.on_result(tag, code, packet_ids_);
-        return;
+        return true;
     }
     const Unanswered::Waiting waiting = stream.commands.pop();
     if (Pacer::paces(waiting.command)) {
@@ -492,6 +496,7 @@ void Streams::answer(Stream& stream, const CommandResult& result) {
     } else if (tag.generation != 0) {
         events_.on_result(tag, code, result.detail);
     }
+    return true;
 }
 
 void Streams::settle(Stream& stream, const Settled& settled) {

@@ -208,7 +208,8 @@ private:
     void go_on(Stream& stream);
     void reach(Stream& stream);
     void detach(Stream& stream);
-    void answer(Stream& stream, const CommandResult& result);
+    // False: the set sees another order than was sent, so the stream must be attached anew.
+    [[nodiscard]] bool answer(Stream& stream, const CommandResult& result);
     void settle(Stream& stream, const Settled& settled);
     void lose(Stream& stream);
     void send_acks(Stream& stream);

@@ -362,6 +362,18 @@ TEST_F(StreamsTest, HearsNothingFromAnAttachmentThatANewerOneReplaced) {
     EXPECT_THAT(events.take(), ElementsAre("result 1 0"));
 }
 
+TEST_F(StreamsTest, TakesAllOfAnEntryBeforeItAttachesAnewForAResultOutOfStep) {
+    open();
+    submit(1);
+    submit(2);
+    StreamOutputs mixed = *news(1, 11, {2, 1}).outputs;
+    mixed.results.front().code = ResultCode::kResync;
+    mixed.deliveries.resize(3);
+    tell(wire::StreamNews{kSet, 0, 1, Index(11), mixed});
+    EXPECT_THAT(events.take(), ElementsAre("result 1 0", "outputs 3"));
+    EXPECT_EQ(std::get<wire::AttachStream>(sent.back().frame).received, Index(11));
+}
+
 TEST_F(StreamsTest, WaitsForTheWelcomeOfABusyLeaderThatHasConfirmedTheAttach) {
     open();
     submit(1);
