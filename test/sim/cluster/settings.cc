@@ -109,7 +109,9 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     settings.balance_ms = random.chance(1, 2) ? 0 : 1'000;
     settings.finish_upgrade_ms = random.chance(1, 2) ? 0 : 1'000;
     if (begins_at_older_level(options)) {
-        settings.first_level = static_cast<std::uint32_t>(random.below(kLevel));
+        // Queues differ most below level 3, and that must not get rarer with each new level.
+        const bool early = options.workload == Workload::kQueues && options.seed % 8 == 4;
+        settings.first_level = static_cast<std::uint32_t>(random.below(early ? 3 : kLevel));
     }
     // The rule's queue is often full then, and apply refuses some messages of a run.
     if (options.seed % 4 == 1 && options.workload == Workload::kFull) {
