@@ -4,10 +4,17 @@ causeway_library(fault_disks
   DEPS core_store core_wal
   PRIVATE_DEPS RocksDB::rocksdb-shared)
 
+add_library(power_cut OBJECT EXCLUDE_FROM_ALL power_cut.cc)
+target_link_libraries(power_cut PUBLIC fault_disks)
+causeway_compile_as(power_cut cold)
 if(CAUSEWAY_FAULTS)
-  add_library(power_cut OBJECT power_cut.cc)
-  target_link_libraries(power_cut PUBLIC fault_disks)
-  causeway_compile_as(power_cut cold)
   target_link_libraries(causeway PRIVATE power_cut)
   target_link_libraries(causeway_next PRIVATE power_cut)
+  add_executable(causeway_with_faults ALIAS causeway)
+else()
+  # The program as it is shipped, and these disks.
+  add_executable(causeway_with_faults EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/gateway/program/cli/main.cc
+                 ${PROJECT_SOURCE_DIR}/gateway/program/serve/program.cc)
+  target_link_libraries(causeway_with_faults PRIVATE $<TARGET_PROPERTY:causeway,LINK_LIBRARIES> power_cut)
+  causeway_needed_by(released causeway_with_faults)
 endif()

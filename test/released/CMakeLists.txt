@@ -1,30 +1,30 @@
 # Data that released programs have stored (README.md): one test for each archive.
-function(causeway_released name script)
-  set(cost SECONDS 45 QUARTERS 3)
-  if(name MATCHES three_nodes)
-    set(cost SECONDS 100 QUARTERS 6)
-  endif()
-  causeway_add_test(released_${name} LONG released ${cost} LABELS e2e
-                    COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
+function(causeway_released name area seconds quarters script)
+  causeway_add_test(released_${name} LONG ${area} SECONDS ${seconds} QUARTERS ${quarters} LABELS e2e
+                    COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${script}_test.py ${ARGN})
   set_tests_properties(released_${name} PROPERTIES
                        ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/scripts:${PROJECT_SOURCE_DIR}/test/e2e)
+  if(name MATCHES "three_nodes|sealing")
+    set_tests_properties(released_${name} PROPERTIES RESOURCE_LOCK released_link_addresses)
+  endif()
 endfunction()
 
-causeway_released(folders folders_test.py)
-causeway_released(checker checker_test.py $<TARGET_FILE:causeway>)
-causeway_released(interfaces interfaces_test.py $<TARGET_FILE:causeway>)
-
-causeway_add_test(released_sealing LONG moving SECONDS 120 QUARTERS 4 LABELS e2e
-                  COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sealing_test.py $<TARGET_FILE:causeway>)
-set_tests_properties(released_sealing PROPERTIES RESOURCE_LOCK released_link_addresses
-                     ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/scripts:${PROJECT_SOURCE_DIR}/test/e2e)
+set(program $<TARGET_FILE:causeway_with_faults>)
+causeway_released(folders released 5 3 folders)
+causeway_released(checker released 20 3 checker ${program})
+causeway_released(interfaces released 20 3 interfaces ${program})
+causeway_released(sealing moving 120 4 sealing ${program})
 
 file(GLOB archives CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} level-*/*.tar.xz)
 foreach(archive ${archives})
   string(REPLACE .tar.xz "" name ${archive})
   string(MAKE_C_IDENTIFIER ${name} name)
-  causeway_released(${name} archive_test.py $<TARGET_FILE:causeway> ${CMAKE_CURRENT_SOURCE_DIR}/${archive})
+  set(command archive ${program} ${CMAKE_CURRENT_SOURCE_DIR}/${archive})
   if(name MATCHES three_nodes)
-    set_tests_properties(released_${name} PROPERTIES RESOURCE_LOCK released_link_addresses)
+    causeway_released(${name} released 100 6 ${command})
+  else()
+    causeway_released(${name} released 45 3 ${command})
+    # Sanitizers see each level's rows and commands read, migrated and split once.
+    causeway_released(${name}_sanitized migrations 15 3 ${command} test_after_splits)
   endif()
 endforeach()
