@@ -83,6 +83,12 @@ bool begins_at_older_level(const RunOptions& options) {
     return options.seed % (options.splits ? 8 : 4) == 0 && !options.campus && !options.covers;
 }
 
+// Queues differ most below level 3, and that must not get rarer with each new level.
+std::uint32_t draw_older_level(Random& random, const RunOptions& options) {
+    const bool early = options.workload == Workload::kQueues && options.seed % 8 == 4;
+    return static_cast<std::uint32_t>(random.below(early ? 3 : kLevel));
+}
+
 }  // namespace
 
 NodeSettings draw_settings(Random& random, const RunOptions& options) {
@@ -109,9 +115,7 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     settings.balance_ms = random.chance(1, 2) ? 0 : 1'000;
     settings.finish_upgrade_ms = random.chance(1, 2) ? 0 : 1'000;
     if (begins_at_older_level(options)) {
-        // Queues differ most below level 3, and that must not get rarer with each new level.
-        const bool early = options.workload == Workload::kQueues && options.seed % 8 == 4;
-        settings.first_level = static_cast<std::uint32_t>(random.below(early ? 3 : kLevel));
+        settings.first_level = draw_older_level(random, options);
     }
     // The rule's queue is often full then, and apply refuses some messages of a run.
     if (options.seed % 4 == 1 && options.workload == Workload::kFull) {
