@@ -49,6 +49,10 @@ if(CAUSEWAY_SANITIZE MATCHES address)
   # The sanitizers' tables hold a million addresses, which each start of a program would have to relocate.
   add_link_options(-no-pie)
 endif()
+if(CAUSEWAY_SANITIZE STREQUAL thread)
+  add_library(seen_close OBJECT test/tsan/seen_close.cc)
+  link_libraries($<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:seen_close>>)
+endif()
 if(CAUSEWAY_FUZZ)
   # Everything reports its coverage, or the fuzzer would see the few lines of its target alone.
   add_compile_options(-fsanitize=fuzzer-no-link)

@@ -1,5 +1,5 @@
 causeway_library(core_io
-  SOURCES address.cc announce_close.h clock.cc descriptors.cc dtls.cc heap.cc http_check.cc http_connection.cc http_connection.h http_message.cc http_parser.cc
+  SOURCES address.cc clock.cc descriptors.cc dtls.cc heap.cc http_check.cc http_connection.cc http_connection.h http_message.cc http_parser.cc
           http_server.cc loop.cc loop_state.h loopback.cc name_lookup.cc output_queue.cc precise_timer.cc proxy_header.cc scheduling.cc signals.cc
           tcp_connect.cc tcp_listener.cc tcp_stream.cc tcp_write.cc text_file.cc timer.cc timer_wheel.cc tls.cc
           tls_hand_over.cc tls_mismatch.cc tls_mismatch.h tls_peer.cc tls_psk.cc tls_record_limit.cc websocket.cc

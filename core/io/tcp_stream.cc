@@ -12,7 +12,6 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/io/announce_close.h"
 #include "core/io/clock.h"
 #include "core/io/loop_state.h"
 
@@ -386,7 +385,6 @@ void TcpStream::close() {
     }
     abandon_connect();
     release_output();
-    announce_close(reinterpret_cast<uv_handle_t*>(handle_));
     uv_close(reinterpret_cast<uv_handle_t*>(handle_), StreamCallbacks::closed);
 }
 
