@@ -23,6 +23,12 @@ def run(*words, check=True):
     return done
 
 
+def take_own_loopback() -> None:
+    """Where it may, this thread gets a loopback of its own, which the threads and programs that it starts share."""
+    if ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0:
+        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+
+
 class Network:
     def __init__(self, nodes, tag, subnet=88):
         self.tag, self.subnet = tag, subnet

@@ -4,9 +4,6 @@ function(causeway_released name area seconds quarters script)
                     COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${script}_test.py ${ARGN})
   set_tests_properties(released_${name} PROPERTIES
                        ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/scripts:${PROJECT_SOURCE_DIR}/test/e2e)
-  if(name MATCHES "three_nodes|sealing")
-    set_tests_properties(released_${name} PROPERTIES RESOURCE_LOCK released_link_addresses)
-  endif()
 endfunction()
 
 set(program $<TARGET_FILE:causeway_with_faults>)

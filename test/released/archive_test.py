@@ -13,6 +13,7 @@ from released import access, contents, runs, sinks, splits
 from released.archive import BACKUP, copy_of, read_manifest
 from released.registry import PASSWORD, password_hash
 from released.report import Report
+from rig.network_namespaces import take_own_loopback
 from runner import run_tests
 
 PROGRAM, ARCHIVE = sys.argv[1], Path(sys.argv[2])
@@ -287,6 +288,7 @@ def test_power_cuts_at_the_end():
 
 
 if __name__ == "__main__":
+    take_own_loopback()  # All archives of three nodes have the same addresses.
     tests = [test_at_the_level_of_the_data]
     if (STORED_LEVEL or 0) < 4 and ARCHIVE.name == "one-node.tar.xz":
         tests.append(test_no_token_subscribes_below_level_4)

@@ -11,6 +11,7 @@ from pathlib import Path
 from hub import wait_until
 from released import access, archive, registry
 from released.report import Report
+from rig.network_namespaces import take_own_loopback
 from runner import chosen_tests, run_tests
 from stored_secrets import Planted, found_in, new_key, wait_for_sealing
 
@@ -112,4 +113,5 @@ def test_three_nodes_that_lose_power_on_the_way():
 
 
 if __name__ == "__main__":
+    take_own_loopback()
     run_tests(chosen_tests(sys.modules[__name__]))
