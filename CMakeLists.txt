@@ -1,4 +1,8 @@
 cmake_minimum_required(VERSION 3.25)
+# Clang builds a release sooner than GCC (docs/decisions/0038). Without it, or with CXX set, another compiler does.
+if(NOT CMAKE_CXX_COMPILER AND NOT DEFINED ENV{CXX})
+  find_program(CMAKE_CXX_COMPILER NAMES clang++-19 c++)
+endif()
 project(causeway VERSION 1.12.1 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
@@ -40,6 +44,11 @@ endif()
 # the sanitizers, are not affected.
 add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>
                     $<$<CXX_COMPILER_ID:GNU>:-Wno-uninitialized>)
+# Clang 19 warns of what libstdc++ 12 itself calls in std::stable_sort, of `[id = id]`, which clang 14 needs to capture
+# a structured binding, and of designated initializers that leave a field at its default.
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 19)
+  add_compile_options(-Wno-deprecated-declarations -Wno-shadow -Wno-missing-designated-field-initializers)
+endif()
 if(CAUSEWAY_SANITIZE)
   add_compile_options(-fsanitize=${CAUSEWAY_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${CAUSEWAY_SANITIZE})

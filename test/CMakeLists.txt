@@ -14,6 +14,11 @@ causeway_add_test(release_check_test SECONDS 10
                   COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/release_check_test.py)
 causeway_add_test(lint_test LONG tools SECONDS 10 LABELS lint
                   COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
+# GCC must be able to build the program too. It has no precompiled header, so it also finds a missing include.
+causeway_add_test(built_by_gcc LONG tools SECONDS 240 QUARTERS 8
+  COMMAND ${CMAKE_CTEST_COMMAND} --build-and-test ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}/gcc --build-generator Ninja
+          --build-noclean --build-target causeway --build-options -DCMAKE_CXX_COMPILER=g++ -DCAUSEWAY_TESTS=OFF
+          -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG=-O0 --test-command ./causeway --version)
 
 add_library(fuzz_replay_main OBJECT EXCLUDE_FROM_ALL fuzz/replay_main.cc)
 

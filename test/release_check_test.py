@@ -12,7 +12,7 @@ ROOT = Path(__file__).resolve().parents[1]
 COPIED = ["scripts/release-check", "scripts/test", "scripts/cmake/tests.cmake", "test/e2e/runner.py",
           *(f"scripts/checks/{name}" for name in ("__init__.py", "areas.py", "outcomes.py", "can_fail"))]
 CMAKE = f"""cmake_minimum_required(VERSION 3.25)
-project(small NONE)
+project(small VERSION 1 LANGUAGES NONE)
 enable_testing()
 include(scripts/cmake/tests.cmake)
 add_custom_target(causeway)
@@ -21,7 +21,8 @@ foreach(area "" north south)
                     ${{PROJECT_SOURCE_DIR}}/test/e2e/${{area}}_test.py ${{PROJECT_BINARY_DIR}}/causeway)
 endforeach()
 """
-PRESETS = {"version": 6, "configurePresets": [{"name": "dev", "generator": "Ninja", "binaryDir": "build/dev"}]}
+PRESETS = {"version": 6, "configurePresets": [{"name": name, "generator": "Ninja", "binaryDir": f"build/{folder}"}
+                                              for name, folder in (("dev", "dev"), ("bench", "release"))]}
 NOTICES_FALSE = "assert sys.argv[1] != '/bin/false'"
 
 
@@ -66,18 +67,22 @@ class ReleaseCheck(unittest.TestCase):
     def test_after_a_fix_what_failed_and_what_it_touches_runs_again(self):
         self.commit({"test/e2e/north_test.py": cases("skip('no moon')", "assert os.path.exists(os.environ['MARK'])",
                                                      NOTICES_FALSE)})
-        said = self.check(1, "lint quick north south can_fail")
+        said = self.check(1, "lint quick sanitized north south can_fail")
         self.assertIn("min  0 passed, 1 failed, 1 skipped\n  FAILED  e2e_north\n", said)
         (self.folder / "mark").touch()
         self.assertIn("min  1 passed, 0 failed, 1 skipped\n  skipped e2e_north: test_0: no moon\n",
                       self.check(0, "north"))
         self.commit({"core/s.cc": ""})
         self.assertIn("south        to run", self.check(1, "", "--list"))
-        self.check(0, "lint quick south")
+        self.check(0, "lint quick sanitized south")
+        self.commit({"CMakeLists.txt": CMAKE.replace("VERSION 1", "VERSION 2")})
+        self.check(0, "lint quick sanitized can_fail")
+        self.commit({"CMakeLists.txt": CMAKE + "add_compile_options(-O3)\n"})
+        self.assertIn("north        to run", self.check(1, "", "--list"))
 
     def test_it_goes_on_in_another_clone_after_it_was_killed(self):
         self.commit({"scripts/deps": '#!/bin/sh\n[ $# != 0 ] || [ -e "$MARK" ] || kill -KILL 0\n'})
-        self.check(-9, "lint quick north south can_fail")
+        self.check(-9, "lint quick sanitized north south can_fail")
         (self.folder / "mark").touch()
         self.git("clone", ".", "../second")
         shutil.rmtree(self.root)

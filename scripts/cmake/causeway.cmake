@@ -1,8 +1,8 @@
-# causeway_library(<name> [WARM|COLD] SOURCES ... HEADERS ... DEPS ... PRIVATE_DEPS ...): one folder, one target.
-# precompiled.cmake says what WARM and COLD mean. A module that units.cmake names is compiled with its unit, and as
-# that is.
+# causeway_library(<name> [WARM|COLD|TEST] SOURCES ... HEADERS ... DEPS ... PRIVATE_DEPS ...): one folder, one target.
+# precompiled.cmake says what WARM and COLD mean, and TEST is its hot_test. A module that units.cmake names is compiled
+# with its unit, and as that is.
 function(causeway_library name)
-  cmake_parse_arguments(A "WARM;COLD" "" "SOURCES;HEADERS;DEPS;PRIVATE_DEPS" ${ARGN})
+  cmake_parse_arguments(A "WARM;COLD;TEST" "" "SOURCES;HEADERS;DEPS;PRIVATE_DEPS" ${ARGN})
   get_property(unit GLOBAL PROPERTY unit_of_${name})
   if(unit)
     add_library(${name} INTERFACE)
@@ -20,6 +20,8 @@ function(causeway_library name)
       causeway_compile_as(${name} cold)
     elseif(A_WARM)
       causeway_compile_as(${name} warm)
+    elseif(A_TEST)
+      causeway_compile_as(${name} hot_test)
     else()
       causeway_compile_as(${name} hot)
     endif()

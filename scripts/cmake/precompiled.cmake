@@ -4,21 +4,24 @@
 #   hot             the way of a message                 -O2       -O1
 #   warm            busy in a hub, but in no test        -O2       -O0
 #   cold            operating, and the command line      -O1       -O0
-#   test                                                 -O1       -O0
-#   optimized_test  runs longer than it compiles         -O2       -O1
+#   test                                                 -O0       -O0
+#   optimized_test  runs longer than it compiles         -O0       -O1
+#   cold_test       a test without GoogleTest            -O0       -O0
+#   hot_test        an optimized one without it          -O0       -O1
 #
 # Under sanitizers, optimizing takes three times as long as compiling.
 if(CAUSEWAY_SANITIZE)
   set(causeway_options_warm -O0)
   set(causeway_options_cold -O0)
 elseif(NOT CMAKE_BUILD_TYPE STREQUAL Debug)
-  set(causeway_options_cold -O1)
+  # Clang inlines as much at -O1 as at -O2, and then spends most of its time on the copies.
+  set(causeway_options_cold -O1 "$<$<CXX_COMPILER_ID:Clang>:SHELL:-mllvm -inline-threshold=15>")
 endif()
-set(causeway_options_test ${causeway_options_cold})
+set(causeway_options_test -O0)
 
-# The headers are other people's only, so a change of ours never makes them stale. GCC gains too little by them, and
-# so it is the compiler that finds a missing include. -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON builds without.
-if(NOT CMAKE_CXX_COMPILER_ID STREQUAL Clang OR NOT CAUSEWAY_SANITIZE)
+# The headers are other people's only, so a change of ours never makes them stale. GCC gains too little by them.
+# -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON builds without.
+if(NOT CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   set(CMAKE_DISABLE_PRECOMPILE_HEADERS ON)
 endif()
 add_compile_options(-pthread)
@@ -48,6 +51,10 @@ endif()
 
 # causeway_compile_as(<target> KIND)
 function(causeway_compile_as target kind)
+  if(kind MATCHES _test AND NOT CAUSEWAY_SANITIZE)
+    set(kind test)
+  endif()
+  string(REGEX REPLACE "(hot|cold)_test" "\\1" kind ${kind})
   target_compile_options(${target} PRIVATE ${causeway_options_${kind}})
   if(NOT CMAKE_DISABLE_PRECOMPILE_HEADERS)
     string(REPLACE warm cold header ${kind})

@@ -12,8 +12,13 @@ function(causeway_e2e name area seconds quarters)
   if(A_THREADS)
     list(APPEND labels long_threads)
   endif()
+  set(program causeway)
+  file(STRINGS ${A_SCRIPT}_test.py cuts_power REGEX CAUSEWAY_WRITE_BEHIND LIMIT_COUNT 1)
+  if(cuts_power)
+    set(program causeway_with_faults)
+  endif()
   causeway_add_test(e2e_${name} LONG "${area}" SECONDS ${seconds} QUARTERS ${quarters} LABELS ${labels}
-    COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${A_SCRIPT}_test.py $<TARGET_FILE:causeway>
+    COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${A_SCRIPT}_test.py $<TARGET_FILE:${program}>
             ${A_UNPARSED_ARGUMENTS})
 endfunction()
 
@@ -47,7 +52,7 @@ causeway_e2e(flood_first quick 40 6 SCRIPT flood --messages 60000 --devices 500 
 causeway_e2e(flood floods 200 8)
 causeway_e2e(flood_outage floods 100 8 SCRIPT flood --nodes 5 --sets 4 --messages 200000 --outage 20)
 causeway_e2e(kafka_bad_input quick 15 3)
-causeway_e2e(stream_upkeep quick 12 3 test_what_is_produced_reaches_rules_and_subscribers
+causeway_e2e(stream_upkeep quick 12 3 THREADS test_what_is_produced_reaches_rules_and_subscribers
              test_a_backfill_runs_one_rule_on_its_range test_a_backfill_pauses_when_its_rule_changes)
 causeway_e2e(stream_upkeep_kills streams 60 4 SCRIPT stream_upkeep test_all_goes_on_through_killed_leaders
              test_the_thread_is_made_when_needed_and_needs_no_api)
@@ -79,18 +84,16 @@ causeway_e2e(losses quick 20 3)
 causeway_e2e(live quick 30 2 THREADS)
 causeway_e2e(sessions_first quick 10 3 SCRIPT sessions test_lists_are_in_order_and_filters_combine
              test_kick_ban_and_why)
-causeway_e2e(device_cli quick 20 3)
+causeway_e2e(device_cli quick 20 3 THREADS)
 causeway_e2e(init_first quick 10 3 SCRIPT init test_the_printed_commands_work)
 causeway_e2e(console_first quick 20 4 SCRIPT console ${downloads}/browser-first signing_in publish_and_subscribe)
 causeway_add_test(console_bundle SECONDS 10
                   COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/console_bundle_test.py ${downloads}/web)
 causeway_add_test(direct_http COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/direct_http_test.py)
-if(CAUSEWAY_FAULTS)
-  causeway_e2e(crash_first quick 10 4 SCRIPT crash --disk write-behind --kills 6)
-  causeway_e2e(crash_write-behind faults 30 4 SCRIPT crash --disk write-behind --kills 20)
-  causeway_e2e(crash_no-sync faults 10 3 SCRIPT crash --disk no-sync --kills 1)
-endif()
+causeway_e2e(crash_first quick 10 4 SCRIPT crash --disk write-behind --kills 6)
 
+causeway_e2e(crash_write-behind faults 30 4 SCRIPT crash --disk write-behind --kills 20)
+causeway_e2e(crash_no-sync faults 10 3 SCRIPT crash --disk no-sync --kills 1)
 causeway_e2e(crash_page-cache faults 35 4 SCRIPT crash --disk page-cache --kills 20)
 causeway_e2e(faults faults 90 2)
 causeway_e2e(backup faults 75 3 THREADS)
@@ -199,6 +202,7 @@ causeway_e2e(sink_kafka_cluster sinks 50 6 SCRIPT sink_kafka cluster)
 causeway_e2e(init moving 150 3)
 causeway_e2e(tutorial moving 30 3)
 causeway_e2e(migrate moving 240 4)
+causeway_e2e(migrate_threads threads 20 4 SCRIPT migrate test_retained_messages_pass_a_small_queue_over_tls)
 causeway_e2e(sealing moving 120 3)
 
 causeway_e2e(grow_bench growth 150 8)

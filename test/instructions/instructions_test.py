@@ -15,7 +15,7 @@ SourceFileLoader(script.__name__, script.__file__).exec_module(script)
 
 def check(old, new, here="one platform"):
     """The exit status, and what was printed."""
-    stand_ins = mock.patch.multiple(script, this_platform=lambda: here, build=lambda folder: folder / "hot_paths",
+    stand_ins = mock.patch.multiple(script, this_platform=lambda _: here, build=lambda folder: folder / "hot_paths",
                                     output_of=lambda _: "\n".join(new), count=lambda _, path: new[path])
     with tempfile.TemporaryDirectory() as folder, stand_ins, contextlib.redirect_stdout(io.StringIO()) as said:
         file = Path(folder) / "counts.txt"

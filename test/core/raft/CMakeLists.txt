@@ -1,6 +1,6 @@
 add_library(test_core_raft_network STATIC network.cc random_run.cc)
 set_target_properties(test_core_raft_network PROPERTIES UNITY_BUILD ${CAUSEWAY_UNITY})
-causeway_compile_as(test_core_raft_network hot)
+causeway_compile_as(test_core_raft_network hot_test)
 target_include_directories(test_core_raft_network PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(test_core_raft_network PUBLIC core_raft)
 

@@ -84,7 +84,7 @@ causeway_add_test(cluster_sim_replays LONG simulation
 # The same under the sanitizers, a few. They are the short simulation of the quick run.
 add_executable(cluster_sim_sanitized cluster_sim.cc ${simulator} ${apps} ${judge})
 set_target_properties(cluster_sim_sanitized PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
-causeway_compile_as(cluster_sim_sanitized hot)
+causeway_compile_as(cluster_sim_sanitized hot_test)
 target_include_directories(cluster_sim_sanitized PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(cluster_sim_sanitized PRIVATE cluster_campus gateway_session gateway_mqtt gateway_queues
   gateway_upkeep gateway_coap absl::strings)

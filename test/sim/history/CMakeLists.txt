@@ -1,5 +1,5 @@
 # The judges of histories, the program for scripts, and the tests that the judges are not asleep.
-causeway_library(sim_history
+causeway_library(sim_history TEST
   SOURCES availability.cc delivery_check.cc json_lines.cc register_check.cc
           queue_check.cc queue_lease_check.cc queue_ledger.cc shadow_check.cc stream_check.cc
   HEADERS availability.h delivery_check.h event.h json_lines.h register_check.h

@@ -1,6 +1,6 @@
 add_library(test_gateway_session_device STATIC device.cc events.cc)
 set_target_properties(test_gateway_session_device PROPERTIES UNITY_BUILD ${CAUSEWAY_UNITY})
-causeway_compile_as(test_gateway_session_device hot)
+causeway_compile_as(test_gateway_session_device hot_test)
 target_include_directories(test_gateway_session_device PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(test_gateway_session_device PUBLIC gateway_session)
 
