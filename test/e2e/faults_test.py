@@ -245,6 +245,11 @@ def test_full_disk_refuses_and_recovers_without_restart():
             assert not refused & set(subscriber.delivered), "a refused message was delivered"
 
 
+# By default outboxes keep to their share, and cannot fill the disk.
+OUTBOXES_BEYOND_THE_DISK = {"store": {"disk_reserve_bytes": 64 << 20, "flush_interval_s": 1},
+                            "limits": {"outbox_bytes_max": 1 << 30}}
+
+
 def test_outboxes_that_have_filled_the_disk_give_it_back():
     hook = Hook()
     sinks = ("one", "two")
@@ -252,7 +257,7 @@ def test_outboxes_that_have_filled_the_disk_give_it_back():
         hub = Hub(PROGRAM, [*({"sink": sink, "url": hook.url} for sink in sinks),
                             {"id": "all", "sql": "SELECT VALUE raw_payload() FROM 'owed'",
                              "actions": [{"http": {"sink": sink}} for sink in sinks]}],
-                  config={"store": {"disk_reserve_bytes": 64 << 20, "flush_interval_s": 1}})
+                  config=OUTBOXES_BEYOND_THE_DISK)
         hub.data = disk / "data"
         hub.config["node"]["data_dir"] = str(hub.data)
 
@@ -273,7 +278,7 @@ def test_outboxes_that_have_filled_the_disk_give_it_back():
 
 def test_a_backlog_that_is_dropped_in_ranges_gives_the_disk_back():
     with small_disk("300m") as disk:
-        hub = Hub(PROGRAM, [], config={"store": {"disk_reserve_bytes": 64 << 20, "flush_interval_s": 1}})
+        hub = Hub(PROGRAM, [], config=OUTBOXES_BEYOND_THE_DISK)
         (hub.rules / "rules.json").write_text(json.dumps([
             {"sink": "lines", "type": "file", "path": str(hub.folder / "lines"), "max_in_flight": 1000, "keep": 1},
             {"id": "each", "sql": "FOREACH payload.all AS one DO one AS text FROM 'owed'",
