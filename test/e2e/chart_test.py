@@ -20,7 +20,7 @@ from local_cluster import ROOT
 from local_kubernetes import TOOLS, ControlPlane, Kubelet, https
 from namespace_containers import USER, Container, Site, exec_command
 from rig.kafka import install
-from rig.network_namespaces import Unsupported, network
+from rig.network_namespaces import Network, Unsupported, network
 from runner import chosen_tests, run_tests, skip
 
 PROGRAM = Path(sys.argv[1]).resolve()
@@ -362,11 +362,12 @@ def test_kubernetes():
 
 
 def main():
+    trial = Network(0, f"cw{os.getpid()}")  # It is not entered, because tools may have to be downloaded first.
     try:
-        with network(0):
-            pass
+        trial.up()
     except Unsupported as why:
         skip(f"it needs network namespaces: {why}")
+    trial.down()
     run_tests(chosen_tests(sys.modules[__name__]))
 
 
