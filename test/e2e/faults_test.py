@@ -277,7 +277,7 @@ def test_outboxes_that_have_filled_the_disk_give_it_back():
 
 
 def test_a_backlog_that_is_dropped_in_ranges_gives_the_disk_back():
-    with small_disk("300m") as disk:
+    with small_disk("360m") as disk:
         hub = Hub(PROGRAM, [], config=OUTBOXES_BEYOND_THE_DISK)
         (hub.rules / "rules.json").write_text(json.dumps([
             {"sink": "lines", "type": "file", "path": str(hub.folder / "lines"), "max_in_flight": 1000, "keep": 1},
@@ -297,7 +297,7 @@ def test_a_backlog_that_is_dropped_in_ranges_gives_the_disk_back():
             assert disk_is_low(hub) and hub.read("/v1/sinks/lines")["backlog"] > 50_000
             assert hub.post("/v1/sinks/lines/resume", {})[0] == 200
             wait_until("the deliveries", lambda: hub.read("/v1/sinks/lines")["backlog"] == 0, 120, 0.1)
-            wait_until("the space", lambda: shutil.disk_usage(disk).free > 190 << 20, 120)
+            wait_until("the space", lambda: shutil.disk_usage(disk).free > 250 << 20, 120)
 
 
 def test_a_refusal_that_the_client_missed_does_not_change_the_order():
