@@ -1,4 +1,4 @@
-"""scripts/release-check, scripts/test and the runner of cases, in a small project with real CMake, ctest and git."""
+"""scripts/release-check, test and deps, and the runner of cases, in small projects with real CMake, ctest and git."""
 import json
 import os
 import shutil
@@ -103,6 +103,31 @@ class ReleaseCheck(unittest.TestCase):
         self.assertIn("no file of results", self.check(2, ""))
         (self.root / "new.cc").touch()
         self.assertIn("commit or remove", self.check(2, ""))
+
+
+class Deps(unittest.TestCase):
+    def test_a_header_that_a_package_replaces_is_precompiled_again(self):
+        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        build, header = root / "build/release", root / "library.h"
+        made = build / "CMakeFiles/precompiled_hot.dir/cmake_pch.hxx.pch"
+        for folder in (build, root / "scripts"):
+            folder.mkdir(parents=True)
+        shutil.copy(ROOT / "scripts/deps", root / "scripts")
+        (root / "scripts/packages.txt").write_text("[build]\n")
+        (build / "build.ninja").write_text(f"rule copy\n  command = cp {header} $out && echo $out: {header} >$out.d\n"
+                                           "  depfile = $out.d\n  deps = gcc\n"
+                                           f"build {made.relative_to(build)}: copy\n")
+
+        def built():
+            subprocess.run([root / "scripts/deps", "build"], check=True)
+            said = subprocess.run(["ninja", "-C", build], check=True, capture_output=True, text=True).stdout
+            return "no work to do" not in said
+        for version in ("old", "new"):
+            header.write_text(version)
+            while made.exists() and header.stat().st_ctime_ns <= made.stat().st_mtime_ns:
+                header.touch()
+            os.utime(header, (1e9, 1e9))  # as dpkg leaves it
+            self.assertEqual((built(), built(), made.read_text()), (True, False, version))
 
 
 if __name__ == "__main__":
