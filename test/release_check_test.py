@@ -80,6 +80,15 @@ class ReleaseCheck(unittest.TestCase):
         self.commit({"CMakeLists.txt": CMAKE + "add_compile_options(-O3)\n"})
         self.assertIn("north        to run", self.check(1, "", "--list"))
 
+    def test_a_changed_declaration_repeats_only_its_area(self):
+        listed = "causeway_e2e(a north 1 1)\ncauseway_e2e(b south 1 1\n  first)\n"
+        self.commit({"test/e2e/CMakeLists.txt": listed})
+        self.check(0, "lint quick sanitized north south can_fail")
+        self.commit({"test/e2e/CMakeLists.txt": listed.replace("first", "first second")})
+        self.check(0, "lint quick sanitized south can_fail")
+        self.commit({"test/e2e/CMakeLists.txt": listed + "set(more 1)\n"})
+        self.assertIn("north        to run", self.check(1, "", "--list"))
+
     def test_it_goes_on_in_another_clone_after_it_was_killed(self):
         self.commit({"scripts/deps": '#!/bin/sh\n[ $# != 0 ] || [ -e "$MARK" ] || kill -KILL 0\n'})
         self.check(-9, "lint quick sanitized north south can_fail")

@@ -11,6 +11,8 @@ ROOT = Path(__file__).resolve().parents[2]
 IMPORT = re.compile(r"^ *(?:from ([\w.]+) )?import (\([^)]*\)|.*)", re.MULTILINE)
 # A change to one of these that no area names can break any area.
 SHARED = ("CMake", "certs/", "cluster/", "core/", "gateway/", "rules/", "scripts/cmake/", "test/e2e/")
+E2E_LIST = "test/e2e/CMakeLists.txt"
+DECLARATION = re.compile(r"^causeway_e2e\(([^)]*)\)", re.MULTILINE)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -79,6 +81,14 @@ def touched_areas(files: Iterable[str], paths: dict[str, tuple[str, ...]]) -> di
         for area in areas:
             weights[area] = weights.get(area, 0) + 1 / len(areas)
     return weights
+
+
+def redeclared_areas(before: str, after: str) -> set[str] | None:
+    """The areas of the tests that two texts of E2E_LIST declare differently. None if they differ in anything else."""
+    if DECLARATION.sub("", before).split() != DECLARATION.sub("", after).split():
+        return None
+    differing = [one.split() for one in set(DECLARATION.findall(before)) ^ set(DECLARATION.findall(after))]
+    return {words[1] for words in differing} | {"threads" for words in differing if "THREADS" in words}
 
 
 def changed_since_last_release() -> list[str] | None:
