@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <utility>
 
 #include "core/base/check.h"
@@ -18,13 +19,21 @@ std::size_t bytes_of(const Delivery& delivery) {
     return delivery.key.size() + delivery.request.size();
 }
 
+bool comes_again(const DeliveryOutcome& outcome) {
+    return outcome.kind == OutcomeKind::kRetry || outcome.kind == OutcomeKind::kUntried;
+}
+
+MonoMs ms_at(std::chrono::steady_clock::time_point time) {
+    return static_cast<MonoMs>(time.time_since_epoch() / std::chrono::milliseconds(1));
+}
+
 // Servers answer in several lines, and name tables and values in any script.
 std::string plain_reason(std::string_view text) { return first_words(text, kReasonBytesMax); }
 
 }  // namespace
 
 BatchWriter::BatchWriter(DestinationOptions options, MakeDestination make)
-    : options_(std::move(options)), make_(make) {}
+    : options_(std::move(options)), make_(make), pace_(options_.items_max, options_.bytes_max) {}
 
 BatchWriter::~BatchWriter() {
     if (thread_.joinable()) {
@@ -76,9 +85,11 @@ void BatchWriter::leave(Feed& feed) {
 
 // Precondition: something waits.
 BatchWriter::Clock::time_point BatchWriter::due() const {
-    const bool full = waiting_.size() >= options_.items_max || waiting_bytes_ >= options_.bytes_max;
-    return waiting_.front().since +
-           std::chrono::milliseconds(full || failed_ ? 0 : options_.wait_ms);
+    const bool full =
+        waiting_.size() >= pace_.items(ms_at(Clock::now())) || waiting_bytes_ >= pace_.bytes();
+    const std::chrono::milliseconds wait(full || pace_.catches_up() ? 0 : options_.wait_ms);
+    return std::max(waiting_.front().since + wait,
+                    Clock::time_point(std::chrono::milliseconds(pace_.not_before())));
 }
 
 void BatchWriter::run() {
@@ -92,9 +103,9 @@ void BatchWriter::run() {
             const std::vector<Waiting> batch = take_batch();
             lock.unlock();
             std::vector<DeliveryOutcome> outcomes = write(batch);
+            conclude(batch, outcomes, now);
             lock.lock();
-            failed_ = destination_ == nullptr;
-            withdrawn_ = withdrawn_ || failed_;
+            withdrawn_ = withdrawn_ || std::ranges::any_of(outcomes, comes_again);
             tell(batch, std::move(outcomes));
             idle_at = Clock::now() + kIdleEvery;
         } else if (destination_ != nullptr && now >= idle_at) {
@@ -119,11 +130,12 @@ void BatchWriter::run() {
 
 std::vector<BatchWriter::Waiting> BatchWriter::take_batch() {
     std::vector<Waiting> batch;
-    batch.reserve(std::min<std::size_t>(waiting_.size(), options_.items_max));
+    const std::size_t items_max = pace_.items(ms_at(Clock::now()));
+    batch.reserve(std::min(waiting_.size(), items_max));
     std::size_t bytes = 0;
-    while (!waiting_.empty() && batch.size() < options_.items_max) {
+    while (!waiting_.empty() && batch.size() < items_max) {
         const std::size_t size = bytes_of(waiting_.front().delivery);
-        if (!batch.empty() && bytes + size > options_.bytes_max) {
+        if (!batch.empty() && bytes + size > pace_.bytes()) {
             break;
         }
         bytes += size;
@@ -164,18 +176,42 @@ std::vector<DeliveryOutcome> BatchWriter::write(const std::vector<Waiting>& batc
         for (std::string* text : {&outcome.reason, &outcome.detail}) {
             *text = plain_reason(without_secrets(std::move(*text), options_.secrets));
         }
-        if (outcome.kind == OutcomeKind::kRetry) {
-            destination_.reset();
-        }
     }
     return outcomes;
+}
+
+// A failure that follows progress is an attempt only for the first delivery that it has hit. So the
+// back-off, which grows with the attempts of that delivery, begins anew.
+void BatchWriter::conclude(const std::vector<Waiting>& batch,
+                           std::vector<DeliveryOutcome>& outcomes, Clock::time_point began_at) {
+    WrittenBatch written{ms_at(began_at), ms_at(Clock::now()), batch.size()};
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+        written.bytes += bytes_of(batch[i].delivery);
+        written.delivered += outcomes[i].kind == OutcomeKind::kDelivered ? 1 : 0;
+        written.failed = written.failed || outcomes[i].kind == OutcomeKind::kRetry;
+        written.over_quota = written.over_quota || outcomes[i].over_quota;
+    }
+    const bool paced = pace_.note(written);
+    if (!written.failed) {
+        return;
+    }
+    if (!paced) {
+        destination_.reset();
+    }
+    std::set<const Feed*> hit;
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+        if (outcomes[i].kind == OutcomeKind::kRetry &&
+            (paced || (written.delivered != 0 && !hit.insert(batch[i].feed.get()).second))) {
+            outcomes[i] = {OutcomeKind::kUntried, 0, {}};
+        }
+    }
 }
 
 void BatchWriter::tell(const std::vector<Waiting>& batch, std::vector<DeliveryOutcome> outcomes) {
     auto first = std::make_move_iterator(outcomes.begin());
     for (std::size_t i = 0; i < batch.size(); ++i) {
         Feed& feed = *batch[i].feed;
-        feed.halted = feed.halted || outcomes[i].kind == OutcomeKind::kRetry;
+        feed.halted = feed.halted || comes_again(outcomes[i]);
         if (i + 1 == batch.size() || batch[i + 1].feed != batch[i].feed) {
             const auto end =
                 std::make_move_iterator(outcomes.begin() + static_cast<std::ptrdiff_t>(i + 1));

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "rules/destination/destination.h"
+#include "rules/destination/pace.h"
 
 namespace causeway::rules {
 
@@ -59,12 +60,15 @@ private:
     [[nodiscard]] Clock::time_point due() const;
     std::vector<Waiting> take_batch();
     std::vector<DeliveryOutcome> write(const std::vector<Waiting>& batch);
+    void conclude(const std::vector<Waiting>& batch, std::vector<DeliveryOutcome>& outcomes,
+                  Clock::time_point began_at);
     static void tell(const std::vector<Waiting>& batch, std::vector<DeliveryOutcome> outcomes);
     void give_back_halted();
 
     const DestinationOptions options_;
     const MakeDestination make_;
     std::unique_ptr<Destination> destination_;  // the thread's; null: not connected
+    Pace pace_;                                 // the thread's
     std::atomic<bool> stop_{false};
     std::atomic<bool> ended_{false};
 
@@ -73,7 +77,6 @@ private:
     std::deque<Waiting> waiting_;  // bounded by what the dispatchers have in flight
     std::size_t waiting_bytes_ = 0;
     std::size_t feeds_ = 0;
-    bool failed_ = false;     // the last batch has, so the next does not wait for more
     bool withdrawn_ = false;  // some feed has, since the last give_back_halted()
     std::thread thread_;
 };

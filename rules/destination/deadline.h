@@ -3,7 +3,10 @@
 
 #include <atomic>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
+
+#include "core/io/loop.h"
 
 namespace causeway::rules {
 
@@ -19,13 +22,21 @@ public:
     void renew();
     // The time has passed, or the hub stops.
     [[nodiscard]] bool over() const;
-    // Effect: waits until poll() reports one of `events` or an error. False: it is over.
-    [[nodiscard]] bool wait(int descriptor, short events) const;
+    // Effect: waits until poll() reports one of `events` or an error, and renews the time while the
+    // line carries what was written. False: it is over.
+    [[nodiscard]] bool wait(int descriptor, short events);
+    // For whoever waits by turning a loop. Effect: renews the time if a line of that loop has
+    // carried something since the last look, and says so.
+    bool watch(io::Loop& loop);
 
 private:
+    bool note_unsent(std::size_t bytes);
+
     std::chrono::milliseconds timeout_;
     const std::atomic<bool>& stop_;
     std::chrono::steady_clock::time_point end_;
+    std::chrono::steady_clock::time_point next_look_;
+    std::size_t unsent_ = 0;
 };
 
 }  // namespace causeway::rules

@@ -76,11 +76,11 @@ public:
     virtual ~Destination() = default;
 
     // Effect: connects if need be, and writes the records in their order. Returns an outcome for
-    // each. kDelivered: the server has it for good. kPermanent: this record is at fault and can
-    // never be taken, while the others are not held up. kRetry: anything else, such as a server
+    // each. kDelivered: the server has it for good. kPermanent: this record is refused as it is,
+    // while the others are not held up. kRetry: anything else, such as a server
     // that is away or full, a refused login or a missing table. Where the server allows it, no
     // record is written behind one that is to be retried.
-    // After a kRetry the destination is destroyed, and the next batch gets a new one.
+    // After a kRetry the next batch gets a new destination, unless it was `over_quota`.
     virtual std::vector<DeliveryOutcome> write(std::span<const Record> records,
                                                Deadline& deadline) = 0;
 

@@ -25,8 +25,8 @@ struct Delivery {
 enum class OutcomeKind : std::uint8_t {
     kDelivered,
     kRetry,      // may succeed later
-    kPermanent,  // will never succeed as it is
-    kUntried,    // was not sent: the sink was retired before
+    kPermanent,  // is refused as it is, through its own fault or the receiver's
+    kUntried,    // counts as no attempt: the sink was retired, or has held it back
 };
 
 struct DeliveryOutcome {
@@ -38,6 +38,8 @@ struct DeliveryOutcome {
     // Without a secret; may be empty.
     std::string detail{};
     std::uint32_t status = 0;  // of HTTP; 0: there was none
+    bool certain = false;      // kPermanent: no change at the receiver can help
+    bool over_quota = false;   // kRetry: the receiver takes less in a second
 };
 inline constexpr std::size_t kReasonBytesMax = 200;
 

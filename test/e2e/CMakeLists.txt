@@ -138,11 +138,12 @@ causeway_e2e(topics clients 40 2)
 causeway_e2e(public_clients clients 35 2)
 causeway_e2e(bridge clients 20 2)
 causeway_e2e(bridge_sink_first quick 8 2 THREADS SCRIPT bridge_sink test_the_manuals_example)
-causeway_e2e(bridge_sink sinks 60 2 THREADS test_a_ring_of_hubs test_version_3_1_1 test_changed_maps
+causeway_e2e(bridge_sink sinks 90 2 THREADS test_a_ring_of_hubs test_version_3_1_1 test_changed_maps
              test_what_the_other_broker_does_not_take test_what_the_hub_does_not_take test_the_names_that_tls_gives
              test_tls_and_a_changed_certificate test_one_of_three_nodes_holds_the_connection
              test_a_second_campus_takes_nothing_in test_another_hub_that_is_full_and_refuses_a_filter
-             test_a_broker_that_falls_silent)
+             test_a_broker_that_falls_silent test_a_broker_with_a_quota
+             test_a_message_that_travels_for_longer_than_the_keep_alive)
 causeway_e2e(bridge_sink_kills sinks 100 6 SCRIPT bridge_sink test_outgoing_through_kills test_incoming_through_kills)
 causeway_e2e(bridge_backlog heavy 240 8 5000000)
 causeway_e2e(small_devices clients 40 3)
@@ -243,5 +244,6 @@ causeway_e2e(sink_postgres sinks 140 6 SCRIPT sql_sinks postgres)
 causeway_e2e(sink_mysql sinks 100 4 SCRIPT sql_sinks mysql)
 causeway_e2e(sink_influxdb sinks 90 4)
 causeway_e2e(sink_s3 sinks 80 3 test_the_example_and_its_trial test_text_stays_text test_objects_are_closed_by_size
-  test_faults_of_the_operator_lose_nothing test_tls_and_a_frozen_server test_each_folder_has_the_whole_timeout)
+  test_faults_of_the_operator_lose_nothing test_tls_and_a_frozen_server test_each_folder_has_the_whole_timeout
+  test_an_object_that_travels_for_longer_than_the_timeout)
 causeway_e2e(sink_s3_kills sinks 130 3 SCRIPT sink_s3 test_through_kills)

@@ -22,11 +22,13 @@ from bridge_rig import Line, bridge, publish_numbers
 from client import Client, properties
 from local_cluster import STEADY_LEADERS, LocalCluster
 from ports import reserved_port
+from quota_broker import QuotaBroker
 from rig.campuses import Campuses
 from rig.mosquitto import Mosquitto
 from rig.process import output_of
 from runner import chosen_tests, run_tests
 from sink_rig import assert_arrived, await_sink, dead_letters, manual_example, publish_through_kills, sink_test
+from slow_line import SlowLine
 
 PROGRAM = sys.argv[1]
 COUNT = int(os.environ.get("MESSAGES", 100_000))
@@ -226,6 +228,32 @@ def test_a_broker_that_falls_silent():
         wait_until("the message", lambda: "meanwhile" in there.payloads())
         there.publish("down/a", "after")
         heard(here, 1)
+
+
+def test_a_broker_with_a_quota():
+    """Both bridges have default settings."""
+    with QuotaBroker() as old, QuotaBroker() as new:
+        sinks = [{"sink": name, "type": "mqtt", "host": "127.0.0.1", "port": broker.port, "client_id": name,
+                  "protocol": protocol, "out": [{"filter": "up"}]}
+                 for name, broker, protocol in (("old", old, "3.1.1"), ("new", new, "5.0"))]
+        with Hub(PROGRAM, sinks) as hub:
+            publish_numbers(hub, lambda n: "up", range(1200))
+            for name, broker in (("old", old), ("new", new)):
+                said = await_sink(hub, name, lambda said: said["backlog"] == 0)
+                assert (said["delivered"], said["failed"]) == (1200, 0), said
+                assert set(broker.taken) == set(range(1200)) and broker.taken[-1] == 1199
+                assert 0 < broker.discarded < 1200, broker.discarded
+
+
+def test_a_message_that_travels_for_longer_than_the_keep_alive():
+    with Mosquitto(reserved_port()) as broker, SlowLine(broker.tcp, 100_000) as line, Hub(PROGRAM, [
+            bridge(line.port, protocol="3.1.1", keep_alive_s=5, timeout_ms=3000, out=[{"filter": "up"}])]) as hub:
+        here, there = Client().connect(hub), listen(broker, "up")
+        payloads = [b"small", os.urandom(900_000)]
+        for payload in payloads:
+            here.publish("up", payload)
+        assert await_sink(hub, "up", lambda said: said["delivered"] == 2)["failed"] == 0
+        assert [one[1] for one in heard(there, 2)] == payloads
 
 
 def test_changed_maps():

@@ -19,6 +19,7 @@ import urllib.parse
 import store_cases as cases
 from runner import chosen_tests, run_tests, skip
 from sink_rig import assert_arrived, manual_example, publish_through_kills
+from slow_line import SlowLine
 from store_cases import PROGRAM, Writer, fails_at, serving, tried  # also puts scripts/ on the path
 from rig.stores import SeaweedFs
 
@@ -160,6 +161,17 @@ def test_each_folder_has_the_whole_timeout():
             assert re.match(r"login: ExpiredToken: \W+!", said), said
         server.shutdown()
     assert stored == [f"d{n}" for n in [*range(25), 24, 25]], stored
+
+
+def test_an_object_that_travels_for_longer_than_the_timeout():
+    server = with_bucket("slow")
+    with SlowLine(server.ports[0], 100_000) as line:
+        rules = example(server, url=f"http://127.0.0.1:{line.port}", timeout_ms=3000,
+                        batch={"max_items": 100, "wait_ms": HOUR_MS})
+        with Writer(rules, login(server)) as hub:
+            hub.publish(*({"device": "d7", "n": os.urandom(7000).hex()} for _ in range(100)))
+            hub.settled(100)
+            assert hub.awaits(bool)["failed"] == 0 and line.carried > 700_000
 
 
 if __name__ == "__main__":

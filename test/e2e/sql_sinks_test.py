@@ -2,6 +2,7 @@
 import contextlib
 import datetime
 import json
+import os
 import pathlib
 import shutil
 import signal
@@ -14,10 +15,12 @@ from backups import api_of, create, restore, run
 from client import Client
 from faults_test import fill, small_disk
 from hub import Certificates, Hook, Hub, wait_until
+from ports import reserved_port
 from rig.mariadb import Mariadb
 from rig.postgres import Postgres
-from runner import run_tests
+from runner import run_tests, skip
 from sink_rig import assert_arrived, await_sink, dead_letters, manual_example, publish_through_kills, sink_test
+from slow_line import SlowLine
 from splits_test import grow
 
 PROGRAM, KIND = sys.argv[1:3]
@@ -164,9 +167,9 @@ def test_text_stays_text():
 def test_a_bad_row_is_given_up_alone_and_comes_back():
     sql(f"CREATE TABLE strict ({NUMBERED}, {ID}, n integer NOT NULL UNIQUE, code varchar(3), price numeric(5, 2), "
         f"at {'timestamptz' if POSTGRES else 'datetime'}(3), doc json, CONSTRAINT small CHECK (n < 1000))")
-    bad = [({"n": "many"}, "is no number"), ({"n": 1.5}, "rounded"), ({"n": 2 ** 40}, "range"), ({"n": 0}, "uplicate"),
+    bad = [({"n": "many"}, "is no number"), ({"n": 2 ** 40}, "range"), ({"n": 0}, "uplicate"),
            ({"n": None}, "null"), ({}, "null" if POSTGRES else "default"), ({"n": 1000}, "small"),
-           ({"n": 101, "code": "abc "}, "too long"), ({"n": 102, "price": 1.005}, "rounded"),
+           ({"n": 101, "code": "abc "}, "too long"),
            ({"n": 103, "price": 1000}, "overflow" if POSTGRES else "range"), ({"n": 104, "at": "now"}, "no time")]
     bad += [({"n": 105, "code": "\0"}, "NUL"), ({"n": 106, "doc": "\0"}, "Unicode")] if POSTGRES else []
     sql("ALTER TABLE strict ALTER doc TYPE jsonb" if POSTGRES else "SET GLOBAL sql_mode = ''")
@@ -186,6 +189,29 @@ def test_a_bad_row_is_given_up_alone_and_comes_back():
             hub.post("/v1/queues/bad/redrive", {})
             return sql("SELECT code FROM strict WHERE n = 101") == [["abc "]]
         wait_until("the mended row", redriven, 60, 0.5)
+
+
+def test_the_server_rounds_as_for_any_insert():
+    columns = f"n integer, price numeric(5, 2), at {'timestamp' if POSTGRES else 'datetime'}(0), day date"
+    sql(f"CREATE TABLE rounded ({ID}, {columns}); INSERT INTO rounded VALUES "
+        "('by hand', 21.5, 23.100000381469727, '2026-03-01 12:00:00.75', '2026-03-01 23:00:00')")
+    with hub_for(into("rounded", "payload.n, payload.price, payload.at, payload.day")) as hub:
+        publish(hub, [("plant/7/up", {"n": 21.5, "price": 23.100000381469727, "at": 1772366400750,
+                                      "day": "2026-03-01T23:00:00Z"})])
+        assert drained(hub, "rounded")["dead_lettered"] == 0, dead_letters(hub, "bad")
+    first, second = sql("SELECT n, price, at, day FROM rounded")
+    assert first == second and first[:2] == ["22", "23.10"], (first, second)
+
+
+def test_a_batch_that_travels_for_longer_than_the_timeout():
+    sql(f"CREATE TABLE far ({ID}, words text)")
+    with SlowLine(SERVER.port, 100_000) as line, \
+            hub_for(into("far", "payload.words", port=line.port, timeout_ms=3000), cluster={"sets": 1}) as hub:
+        hub.post("/v1/sinks/far/pause", {})
+        publish(hub, [("plant/7/up", {"words": os.urandom(400).hex()}) for _ in range(1000)])
+        hub.post("/v1/sinks/far/resume", {})
+        assert drained(hub, "far")["failed"] == 0
+    assert sql("SELECT count(*) FROM far") == [["1000"]]
 
 
 def test_fields_that_come_and_go():
@@ -413,6 +439,61 @@ def test_postgres_types_and_partitions():
         drained(again, "parted")
     rows = sql('SELECT least(n, 70), code, list, id, up, day FROM "Other".parted ORDER BY n')
     assert rows == [["1", "abc", "{1.5,NULL}", uuid, "t", "2026-03-01"], ["70", "dom"] + ["NULL"] * 4], rows
+
+
+def test_postgres_behind_a_pooler():
+    """PgBouncer gives its one session to each transaction in turn."""
+    def pooled(statement, database="plant"):
+        return subprocess.check_output([*SERVER.client()[:-1], f"host=127.0.0.1 port={port} dbname={database} "
+                                        "user=causeway", "-c", statement], text=True).strip()
+    port, shown = reserved_port(), ("statement_timeout", "lock_timeout", "synchronous_commit")
+    sql(f"CREATE TABLE pooled ({ID}, device text, n integer, sync text DEFAULT current_setting('synchronous_commit'));"
+        "ALTER USER causeway SET synchronous_commit = off")
+    (SERVER.folder / "users").write_text('"causeway" "{}"\n'.format(SERVER.password.replace('"', '""')))
+    (SERVER.folder / "pooler.ini").write_text(
+        f"[databases]\nplant = host=127.0.0.1 port={SERVER.port} pool_size=1\n[pgbouncer]\nlisten_addr = 127.0.0.1\n"
+        f"listen_port = {port}\nunix_socket_dir =\nauth_type = trust\nauth_file = users\npool_mode = transaction\n"
+        "admin_users = causeway\n")
+    pooler = SERVER._spawn(["/usr/sbin/pgbouncer", "pooler.ini"])
+    try:
+        with hub_for(into("pooled", port=port)) as hub:
+            for numbers in (range(10), range(10, 20)):
+                count_up(hub, numbers)
+                drained(hub, "pooled")
+                assert [pooled("SHOW " + name) for name in shown] == ["0", "0", "off"]
+                pooled("RECONNECT", "pgbouncer")
+        trial(into("pooled", port=port), 0, "ok table")
+    finally:
+        pooler.kill()
+        pooler.wait()
+    assert sql("SELECT sync, count(*) FROM pooled GROUP BY 1") == [["on", "20"]]
+
+
+def test_postgres_chooses_the_address_that_can_write():
+    """The hub sees a file of hosts in which a name leads to both servers."""
+    plain_table("chosen")
+    with Postgres() as other, tempfile.NamedTemporaryFile("w") as hosts:
+        other.sql(f"CREATE TABLE chosen ({NUMBERED}, {ID}, device text, n integer)")
+        other.port = SERVER.port
+        other.restart(listen_addresses="127.0.0.2")
+        print("127.0.0.1 both.test\n127.0.0.2 both.test", file=hosts, flush=True)
+        launcher = SERVER.folder / "with-hosts"
+        launcher.write_text(f"#!/bin/sh\nexec unshare --mount sh -c 'mount --bind {hosts.name} /etc/hosts && "
+                            f"exec \"$0\" \"$@\"' {pathlib.Path(PROGRAM).resolve()} \"$@\"\n")
+        launcher.chmod(0o755)
+        if subprocess.run([launcher, "--version"], capture_output=True).returncode != 0:
+            skip("it needs a mount namespace")
+        try:
+            with Hub(str(launcher), into("chosen", host="both.test"), {}, SERVER.environment()) as hub:
+                for primary, standby in ((other, SERVER), (SERVER, other)):
+                    standby.restart(default_transaction_read_only="on")
+                    primary.restart(default_transaction_read_only="off")
+                    count_up(hub, range(10))
+                    drained(hub, "chosen")
+                    assert primary.sql("SELECT count(*) FROM chosen") == [["10"]]
+        finally:
+            SERVER.options.pop("default_transaction_read_only", None)
+            SERVER.restart()
 
 
 def test_postgres_splits_with_a_backlog():

@@ -53,6 +53,8 @@ public:
     std::uint64_t ping() override;
     // Effect: keeps the connection alive, and ends it if the broker is silent. Call it often.
     void tick();
+    // Effect: the broker's silence counts from now, since a PINGREQ may wait behind other bytes.
+    void line_moves() { waits_since_ = loop_.now_ms(); }
     // Effect: while it is held nothing is read, and the broker's silence does not count.
     void hold(bool held);
 

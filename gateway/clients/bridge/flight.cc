@@ -16,6 +16,7 @@ namespace {
 // On a slow line, an answer after this many bytes at QoS 0 shows that the batch moves.
 constexpr std::size_t kUnpingedBytesMax = 32U << 10U;
 constexpr std::size_t kShownTopicBytes = 80;
+constexpr std::string_view kExpired = "it has expired while it waited";
 
 // A delivery as a message. The packet has views into the record and into the other members.
 struct Message {
@@ -75,7 +76,7 @@ std::string fit(mqtt::Publish& packet, const Terms& terms, const Offer& offer,
         return "it has no topic";
     }
     if (expiry_s && age_s >= *expiry_s) {
-        return "it has expired while it waited";
+        return std::string(kExpired);
     }
     if (expiry_s) {
         *expiry_s -= static_cast<std::uint32_t>(age_s);  // [MQTT-3.3.2-6]
@@ -128,7 +129,9 @@ void Flight::send(Wire& wire, const Offer& offer, std::uint64_t wall_ms) {
         read_message(record, terms_, message);
         const std::uint64_t age_s = (wall_ms - std::min(wall_ms, record.made_at_ms)) / 1000;
         if (const std::string why = fit(message.packet, terms_, offer, age_s); !why.empty()) {
-            settled_[next_] = rules::refused("message: " + why, naming(message.packet.topic));
+            auto& outcome = settled_[next_].emplace(
+                rules::refused("message: " + why, naming(message.packet.topic)));
+            outcome.certain = why == kExpired;
         } else if (must_wait(message.packet, offer)) {
             break;
         } else {
@@ -194,6 +197,7 @@ void Flight::answered(const mqtt::Ack<kType>& ack, Wire& wire) {
             settled_[one.index] = rules::refused("message: " + said, naming(topic));
         } else if (!halt_) {
             halt_ = rules::to_retry("broker: " + said, "look at its log; " + naming(topic));
+            halt_->over_quota = ack.reason_code == mqtt::ReasonCode::kQuotaExceeded;
         }
     } else if (kType == mqtt::PacketType::kPubrec) {
         return wire.send(mqtt::Pubrel{.packet_id = ack.packet_id});
@@ -228,13 +232,24 @@ void Flight::closed(const std::string& reason) {
     } else {
         careful_until_ = std::max(careful_until_, next_);
     }
+    forget_in_flight();
+    reopen_overtakers();
+    next_ = static_cast<std::size_t>(
+        std::ranges::find_if(settled_, [](const auto& one) { return !one; }) - settled_.begin());
+}
+
+void Flight::discarded() {
+    halt_ = rules::to_retry("broker: it answers pings, but not what was published",
+                            "look at its log for a quota or a refusal");
+    halt_->over_quota = true;
+    forget_in_flight();
+}
+
+void Flight::forget_in_flight() {
     flying_.clear();
     unreleased_.clear();
     unconfirmed_.clear();
     exactly_once_ = 0;
-    reopen_overtakers();
-    next_ = static_cast<std::size_t>(
-        std::ranges::find_if(settled_, [](const auto& one) { return !one; }) - settled_.begin());
 }
 
 // What has passed an earlier message of its topic goes again behind that, so the newest comes last.

@@ -43,6 +43,8 @@ public:
     void take_pongs(std::uint64_t count);
     // The broker has closed the connection. Effect: what was in flight goes on the next one.
     void closed(const std::string& reason);
+    // The broker will not answer what is in flight. Effect: it is over, and that is to be retried.
+    void discarded();
 
     [[nodiscard]] bool over() const;
     // The next message goes alone.
@@ -70,6 +72,7 @@ private:
     void ping_behind(Wire& wire);
     template <mqtt::PacketType kType>
     void answered(const mqtt::Ack<kType>& ack, Wire& wire);
+    void forget_in_flight();
     void reopen_overtakers();
 
     std::span<const rules::Record> records_;

@@ -8,6 +8,7 @@
 #include "core/io/clock.h"
 #include "core/io/timer.h"
 #include "gateway/clients/bridge/connection.h"
+#include "gateway/clients/bridge/discard_watch.h"
 #include "gateway/clients/bridge/flight.h"
 #include "gateway/clients/bridge/subscriptions.h"
 
@@ -117,6 +118,9 @@ private:
                 return false;
             }
             loop_.turn();
+            if (deadline.watch(loop_)) {
+                connection_->line_moves();
+            }
             connection_->tick();
         }
         return true;
@@ -142,16 +146,26 @@ private:
 
     bool fly(Flight& flight, Deadline& deadline) {
         std::uint64_t progress = flight.progress();
-        return turn_until(deadline, [&] {
+        bool discarded = false;
+        watch_.begin(loop_.now_ms());
+        const bool over = turn_until(deadline, [&] {
             flight.take_pongs(connection_->pongs());
             if (std::exchange(progress, flight.progress()) != flight.progress()) {
                 deadline.renew();
+                watch_.answered(loop_.now_ms());
             }
             if (connection_->works()) {
                 flight.send(*connection_, connection_->offer(), clock_.wall_ms());
+                discarded = terms_.version != mqtt::Version::k5 && !flight.over() &&
+                            watch_.discards(*connection_, connection_->pongs(), loop_.now_ms());
             }
-            return flight.over();
+            return discarded || flight.over();
         });
+        if (discarded) {
+            flight.discarded();
+            disconnect();  // A late answer would be taken for one to the next batch.
+        }
+        return over;
     }
 
     [[nodiscard]] DeliveryOutcome trouble() const {
@@ -197,6 +211,7 @@ private:
     io::Timer slice_;  // It ends each turn soon, so that the deadline is looked at.
     std::unique_ptr<Connection> connection_;
     std::optional<Flight> flight_;
+    DiscardWatch watch_;
     std::optional<Subscriptions> subscriptions_;
 };
 

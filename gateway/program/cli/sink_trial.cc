@@ -73,7 +73,7 @@ std::vector<Server> servers_of(const rules::SinkSettings& settings) {
 }
 
 // Empty: it is made.
-std::string connection_fault(const addrinfo& to, const rules::Deadline& deadline) {
+std::string connection_fault(const addrinfo& to, rules::Deadline& deadline) {
     const int socket = ::socket(to.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     int error = socket < 0 || ::connect(socket, to.ai_addr, to.ai_addrlen) != 0 ? errno : 0;
     if (error == EINPROGRESS) {

@@ -258,6 +258,7 @@ private:
             leaders = shipment.leaders();
             if (!leaders.empty()) {
                 loop_.turn();
+                deadline.watch(loop_);
             }
         }
     }

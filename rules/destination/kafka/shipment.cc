@@ -15,6 +15,7 @@ constexpr std::string_view kKafkaIdHeader = "Causeway-Delivery";
 // The most that the lengths and numbers of a record take, and those of a header.
 constexpr std::size_t kRecordFramingBytes = 36;
 constexpr std::size_t kHeaderFramingBytes = 6;
+constexpr std::size_t kPartitionFramingBytes = 16;  // in a request, with that of its topic
 // Earlier brokers call a record without a key in a compacted topic corrupt.
 constexpr kafka::Version kProduceOfInvalidRecord = 8;
 
@@ -140,8 +141,13 @@ std::vector<std::int32_t> KafkaShipment::leaders() const {
 
 kafka::ProduceRequest KafkaShipment::next_request(std::int32_t leader) {
     kafka::ProduceRequest request;
+    std::size_t room = kKafkaBatchBytesMax;
     for (Lane& lane : lanes_.at(leader)) {
-        fill(lane);
+        fill(lane, room, request.topics.empty());
+        if (lane.sent == 0) {
+            continue;
+        }
+        room -= std::min(room, lane.batch.size() + lane.name.size() + kPartitionFramingBytes);
         if (request.topics.empty() || request.topics.back().name != lane.name) {
             request.topics.push_back({std::string(lane.name)});
         }
@@ -150,7 +156,7 @@ kafka::ProduceRequest KafkaShipment::next_request(std::int32_t leader) {
     return request;
 }
 
-void KafkaShipment::fill(Lane& lane) {
+void KafkaShipment::fill(Lane& lane, std::size_t room, bool alone) {
     streaming::BatchBuilder builder;
     std::vector<streaming::Header> headers;
     const std::size_t count_max = std::min(lane.count_max, lane.records.size() - lane.done);
@@ -162,7 +168,8 @@ void KafkaShipment::fill(Lane& lane) {
         for (const streaming::Header& header : headers) {
             bytes += kHeaderFramingBytes + header.name.size() + header.value.value_or("").size();
         }
-        if (lane.sent > 0 && builder.size() + bytes > lane.topic->batch_bytes_max) {
+        if (lane.sent > 0 ? builder.size() + bytes > std::min(room, lane.topic->batch_bytes_max)
+                          : !alone && builder.size() + bytes > room) {
             break;
         }
         builder.add({.timestamp = static_cast<std::int64_t>(record.made_at_ms),
@@ -171,7 +178,9 @@ void KafkaShipment::fill(Lane& lane) {
                      .headers = headers});
     }
     lane.plain_bytes = builder.size();
-    lane.batch = streaming::compressed_batch(settings_.compression, builder.finish());
+    if (lane.sent > 0) {
+        lane.batch = streaming::compressed_batch(settings_.compression, builder.finish());
+    }
 }
 
 void KafkaShipment::settle(std::int32_t leader, const kafka::ProduceResponse& response,
@@ -186,8 +195,9 @@ void KafkaShipment::settle(std::int32_t leader, const kafka::ProduceResponse& re
     const Answer left_out{.error = kafka::Error::kUnknownServerError, .message = "no answer"};
     std::vector<Lane>& lanes = lanes_.at(leader);
     for (Lane& lane : lanes) {
-        const auto found = answers.find({lane.name, lane.partition});
-        settle(lane, found == answers.end() ? left_out : *found->second, version);
+        if (const auto found = answers.find({lane.name, lane.partition}); lane.sent > 0) {
+            settle(lane, found == answers.end() ? left_out : *found->second, version);
+        }
     }
     std::erase_if(lanes, [](const Lane& lane) { return lane.done == lane.records.size(); });
     if (lanes.empty()) {

@@ -20,7 +20,8 @@
 
 namespace causeway::rules {
 
-// Just below the max.message.bytes that every version of Kafka has by default.
+// Of a batch, and of all batches in one request. It is just below the max.message.bytes that every
+// version of Kafka has by default, and the 1,046,528 bytes that Event Hubs takes in a request.
 inline constexpr std::size_t kKafkaBatchBytesMax = 1'000'000;
 
 struct KafkaTopic {
@@ -56,7 +57,8 @@ public:
 
     // The brokers for which records are left.
     [[nodiscard]] std::vector<std::int32_t> leaders() const;
-    // The next batch of each of its partitions. The request is valid until the next call for it.
+    // The next batch of each of its partitions, as far as they fit. The request is valid until the
+    // next call for it.
     [[nodiscard]] kafka::ProduceRequest next_request(std::int32_t leader);
     // Effect: takes the answer, in that version, to the last request.
     void settle(std::int32_t leader, const kafka::ProduceResponse& response,
@@ -79,7 +81,8 @@ private:
     };
 
     void place(std::string_view name, KafkaTopic& topic, const std::vector<std::size_t>& indexes);
-    void fill(Lane& lane);
+    // `room`: the bytes that the request has left. `alone`: one record goes in any case.
+    void fill(Lane& lane, std::size_t room, bool alone);
     void settle(Lane& lane, const kafka::ProduceResponse::Partition& answer,
                 kafka::Version version);
     void finish(Lane& lane, std::size_t count, const DeliveryOutcome& outcome);

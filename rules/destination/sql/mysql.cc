@@ -47,12 +47,12 @@ constexpr std::size_t kParameterOverheadBytes = 24;  // in the statement's text 
 constexpr std::size_t kAnswerFieldBytesMax = 512;
 
 // The library blocks, but waits by a function of ours, which has no argument for this.
-thread_local const Deadline* current_deadline = nullptr;
+thread_local Deadline* current_deadline = nullptr;
 
 // Effect: the library's waits on this thread end with the deadline. Outside, they end at once.
 class WaitsUntil {
 public:
-    explicit WaitsUntil(const Deadline& deadline) { current_deadline = &deadline; }
+    explicit WaitsUntil(Deadline& deadline) { current_deadline = &deadline; }
     ~WaitsUntil() { current_deadline = nullptr; }
     WaitsUntil(const WaitsUntil&) = delete;
     WaitsUntil& operator=(const WaitsUntil&) = delete;
@@ -164,7 +164,7 @@ public:
     }
 
 private:
-    std::optional<SqlFault> log_in(const Deadline& deadline) {
+    std::optional<SqlFault> log_in(Deadline& deadline) {
         static const bool started = mysql_library_init(0, nullptr, nullptr) == 0;
         connection_.reset(started ? mysql_init(nullptr) : nullptr);
         MYSQL* connection = connection_.get();
@@ -223,8 +223,7 @@ private:
         }
     }
 
-    std::optional<SqlFault> insert_all(const SqlRows& rows, RowIndexes chosen,
-                                       const Deadline& deadline) {
+    std::optional<SqlFault> insert_all(const SqlRows& rows, RowIndexes chosen, Deadline& deadline) {
         std::vector<MYSQL_BIND> values;
         std::size_t bytes = 0;
         for (const std::size_t row : chosen) {
@@ -249,8 +248,7 @@ private:
 
     // The last statement stays prepared, as full batches of one rule have the same.
     tl::expected<SqlAnswer, SqlFault> ask(const std::string& sql,
-                                          std::vector<MYSQL_BIND> parameters,
-                                          const Deadline& deadline) {
+                                          std::vector<MYSQL_BIND> parameters, Deadline& deadline) {
         const WaitsUntil waits(deadline);
         const bool prepared = sql == std::exchange(prepared_, {});
         if (!prepared) {

@@ -15,11 +15,15 @@
 namespace causeway::rules {
 namespace {
 
-// The server gives up a statement when the hub does, or sessions would pile up behind a lock. A
-// level of synchronous_commit that waits for standbys is kept.
-constexpr const char* kPostgresSession = R"(
-SELECT current_setting('server_version'), current_setting('fsync'), set_config('statement_timeout', $1, false),
-       CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', false) END)";
+constexpr const char* kPostgresServer =
+    "SELECT current_setting('server_version'), current_setting('fsync')";
+
+// It begins each transaction and holds only for that, since a pooler gives the session to others.
+// The server gives up when the hub does, or sessions would pile up behind a lock. A level of
+// synchronous_commit that waits for standbys is kept.
+constexpr const char* kTransactionSettings = R"(
+SELECT set_config('lock_timeout', $1, true), set_config('statement_timeout', $2, true),
+       CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END)";
 
 // A domain counts as the type that it is made of.
 constexpr const char* kPostgresColumns = R"(
@@ -66,6 +70,7 @@ std::string connection_string(const DestinationOptions& options,
         {"client_encoding", "UTF8"},
         {"application_name", "causeway " + options.sink},
         {"gssencmode", "disable"},
+        {"target_session_attrs", "read-write"},  // the first of the addresses that is no standby
         {"sslmode", !tls.on      ? "disable"
                     : tls.verify ? "verify-full"
                                  : "require"},
@@ -108,15 +113,13 @@ public:
         if (auto fault = log_in(addresses, deadline)) {
             return tl::unexpected(std::move(*fault));
         }
-        return ask(kPostgresSession, {std::to_string(options_.timeout_ms)}, false, deadline)
-            .map([&](const SqlAnswer& answer) {
-                const bool answered = answer.size() == 1 && answer[0].size() >= 2;
-                return Greeting{text_or_none(PQsslAttribute(connection_.get(), "cipher")),
-                                "PostgreSQL " + (answered ? answer[0][0] : ""),
-                                answered && answer[0][1] == "off"
-                                    ? "with fsync off, a power cut loses rows"
-                                    : ""};
-            });
+        return ask(kPostgresServer, {}, false, deadline).map([&](const SqlAnswer& answer) {
+            const bool answered = answer.size() == 1 && answer[0].size() >= 2;
+            return Greeting{
+                text_or_none(PQsslAttribute(connection_.get(), "cipher")),
+                "PostgreSQL " + (answered ? answer[0][0] : ""),
+                answered && answer[0][1] == "off" ? "with fsync off, a power cut loses rows" : ""};
+        });
     }
 
     tl::expected<SqlTable, SqlFault> describe(Deadline& deadline) override {
@@ -135,14 +138,13 @@ public:
     }
 
     std::optional<SqlFault> execute(const std::string& sql, Deadline& deadline) override {
-        return fault_in(ask(sql.c_str(), {}, false, deadline));
+        return send(sql.c_str(), {}, false) ? fault_in(finish(deadline)) : lost();
     }
 
     [[nodiscard]] int socket() const override { return PQsocket(connection_.get()); }
 
 private:
-    std::optional<SqlFault> log_in(const std::vector<std::string>& addresses,
-                                   const Deadline& deadline) {
+    std::optional<SqlFault> log_in(const std::vector<std::string>& addresses, Deadline& deadline) {
         if (std::getenv("PGSERVICE") != nullptr) {  // no connection string can undo it
             return SqlFault{"connect: PGSERVICE is set, and would steer the sink",
                             "start the hub without it"};
@@ -157,6 +159,7 @@ private:
              next = PQconnectPoll(connection)) {
             if (next == PGRES_POLLING_OK) {
                 PQsetnonblocking(connection, 1);
+                PQenterPipelineMode(connection);
                 return std::nullopt;
             }
             reached = PQstatus(connection);
@@ -166,6 +169,10 @@ private:
         }
         // It has a paragraph for each address that was tried.
         std::string cause = PQerrorMessage(connection);
+        if (cause.find("session is read-only") != std::string::npos) {
+            return SqlFault{"connect: the server is read-only",
+                            R"(let "host" lead to the primary; it may have several addresses)"};
+        }
         constexpr std::string_view kFailed = " failed: ";
         if (const auto at = cause.find(kFailed, cause.rfind("connection to server at"));
             at != std::string::npos) {
@@ -183,11 +190,25 @@ private:
         return SqlFault{"connect: " + cause};
     }
 
-    // The statement has no name, so that it also goes through a pooler.
+    // The settings and the statement are one transaction, and one round trip. statement_timeout
+    // also counts the time in which the values travel, so each of their bytes adds a millisecond.
     tl::expected<SqlAnswer, SqlFault> ask(const char* sql,
                                           const std::vector<std::string>& parameters, bool binary,
-                                          const Deadline& deadline) {
-        PGconn* connection = connection_.get();
+                                          Deadline& deadline) {
+        std::size_t statement_ms = options_.timeout_ms;
+        for (const std::string& parameter : parameters) {
+            statement_ms += parameter.size();
+        }
+        if (!send(kTransactionSettings,
+                  {std::to_string(options_.timeout_ms), std::to_string(statement_ms)}, false) ||
+            !send(sql, parameters, binary)) {
+            return tl::unexpected(lost());
+        }
+        return finish(deadline);
+    }
+
+    // The statement has no name, so that it also goes through a pooler.
+    bool send(const char* sql, const std::vector<std::string>& parameters, bool binary) {
         std::vector<const char*> values;
         std::vector<int> sizes;
         for (const std::string& parameter : parameters) {
@@ -195,26 +216,35 @@ private:
             sizes.push_back(static_cast<int>(parameter.size()));
         }
         const std::vector<int> formats(values.size(), binary ? 1 : 0);
-        if (PQsendQueryParams(connection, sql, static_cast<int>(values.size()), nullptr,
-                              values.data(), sizes.data(), formats.data(), 0) == 0) {
-            return tl::unexpected(lost());
-        }
-        // The commit is behind the statement's result, and may fail too. So all is read.
-        tl::expected<SqlAnswer, SqlFault> answer;
-        std::optional<SqlFault> fault;
-        while (!(fault = await_result(deadline))) {
-            const std::unique_ptr<PGresult, decltype(&PQclear)> result(PQgetResult(connection),
-                                                                       PQclear);
-            if (result == nullptr) {
-                return answer;
-            }
-            answer = answer ? read(result.get()) : answer;
-        }
-        // A server that ends the session has said why.
-        return answer || answer.error().of_rows ? tl::unexpected(*fault) : answer;
+        return PQsendQueryParams(connection_.get(), sql, static_cast<int>(values.size()), nullptr,
+                                 values.data(), sizes.data(), formats.data(), 0) != 0;
     }
 
-    std::optional<SqlFault> await_result(const Deadline& deadline) {
+    // Returns the answer to the last statement that was sent, or the first fault. The commit is
+    // behind that answer, and may fail too. So all is read.
+    tl::expected<SqlAnswer, SqlFault> finish(Deadline& deadline) {
+        if (PQpipelineSync(connection_.get()) == 0) {
+            return tl::unexpected(lost());
+        }
+        tl::expected<SqlAnswer, SqlFault> answer;
+        std::optional<SqlFault> fault;
+        // One null ends the results of a statement. After two, nothing more will come.
+        for (int nulls = 0; nulls < 2 && !(fault = await_result(deadline));) {
+            const std::unique_ptr<PGresult, decltype(&PQclear)> result(
+                PQgetResult(connection_.get()), PQclear);
+            nulls = result == nullptr ? nulls + 1 : 0;
+            if (result != nullptr && PQresultStatus(result.get()) == PGRES_PIPELINE_SYNC) {
+                return answer;
+            }
+            if (result != nullptr && answer) {
+                answer = read(result.get());
+            }
+        }
+        // A server that ends the session has said why.
+        return answer || answer.error().of_rows ? tl::unexpected(fault.value_or(lost())) : answer;
+    }
+
+    std::optional<SqlFault> await_result(Deadline& deadline) {
         PGconn* connection = connection_.get();
         for (int unsent = 0;
              (unsent = PQflush(connection)) >= 0 && PQstatus(connection) == CONNECTION_OK;) {

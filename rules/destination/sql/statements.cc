@@ -51,8 +51,12 @@ std::string column_list(SqlDialect dialect, std::span<const SqlColumn* const> co
     return "(" + names + ")";
 }
 
-// The type has no size, because a cast to varchar(n) cuts where an assignment refuses.
+// The type has no size, because a cast to varchar(n) cuts where an assignment refuses. An integer
+// takes a fraction only from a numeric.
 std::string postgres_cast(const SqlColumn& column, const std::string& value) {
+    if (listed_in(",smallint,integer,bigint,", column.type)) {
+        return value + "::numeric::" + column.type;
+    }
     if (column.kind != ColumnKind::kArray) {
         return value + "::" + column.type;
     }
@@ -61,11 +65,12 @@ std::string postgres_cast(const SqlColumn& column, const std::string& value) {
 }
 
 ColumnKind kind_of_type(std::string_view type) {
-    constexpr std::array<std::pair<ColumnKind, std::string_view>, 7> kKindsOfTypes{{
+    constexpr std::array<std::pair<ColumnKind, std::string_view>, 6> kKindsOfTypes{{
         {ColumnKind::kText,
          ",text,character varying,bpchar,char,varchar,tinytext,mediumtext,longtext,"},
-        {ColumnKind::kExact, ",smallint,integer,bigint,numeric,bit,tinyint,mediumint,int,decimal,"},
-        {ColumnKind::kFloat, ",real,double precision,float,double,"},
+        {ColumnKind::kNumber,
+         ",smallint,integer,bigint,numeric,bit,tinyint,mediumint,int,decimal,real,"
+         "double precision,float,double,"},
         {ColumnKind::kTime,
          ",timestamp with time zone,timestamp without time zone,datetime,timestamp,"},
         {ColumnKind::kDate, ",date,"},
@@ -84,20 +89,16 @@ std::optional<std::int64_t> limit_of(SqlDialect dialect, const SqlColumn& column
                                      std::string_view size) {
     std::int64_t given = -1;
     std::from_chars(size.begin(), size.end(), given);
-    if (given < 0 || column.kind == ColumnKind::kOther) {
-        const bool whole = column.kind == ColumnKind::kExact && column.type != "numeric";
-        return whole ? std::optional<std::int64_t>(0) : std::nullopt;
+    if (given < 0 || (column.kind != ColumnKind::kText && column.kind != ColumnKind::kTime)) {
+        return std::nullopt;
     }
-    if (dialect == SqlDialect::kMysql || column.kind == ColumnKind::kTime) {
-        return given;
-    }
-    given -= 4;  // VARHDRSZ
-    // The scale of a numeric is the lowest 11 bits, with a sign.
-    return column.kind == ColumnKind::kExact ? ((given & 0x7FF) ^ 0x400) - 0x400 : given;
+    constexpr std::int64_t kTextHeaderBytes = 4;  // VARHDRSZ
+    const bool has_header = dialect == SqlDialect::kPostgres && column.kind == ColumnKind::kText;
+    return has_header ? given - kTextHeaderBytes : given;
 }
 
 SqlFault refusal_of_row(const std::string& message) {
-    return {"row: " + message, "mend the rule or the table, and redrive the dead letter", true};
+    return {"row: " + message, "mend the rule or the table, and redrive any dead letters", true};
 }
 
 }  // namespace
@@ -202,7 +203,7 @@ SqlFault postgres_fault(std::string_view state, std::string_view function,
         return {"table: " + said, "grant the user INSERT, and SELECT on the id's unique index"};
     }
     return {(state.empty() || state.starts_with("08") || state.starts_with("57P") ? "connect: "
-             : state == "57014"                                                   ? "timeout: "
+             : state == "57014" || state == "55P03"                               ? "timeout: "
              : state.starts_with("42")                                            ? "table: "
                                                                                   : "server: ") +
             said};

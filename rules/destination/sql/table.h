@@ -23,8 +23,7 @@ struct SqlFault {
 
 enum class ColumnKind : std::uint8_t {
     kText,
-    kExact,  // integers and decimals
-    kFloat,
+    kNumber,
     kTime,
     kDate,
     kJson,
@@ -37,8 +36,8 @@ struct SqlColumn {
     std::string name;
     ColumnKind kind = ColumnKind::kOther;
     std::string type;  // as the server writes it, without a size
-    // The characters of a text, or the digits behind the point of a number or of a time's seconds.
-    // A server would cut or round what has more, and in many cases say nothing.
+    // The characters of a text, or the digits behind the point of a time's seconds. A server would
+    // cut a text that has more, and in some cases say nothing.
     std::optional<std::int64_t> limit{};
     std::string fallback{};  // of PostgreSQL: its default as SQL; empty: NULL
 

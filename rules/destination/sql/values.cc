@@ -1,18 +1,17 @@
 #include "rules/destination/sql/values.h"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <chrono>
 #include <optional>
 
 #include <absl/strings/escaping.h>
-#include <absl/time/time.h>
+
+#include "rules/destination/times.h"
 
 namespace causeway::rules {
 namespace {
 
-constexpr std::string_view kRounded = "would be rounded";
 constexpr int kExponentMax = 400;  // bounds what a few bytes can become
 constexpr std::int64_t kDayUs = 86'400'000'000;
 constexpr std::int64_t kYear1Us = -719'162 * kDayUs;
@@ -76,21 +75,18 @@ std::optional<ExactNumber> exact_number(std::string_view text) {
     return number.digits.empty() ? ExactNumber{} : number;
 }
 
-std::string_view append_number(const SqlColumn& column, SqlValue value, std::string& out) {
+std::string_view append_number(SqlValue value, std::string& out) {
     const auto number = exact_number(value.json == "true"    ? "1"
                                      : value.json == "false" ? "0"
                                                              : value.text);
     if (!number) {
         return "is no number";
     }
-    if (column.limit && !number->digits.empty() && -number->exponent > *column.limit) {
-        return kRounded;
-    }
     number->append_to(out);
     return {};
 }
 
-// Since the Unix epoch. The server's own reading would also take "now", and guess at "1/2/3".
+// Since the Unix epoch.
 std::optional<std::int64_t> microseconds_of(SqlValue value) {
     if (auto number = exact_number(value.json)) {
         std::string digits;
@@ -100,20 +96,8 @@ std::optional<std::int64_t> microseconds_of(SqlValue value) {
         const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), us);
         return read.ec == std::errc() ? std::optional(us) : std::nullopt;
     }
-    std::string text(value.text);
-    constexpr std::size_t kDateSize = 10;
-    if (text.size() < kDateSize || text[4] != '-') {
-        return std::nullopt;
-    }
-    if (text.size() > kDateSize && text[kDateSize] == ' ') {
-        text[kDateSize] = 'T';
-    }
-    for (const char* format : {"%Y-%m-%d%ET%H:%M:%E*S%Ez", "%Y-%m-%d%ET%H:%M:%E*S", "%Y-%m-%d"}) {
-        if (absl::Time time; absl::ParseTime(format, text, &time, nullptr)) {
-            return absl::ToUnixMicros(time);
-        }
-    }
-    return std::nullopt;
+    const auto time = time_in_text(value.text);
+    return time ? std::optional(absl::ToUnixMicros(*time)) : std::nullopt;
 }
 
 void append_digits(std::int64_t number, std::size_t count, std::string& out) {
@@ -129,13 +113,7 @@ std::string_view append_time(const SqlColumn& column, SqlDialect dialect, SqlVal
     if (!us || *us < kYear1Us || *us >= kYear10000Us) {
         return "is no time in milliseconds or RFC 3339";
     }
-    constexpr std::array<std::int64_t, 7> kStepUs{1'000'000, 100'000, 10'000, 1'000, 100, 10, 1};
-    const auto places =
-        static_cast<std::size_t>(std::clamp<std::int64_t>(column.limit.value_or(6), 0, 6));
     const std::int64_t of_day = (*us - kYear1Us) % kDayUs;
-    if (of_day % (column.kind == ColumnKind::kDate ? kDayUs : kStepUs.at(places)) != 0) {
-        return kRounded;
-    }
     const std::chrono::year_month_day date{
         std::chrono::sys_days{std::chrono::days{(*us - of_day) / kDayUs}}};
     append_digits(static_cast<int>(date.year()), 4, out);
@@ -170,9 +148,8 @@ std::string_view append_text(const SqlColumn& column, SqlDialect dialect, std::s
 std::string_view append_sql_value(const SqlColumn& column, SqlDialect dialect, SqlValue value,
                                   std::string& out) {
     switch (column.kind) {
-        case ColumnKind::kExact:
-        case ColumnKind::kFloat:
-            return append_number(column, value, out);
+        case ColumnKind::kNumber:
+            return append_number(value, out);
         case ColumnKind::kTime:
         case ColumnKind::kDate:
             return append_time(column, dialect, value, out);

@@ -12,6 +12,7 @@
 
 #include "core/base/concat.h"
 #include "core/base/one_line.h"
+#include "rules/destination/times.h"
 #include "rules/engine/json_text.h"
 
 namespace causeway::rules {
@@ -32,11 +33,18 @@ std::optional<std::uint64_t> nanoseconds_of(const Record& record) {
     constexpr std::uint64_t kMsMax = 9'223'372'036'853;
     const std::string_view time = record.property(":time");
     const std::size_t dot = time.find('.');
-    const auto ms = time.empty() ? record.made_at_ms : digits_of(time.substr(0, dot));
+    auto ms = time.empty() ? record.made_at_ms : digits_of(time.substr(0, dot));
     std::optional<std::uint64_t> below;
-    if (dot != std::string_view::npos) {
+    if (const auto written = time_in_text(time)) {
+        // One before 1970 wraps round, and so is beyond kMsMax.
+        ms = static_cast<std::uint64_t>(absl::ToUnixMillis(*written));
+        const auto ns = static_cast<std::uint64_t>(absl::ToUnixNanos(*written)) % kNsPerMs;
+        below = ns != 0 ? std::optional(ns) : std::nullopt;
+    } else if (dot != std::string_view::npos) {
         below = digits_of(concat(time.substr(dot + 1), "000000").substr(0, 6));
-    } else {
+        ms = below ? ms : std::nullopt;
+    }
+    if (!below) {
         const std::size_t dash = record.id.find('-');
         below = (digits_of(record.id.substr(0, dash), 16).value_or(0) % kNsPerMs +
                  digits_of(record.id.substr(dash + 1), 16).value_or(0)) %
@@ -78,7 +86,7 @@ public:
         const auto time = nanoseconds_of(record_);
         if (!time) {
             fault(concat("the time ", shown(record_.property(":time")),
-                         " is not in milliseconds since 1970"));
+                         " is neither in milliseconds since 1970 nor in RFC 3339"));
         }
         append_all(out_, " ", time.value_or(0), "\n");
         if (out_.size() > kLineBytesMax) {

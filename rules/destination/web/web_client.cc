@@ -13,6 +13,9 @@
 namespace causeway::rules {
 namespace {
 
+// The Deadline ends a request that makes no progress.
+constexpr std::uint32_t kRequestMsMax = 86'400'000;
+
 curl::Reply unanswered(curl::Fault fault, std::string why) {
     curl::Reply reply;
     reply.fault = fault;
@@ -40,8 +43,7 @@ WebClient::WebClient(const DestinationOptions& options)
       secrets_(options.secrets),
       tls_(options.tls),
       slice_(loop_, [this] { loop_.again(); }),
-      client_(loop_, {tls_.ca_file, tls_.cert_file, tls_.key_file, tls_.verify, options.timeout_ms},
-              1) {
+      client_(loop_, {tls_.ca_file, tls_.cert_file, tls_.key_file, tls_.verify, kRequestMsMax}, 1) {
     url_.erase(url_.find_last_not_of('/') + 1);
 }
 
@@ -64,6 +66,7 @@ curl::Reply WebClient::request(const curl::Call& call, std::string_view body, De
     slice_.start(Deadline::kSliceMs, Deadline::kSliceMs);
     while (!reply && !deadline.over()) {
         loop_.turn();
+        deadline.watch(loop_);
     }
     if (!reply) {
         client_.close();

@@ -227,6 +227,18 @@ TEST_F(DestinationsTest, ARefusalIsOfOneDeliveryAndHidesTheSecret) {
                                         "request: it was made while the sink had another type"}));
 }
 
+TEST_F(DestinationsTest, AServerThatFailsInEachBatchUsesUpNoAttemptsOfThoseBehind) {
+    sinks[0].retry.max_attempts = 3;
+    int asked = 0;
+    seen.answer = [&](const Record&) { return ++asked % 5 == 0 ? to_retry("cut") : delivered(); };
+    Set& set = add_set();
+    for (int i = 0; i < 200; ++i) {
+        set.add("db", std::to_string(i));
+    }
+    ASSERT_TRUE(drained("db"));
+    EXPECT_EQ(seen.written.size(), 200U);
+}
+
 TEST_F(DestinationsTest, AServerThatHangsHoldsUpNeitherAnotherSinkNorTheEnd) {
     sinks.push_back(sink_named("other", {50, 0, 1U << 20U}));
     seen.hangs = true;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "gateway/clients/bridge/connection.h"
+#include "gateway/clients/bridge/discard_watch.h"
 #include "gateway/clients/bridge/flight.h"
 #include "gateway/clients/bridge/intake.h"
 #include "gateway/clients/mqtt/encode.h"
@@ -144,6 +145,23 @@ TEST_F(Sending, TheTimeInTheOutboxCountsTowardsExpiry) {
     EXPECT_EQ(send(flight, 60'000), Lines{"b@1"});
     EXPECT_EQ(wire.expiry_s, 1U);
     EXPECT_EQ(outcomes(flight), "pr");
+    EXPECT_TRUE(flight.outcomes({}).front().certain);
+}
+
+TEST_F(Sending, SilenceIsADiscardOnlyBehindAPongAndIfAnswersWereQuicker) {
+    DiscardWatch watch;
+    watch.begin(0);
+    EXPECT_FALSE(watch.discards(wire, 0, 20'000));
+    watch.begin(20'000);
+    watch.answered(21'000);
+    EXPECT_FALSE(watch.discards(wire, 0, 24'999));
+    EXPECT_EQ(wire.sent(), Lines{});
+    EXPECT_FALSE(watch.discards(wire, 0, 25'000));
+    EXPECT_FALSE(watch.discards(wire, 0, 50'000));
+    EXPECT_EQ(wire.sent(), Lines{"PINGREQ"});
+    EXPECT_FALSE(watch.discards(wire, 1, 50'000));
+    EXPECT_FALSE(watch.discards(wire, 1, 53'999));
+    EXPECT_TRUE(watch.discards(wire, 1, 54'000));
 }
 
 class NotingCore final : public Submitter {

@@ -59,12 +59,14 @@ struct Brokers {
         while (!shipment.leaders().empty()) {
             const std::int32_t leader = shipment.leaders().back();
             kafka::ProduceResponse response;
+            std::size_t bytes = 0;
             for (const auto& topic : shipment.next_request(leader).topics) {
                 response.topics.push_back({topic.name});
                 for (const auto& [index, batch] : topic.partitions) {
                     response.topics.back().partitions.push_back(
                         {index, append(concat(topic.name, index), batch)});
                     ++batches;
+                    request_bytes_max = std::max(request_bytes_max, bytes += batch.size());
                 }
             }
             shipment.settle(leader, response, version);
@@ -80,7 +82,23 @@ struct Brokers {
     std::vector<DeliveryOutcome> outcomes;
     std::map<std::string, std::vector<std::size_t>> logs;
     int batches = 0;
+    std::size_t request_bytes_max = 0;
 };
+
+TEST(KafkaShipment, ARequestForSeveralPartitionsFitsIntoEventHubs) {
+    Brokers brokers(1);
+    for (int i = 0; i < 400; ++i) {
+        brokers.add(concat(i), std::string(i == 7 ? 900'000 : 10'000, 'x'),
+                    i % 2 == 0 ? "" : "other");
+    }
+    brokers.ship();
+    EXPECT_EQ(std::ranges::count(brokers.outcomes, kDelivered, &DeliveryOutcome::kind), 400);
+    EXPECT_THAT(brokers.request_bytes_max,
+                testing::AllOf(testing::Gt(900'000U), testing::Lt(1'040'000U)));
+    for (const auto& [partition, ids] : brokers.logs) {
+        EXPECT_TRUE(std::ranges::is_sorted(ids)) << partition;
+    }
+}
 
 TEST(KafkaShipment, OnlyRecordsAtFaultAreRefusedAndTheOthersKeepTheirOrder) {
     for (std::uint64_t seed = 0; seed < 40; ++seed) {

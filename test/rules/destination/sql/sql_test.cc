@@ -57,7 +57,7 @@ TEST(SqlValues, FitTheirColumnOrAreRefused) {
         {"integer", "-1", "-0.0", "0"},
         {"integer", "-1", "true", "1"},
         {"integer", "-1", R"("007")", "7"},
-        {"integer", "-1", "21.5", "! would be rounded"},
+        {"integer", "-1", "21.5", "21.5"},
         {"integer", "-1", R"("")", "! is no number"},
         {"integer", "-1", R"("1e")", "! is no number"},
         {"integer", "-1", R"("7 ")", "! is no number"},
@@ -67,10 +67,7 @@ TEST(SqlValues, FitTheirColumnOrAreRefused) {
         {"numeric", "-1", "1e401", "! is no number"},
         {"numeric", "-1", "12345678901234567890123.25", "12345678901234567890123.25"},
         {"numeric", "327686", "1.250", "1.25"},  // numeric(5, 2)
-        {"numeric", "327686", "1.255", "! would be rounded"},
-        {"numeric", "329730", "1200", "1200"},  // numeric(5, -2)
-        {"numeric", "329730", "0", "0"},
-        {"numeric", "329730", "1230", "! would be rounded"},
+        {"numeric", "327686", "1.255", "1.255"},
         {"character varying", "7", R"("żó🌡")", "żó🌡"},  // varchar(3)
         {"character varying", "7", R"("abc ")", "! is too long"},
         {"text", "-1", R"("a\u0000")", "! has NUL, which PostgreSQL cannot store"},
@@ -90,15 +87,15 @@ TEST(SqlValues, FitTheirColumnOrAreRefused) {
         {kStamp, "-1", R"("2026-02-30T12:00:00Z")", kNoTime},
         {kStamp, "-1", R"("now")", kNoTime},
         {kStamp, "-1", R"("infinite-future")", kNoTime},
-        {kStamp, "0", "1001", "! would be rounded"},
+        {kStamp, "0", "1001", "1970-01-01 00:00:01.001000+00"},
         {"date", "-1", R"("2024-02-29")", "2024-02-29"},
-        {"date", "-1", "1000", "! would be rounded"},
+        {"date", "-1", "1000", "1970-01-01"},
     };
     for (const ValueCase& one : cases) {
         EXPECT_EQ(bound(one.type, one.size, one.json), one.expected) << one.type << " " << one.json;
     }
     EXPECT_EQ(bound("datetime", "3", "1", kMysql), "1970-01-01 00:00:00.001000");
-    EXPECT_EQ(bound("double", "1", "0.25", kMysql), "! would be rounded");
+    EXPECT_EQ(bound("double", "1", "0.25", kMysql), "0.25");
     EXPECT_EQ(bound("varchar", "1", R"("\u0000")", kMysql), std::string(1, '\0'));
 }
 
@@ -148,7 +145,7 @@ TEST(SqlStatements, TellMissingFromNullAndHoldNoValue) {
     EXPECT_THAT(
         insert.sql,
         StartsWith(
-            R"(INSERT INTO t ("id", "a""`", "b") SELECT p1::text, CASE WHEN p3 IS NULL THEN (7)::integer ELSE p2::integer END, p4::text FROM)"));
+            R"(INSERT INTO t ("id", "a""`", "b") SELECT p1::text, CASE WHEN p3 IS NULL THEN (7)::integer ELSE p2::numeric::integer END, p4::text FROM)"));
     ASSERT_EQ(insert.arrays.size(), 4U);
     EXPECT_EQ(insert.arrays[3].substr(20), std::string("\xff\xff\xff\xff\0\0\0\2'x", 10));
 }

@@ -121,7 +121,10 @@ TEST(LineProtocol, TheIdFillsTheTimeUnlessThatHasAFraction) {
     EXPECT_EQ(at("1700000000000.0"), "1700000000000000000\n");
     EXPECT_EQ(at("7.1234567"), "7123456\n");
     EXPECT_EQ(at("9223372036853.999999"), "9223372036853999999\n");
-    for (const char* time : {"9223372036854", "-1", "noon", "1.5e3", ".5", "1 2"}) {
+    EXPECT_EQ(at("2023-11-14T23:13:20.25+01:00"), "1700000000250000018\n");
+    EXPECT_EQ(at("2023-11-14 22:13:20.000000007"), "1700000000000000007\n");
+    for (const char* time : {"1969-12-31T23:59:59Z", "2263-01-01", "2023-02-30", "9223372036854",
+                             "-1", "noon", "1.5e3", ".5", "1 2"}) {
         EXPECT_EQ(at(time), "refused") << time;
     }
     EXPECT_THAT(written(R"({"v":1,"time":7})"), HasSubstr("named time"));

@@ -1,0 +1,68 @@
+// How large the next batch of a connection may be, and when it may begin. Pure; one thread.
+// Source: docs/sinks.md, "Slow lines and quotas".
+//
+// Size: each failure after the first in a row halves it, and each batch that passes doubles it. If
+// a doubled one fails, the size before it holds for a while.
+//
+// Rate: there is none until a server that takes deliveries says that they are over its quota. It
+// then begins a little below what the server has taken in a second, and rises ever faster until it
+// meets the quota again or is gone.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "core/base/time.h"
+
+namespace causeway::rules {
+
+struct WrittenBatch {
+    MonoMs began_at = 0;
+    MonoMs ended_at = 0;
+    std::size_t items = 0;
+    std::size_t bytes = 0;
+    std::size_t delivered = 0;
+    bool failed = false;  // some are to be retried
+    bool over_quota = false;
+};
+
+class Pace {
+public:
+    Pace(std::size_t items_max, std::size_t bytes_max)
+        : items_max_(items_max), bytes_max_(bytes_max), bytes_(bytes_max) {}
+
+    // Returns true if a lower rate answers its failure, which then counts as none.
+    bool note(const WrittenBatch& batch);
+
+    [[nodiscard]] std::size_t items(MonoMs now) const;
+    // A batch takes one delivery of any size.
+    [[nodiscard]] std::size_t bytes() const { return bytes_; }
+    [[nodiscard]] MonoMs not_before() const { return not_before_; }
+    // What waits has waited before, so it does not wait for more.
+    [[nodiscard]] bool catches_up() const { return failed_ || (bytes_ < bytes_max_ && held_ == 0); }
+
+private:
+    static constexpr std::uint32_t kFirstHold = 16;
+
+    void resize(const WrittenBatch& batch);
+    void count(const WrittenBatch& batch);
+    // A second. 0: there is none.
+    [[nodiscard]] double rate(MonoMs now) const;
+
+    const std::size_t items_max_;
+    const std::size_t bytes_max_;
+    std::size_t bytes_;
+    std::size_t passed_bytes_ = 0;  // of the last batch, if that has passed
+    bool failed_ = false;           // the last batch has
+    std::uint32_t held_ = 0;        // so many more batches pass before the size grows
+    std::uint32_t next_hold_ = kFirstHold;
+
+    MonoMs second_ = 0;  // in which the last batch began, on the clock
+    std::size_t in_second_ = 0;
+    std::size_t in_second_before_ = 0;
+    double first_rate_ = 0;
+    MonoMs slowed_at_ = 0;
+    MonoMs not_before_ = 0;
+};
+
+}  // namespace causeway::rules
