@@ -50,6 +50,7 @@ SinkPolicy policy_of(const SinkConfig& config) {
     policy.attempts_max = config.retry.max_attempts;
     policy.age_max_ms = std::uint64_t{config.retry.max_age_s} * 1000;
     policy.dead_letter = config.dead_letter;
+    policy.by_evidence = config.dead_letter.empty() && config.retry.max_attempts == 0;
     const BreakerConfig& breaker = config.breaker;
     policy.breaker.failures = breaker.failures;
     policy.breaker.open_initial_ms =

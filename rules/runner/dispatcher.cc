@@ -10,12 +10,28 @@
 namespace causeway::rules {
 namespace {
 
-bool is_too_old(const HeldDelivery& item, const SinkPolicy& policy, MonoMs now) {
-    return policy.age_max_ms != 0 && static_cast<std::int64_t>(now) - item.born >=
-                                         static_cast<std::int64_t>(policy.age_max_ms);
+// A delivery speaks for the receiver only for so long.
+constexpr MonoMs kEvidenceLastsMs = 10'000;
+
+std::uint64_t backoff(const SinkPolicy& policy, std::uint32_t attempts, Random& random) {
+    const std::uint64_t doubled = policy.backoff_initial_ms << std::min(attempts - 1, 30U);
+    const std::uint64_t full = std::min(doubled, policy.backoff_max_ms);
+    return full - random.below(full / 2 + 1);
 }
 
 }  // namespace
+
+void RecentAttempts::note(const DeliveryOutcome& outcome, MonoMs now) {
+    if (outcome.kind == OutcomeKind::kDelivered) {
+        last_delivery_at = now;
+        failing_since.reset();
+        return;
+    }
+    ++failed;
+    last_error = outcome.reason + (outcome.detail.empty() ? "" : "; " + outcome.detail);
+    last_error_at = now;
+    failing_since = failing_since.value_or(now);
+}
 
 Dispatcher::Dispatcher(std::uint64_t seed, DispatchLimits limits)
     : limits_(limits), random_(seed) {}
@@ -25,7 +41,8 @@ void Dispatcher::configure(std::optional<SinkPolicy> policy, MonoMs now, bool el
     const bool relined =
         was_configured && policy && policy->ordered_by_key != policy_->ordered_by_key;
     policy_ = std::move(policy);
-    draining_ = true;  // What is in flight is on the sink that was replaced.
+    // What is in flight is on the sink that was replaced.
+    drain_ = std::max(drain_, Drain::kDraining);
     if (!policy_) {
         held_.release_waiting();
         read_from_front();
@@ -36,6 +53,10 @@ void Dispatcher::configure(std::optional<SinkPolicy> policy, MonoMs now, bool el
     breaker_.probe_now(now);
     if (elsewhere) {
         retry_now(now);
+    } else if (!policy_->by_evidence) {
+        suspects_.recall_all();
+    } else if (suspects_.any()) {
+        suspects_.probe_at(now);
     }
     if (!was_configured || relined) {
         held_.line_up(policy_->ordered_by_key);
@@ -50,7 +71,7 @@ void Dispatcher::lead(bool leading) {
         return;
     }
     leading_ = leading;
-    draining_ = true;
+    drain_ = std::max(drain_, Drain::kDraining);
     recent_.failing_since.reset();
     held_.release_waiting();
     settled_.clear();
@@ -60,6 +81,7 @@ void Dispatcher::lead(bool leading) {
 
 void Dispatcher::retry_now(MonoMs now) {
     breaker_.probe_now(now);
+    suspects_.recall_all();
     paused_until_ = 0;
     held_.promote(std::numeric_limits<MonoMs>::max());
 }
@@ -71,9 +93,12 @@ void Dispatcher::ready() {
 
 DispatchActions Dispatcher::poll(MonoMs now) {
     DispatchActions actions;
-    draining_ = draining_ && held_.in_flight() != 0;
-    failed_together_ = failed_together_ && draining_;
+    drain_ = held_.in_flight() != 0 ? drain_ : Drain::kNone;
     if (active()) {
+        if (suspects_.unscheduled()) {
+            suspects_.probe_at(now + backoff(*policy_, suspects_.rounds() + 1, random_));
+        }
+        suspects_.plan(now);
         if (!suspended_) {
             start(now, actions.started);
         }
@@ -86,7 +111,7 @@ DispatchActions Dispatcher::poll(MonoMs now) {
 
 bool Dispatcher::may_start(MonoMs now) const {
     const std::uint64_t bytes_max = policy_->bytes_in_flight_max;
-    if ((policy_->in_order && draining_) ||
+    if ((policy_->in_order && drain_ != Drain::kNone) ||
         (bytes_max != 0 && held_.bytes() - held_.waiting_bytes() >= bytes_max)) {
         return false;
     }
@@ -103,7 +128,7 @@ void Dispatcher::start(MonoMs now, std::vector<StartDelivery>& out) {
          held_.promote(now)) {
         const auto at = held_.first_startable();
         auto& [n, item] = *at;
-        if (is_too_old(item, *policy_, now)) {
+        if (policy_->too_old(static_cast<std::int64_t>(now) - item.born)) {
             ++counters_.too_old;
             end(at, false,
                 item.attempts == 0 ? "too old"
@@ -117,7 +142,8 @@ void Dispatcher::start(MonoMs now, std::vector<StartDelivery>& out) {
         }
         held_.start(at);
         ++item.attempts;
-        ++counters_.sent;
+        const bool has_evidence = now - recent_.last_delivery_at <= kEvidenceLastsMs;
+        item.attempt = {++counters_.sent, has_evidence ? item.attempt.trial : 0};
         breaker_.begin(n);
         if (out.empty() && policy_->in_order) {
             out.reserve(held_.count() - held_.in_flight() + 1);
@@ -134,34 +160,34 @@ void Dispatcher::ended(std::uint64_t n, const DeliveryOutcome& outcome, MonoMs n
         give_back(at, now);
         return;
     }
-    remember(outcome, now);
+    recent_.note(outcome, now);
     if (outcome.kind == OutcomeKind::kRetry) {
         retry(at, outcome, now);
         return;
     }
     breaker_.succeeded();
     const bool delivered = outcome.kind == OutcomeKind::kDelivered;
-    ++(delivered ? counters_.delivered : counters_.refused);
-    end(at, delivered, outcome.reason, now, outcome.detail);
-}
-
-void Dispatcher::remember(const DeliveryOutcome& outcome, MonoMs now) {
-    if (outcome.kind == OutcomeKind::kDelivered) {
-        recent_.last_delivery_at = now;
-        recent_.failing_since.reset();
+    const Attempt attempt = at->second.attempt;
+    if (delivered) {
+        suspects_.delivered(attempt);
+    } else if ((policy_ ? policy_->by_evidence : dead_letter_.empty()) && !outcome.certain &&
+               !suspects_.blames(attempt)) {
+        ++counters_.retried;
+        if (active() && n <= high_) {  // as in retry()
+            suspects_.add(n, attempt);
+        }
+        held_.release(at);
         return;
     }
-    ++recent_.failed;
-    recent_.last_error = outcome.reason + (outcome.detail.empty() ? "" : "; " + outcome.detail);
-    recent_.last_error_at = now;
-    recent_.failing_since = recent_.failing_since.value_or(now);
+    ++(delivered ? counters_.delivered : counters_.refused);
+    end(at, delivered, outcome.reason, now, outcome.detail);
 }
 
 // It says nothing of the receiver, and is no attempt.
 void Dispatcher::give_back(At at, MonoMs now) {
     auto& [n, item] = *at;
     breaker_.untried(n, now);
-    draining_ = true;
+    drain_ = std::max(drain_, Drain::kDraining);
     ++counters_.retried;
     --item.attempts;
     if (!active() || n > high_) {  // as in retry()
@@ -175,11 +201,12 @@ void Dispatcher::retry(At at, const DeliveryOutcome& outcome, MonoMs now) {
     auto& [n, item] = *at;
     const bool in_order = policy_ && policy_->in_order;
     // What fails together is one failure, and waits together.
-    if (!in_order || !std::exchange(failed_together_, true)) {
+    if (!in_order || drain_ != Drain::kAfterFailure) {
         breaker_.failed(n, policy_ ? policy_->breaker : BreakerPolicy{}, now);
         if (in_order) {
-            paused_until_ = now + std::max(backoff(item.attempts), outcome.after_ms);
-            draining_ = true;
+            paused_until_ =
+                now + std::max(backoff(*policy_, item.attempts, random_), outcome.after_ms);
+            drain_ = Drain::kAfterFailure;
         }
     }
     // One that reading has not come to again since it began anew from the front: what stands before
@@ -202,7 +229,7 @@ void Dispatcher::retry(At at, const DeliveryOutcome& outcome, MonoMs now) {
     if (in_order) {
         return held_.wait(at);
     }
-    item.not_before = now + std::max(backoff(item.attempts), outcome.after_ms);
+    item.not_before = now + std::max(backoff(*policy_, item.attempts, random_), outcome.after_ms);
     if (outcome.after_ms != 0) {
         paused_until_ = std::max(paused_until_, now + outcome.after_ms);
     }
@@ -213,12 +240,6 @@ void Dispatcher::retry(At at, const DeliveryOutcome& outcome, MonoMs now) {
                                      now, item.not_before);
     }
     held_.wait(at);
-}
-
-std::uint64_t Dispatcher::backoff(std::uint32_t attempts) {
-    const std::uint64_t doubled = policy_->backoff_initial_ms << std::min(attempts - 1, 30U);
-    const std::uint64_t full = std::min(doubled, policy_->backoff_max_ms);
-    return full - random_.below(full / 2 + 1);
 }
 
 void Dispatcher::end(At at, bool delivered, std::string reason, MonoMs now,
@@ -250,7 +271,10 @@ std::optional<MonoMs> Dispatcher::wake_at(MonoMs now) const {
     if (const auto until = breaker_.opens_until(); until && *until > now && held_.has_startable()) {
         earliest(*until);
     }
-    if (sweep_at_ && !reading_) {
+    if (const auto probes = suspects_.wake_at()) {
+        earliest(*probes);
+    }
+    if (sweep_at_ && reading_ == Reading::kNothing) {
         earliest(*sweep_at_);
     }
     return at;

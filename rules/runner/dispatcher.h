@@ -12,6 +12,9 @@
 //     resend_ms ago and is still there (the log lost the end).
 // Attempts are counted in memory: a new leader begins at one.
 //
+// Refusals: with by_evidence, a refused delivery is one of the Suspects, which are known too. It
+// ends only when it is shown to be at fault, and those behind it overtake it meanwhile.
+//
 // Order: with ordered_by_key, deliveries of one key are a line; only its head may be tried, and the
 // next becomes the head when the head has ended. Deliveries with an empty key are in no line.
 //
@@ -41,6 +44,7 @@
 #include "core/message/outbox.h"
 #include "rules/runner/breaker.h"
 #include "rules/runner/held_deliveries.h"
+#include "rules/runner/suspects.h"
 #include "rules/sink/sink.h"
 
 namespace causeway::rules {
@@ -55,7 +59,12 @@ struct SinkPolicy {
     std::uint32_t attempts_max = 0;         // 0: no limit
     std::uint64_t age_max_ms = 86'400'000;  // 0: no limit
     std::string dead_letter;                // a queue; empty: none
+    bool by_evidence = false;               // else what is refused is given up at once
     BreakerPolicy breaker;
+
+    [[nodiscard]] bool too_old(std::int64_t age_ms) const {
+        return age_max_ms != 0 && age_ms >= static_cast<std::int64_t>(age_max_ms);
+    }
 };
 
 // The bounds of what is held in memory: the window's deliveries, and ahead_bytes and one delivery
@@ -119,6 +128,8 @@ struct RecentAttempts {
     MonoMs last_error_at = 0;
     MonoMs last_delivery_at = 0;
     std::optional<MonoMs> failing_since;  // nothing was delivered after that failure
+
+    void note(const DeliveryOutcome& outcome, MonoMs now);
 };
 
 // Large because reading, sweeping, pausing and the breaker all decide on the same deliveries.
@@ -153,6 +164,7 @@ public:
 
     [[nodiscard]] const DispatchCounters& counters() const { return counters_; }
     [[nodiscard]] const RecentAttempts& recent() const { return recent_; }
+    [[nodiscard]] const Suspects& suspects() const { return suspects_; }
     [[nodiscard]] BreakerState breaker() const { return breaker_.state(); }
     [[nodiscard]] bool configured() const { return policy_.has_value(); }
     [[nodiscard]] std::size_t in_flight() const { return held_.in_flight(); }
@@ -167,21 +179,23 @@ private:
         MonoMs at = 0;
     };
     using At = HeldDeliveries::At;
+    enum class Reading : std::uint8_t { kNothing, kAtCursor, kSuspects };
+    // With in_order, nothing begins while it drains, which is until nothing is in flight.
+    enum class Drain : std::uint8_t { kNone, kDraining, kAfterFailure };
 
     // dispatcher.cc: outcomes, starting
     void start(MonoMs now, std::vector<StartDelivery>& out);
     [[nodiscard]] bool may_start(MonoMs now) const;
-    void remember(const DeliveryOutcome& outcome, MonoMs now);
     void give_back(At at, MonoMs now);
     void retry(At at, const DeliveryOutcome& outcome, MonoMs now);
     void end(At at, bool delivered, std::string reason, MonoMs now, const std::string& detail = {});
-    [[nodiscard]] std::uint64_t backoff(std::uint32_t attempts);
     [[nodiscard]] std::optional<MonoMs> wake_at(MonoMs now) const;
     [[nodiscard]] bool active() const { return leading_ && policy_.has_value(); }
 
     // dispatcher_read.cc: reading, sweeping
     std::optional<ReadOutbox> plan_read(MonoMs now);
     void plan_sweep(MonoMs now);
+    void take_recalled(std::vector<OwedDelivery> owed, SetMs set_now, MonoMs now);
     void reconcile(const std::vector<OwedDelivery>& owed, MonoMs now);
     [[nodiscard]] bool has_room(unsigned share) const;
     [[nodiscard]] std::size_t settled_beyond_batches() const;
@@ -193,10 +207,10 @@ private:
     std::string dead_letter_;  // of the last policy
     bool leading_ = true;
     bool suspended_ = false;
-    bool draining_ = false;         // in_order: nothing begins until nothing is in flight
-    bool failed_together_ = false;  // one of those that come back meanwhile has failed
+    Drain drain_ = Drain::kNone;
 
     HeldDeliveries held_;
+    Suspects suspects_;
     absl::btree_map<std::uint64_t, Settled> settled_;
     std::vector<EndDelivery> ends_;  // for the next poll
 
@@ -207,7 +221,7 @@ private:
     std::uint64_t high_ = 0;    // ... and once before up to here
     bool more_ = false;         // there may be more behind cursor_
     bool ready_again_ = false;  // ... said while a read was under way
-    bool reading_ = false;
+    Reading reading_ = Reading::kNothing;
     std::uint64_t read_id_ = 0;
     MonoMs last_sweep_ = 0;
     std::optional<MonoMs> sweep_at_;

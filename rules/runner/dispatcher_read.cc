@@ -1,4 +1,4 @@
-// Dispatcher: reading the outbox, and the sweeps that make sure of it.
+// Dispatcher: reading the outbox, the sweeps that make sure of it, and the recalls of suspects.
 #include <algorithm>
 #include <limits>
 #include <utility>
@@ -6,10 +6,21 @@
 #include "rules/runner/dispatcher.h"
 
 namespace causeway::rules {
+namespace {
+
+HeldDelivery& hold_in(HeldDeliveries& held, const std::optional<SinkPolicy>& policy,
+                      OwedDelivery one, SetMs set_now, MonoMs now) {
+    if (!policy || !policy->in_order) {  // It may stay long after the others of its read.
+        one.request = SharedBytes::copy(one.request.view());
+    }
+    return held.hold(std::move(one), set_now, now, policy && policy->ordered_by_key);
+}
+
+}  // namespace
 
 std::optional<ReadOutbox> Dispatcher::plan_read(MonoMs now) {
     plan_sweep(now);
-    if (reading_) {
+    if (reading_ != Reading::kNothing) {
         return std::nullopt;
     }
     if (sweep_at_ && now >= *sweep_at_) {
@@ -19,10 +30,16 @@ std::optional<ReadOutbox> Dispatcher::plan_read(MonoMs now) {
         more_ = true;
     }
     const bool behind = cursor_ < high_;
+    Suspects::Recall* recall = suspects_.recall();
+    if (recall != nullptr && !behind && has_room(2)) {
+        recall->asked = true;
+        reading_ = Reading::kSuspects;
+        return ReadOutbox{++read_id_, recall->after, limits_.read_bytes};
+    }
     if (!more_ || (!behind && !has_room(2))) {
         return std::nullopt;
     }
-    reading_ = true;
+    reading_ = Reading::kAtCursor;
     ready_again_ = false;
     return ReadOutbox{++read_id_, cursor_, limits_.read_bytes};
 }
@@ -45,17 +62,20 @@ bool Dispatcher::has_room(unsigned share) const {
 void Dispatcher::read_from_front() {
     cursor_ = 0;
     high_ = 0;
-    reading_ = false;
+    suspects_.forget();
+    reading_ = Reading::kNothing;
     ++read_id_;  // An answer under way no longer fits.
     sweep_at_.reset();
 }
 
 void Dispatcher::taken(std::uint64_t id, std::vector<OwedDelivery> owed, SetMs set_now,
                        MonoMs now) {
-    if (!reading_ || id != read_id_) {
+    if (reading_ == Reading::kNothing || id != read_id_) {
         return;
     }
-    reading_ = false;
+    if (std::exchange(reading_, Reading::kNothing) == Reading::kSuspects) {
+        return take_recalled(std::move(owed), set_now, now);
+    }
     reconcile(owed, now);
     if (owed.empty()) {
         cursor_ = high_;
@@ -63,24 +83,51 @@ void Dispatcher::taken(std::uint64_t id, std::vector<OwedDelivery> owed, SetMs s
         return;
     }
     for (OwedDelivery& one : owed) {
-        if (one.n <= cursor_) {
+        const std::uint64_t n = one.n;
+        if (n <= cursor_) {
             continue;
         }
-        if (held_.find(one.n) == held_.end() && !settled_.contains(one.n)) {
+        if (n > suspects_.upto() && held_.find(n) == held_.end() && !settled_.contains(n)) {
             if (!has_room(1)) {
                 high_ = cursor_;  // It and what is behind it is read when there is room.
                 return;
             }
-            const std::uint64_t n = one.n;
-            if (!policy_ || !policy_->in_order) {  // It may stay long after the others of its read.
-                one.request = SharedBytes::copy(one.request.view());
-            }
-            held_.hold(std::move(one), set_now, now, policy_ && policy_->ordered_by_key);
-            cursor_ = n;
-        } else {
-            cursor_ = one.n;
+            hold_in(held_, policy_, std::move(one), set_now, now);
         }
+        cursor_ = n;
         high_ = std::max(high_, cursor_);
+    }
+    // A sweep has nothing to learn from suspects, which may be the whole backlog.
+    if (cursor_ < suspects_.upto()) {
+        const auto held = held_.after(cursor_);
+        const auto settled = settled_.upper_bound(cursor_);
+        cursor_ = std::min({suspects_.upto(), held == held_.end() ? high_ : held->first - 1,
+                            settled == settled_.end() ? high_ : settled->first - 1});
+    }
+}
+
+void Dispatcher::take_recalled(std::vector<OwedDelivery> owed, SetMs set_now, MonoMs now) {
+    Suspects::Recall* recall = suspects_.recall();
+    if (recall == nullptr || !recall->asked) {
+        return;
+    }
+    recall->after = owed.empty() ? recall->until : recall->after;
+    for (OwedDelivery& one : owed) {
+        const std::uint64_t n = one.n;
+        if (n <= recall->until && held_.find(n) == held_.end() && !settled_.contains(n)) {
+            if (recall->left == 0 || !has_room(1)) {
+                break;
+            }
+            HeldDelivery& item = hold_in(held_, policy_, std::move(one), set_now, now);
+            item.attempt.trial = recall->trial;
+            if (!policy_ || !policy_->too_old(static_cast<std::int64_t>(now) - item.born)) {
+                --recall->left;
+            }
+        }
+        recall->after = std::min(n, recall->until);
+    }
+    if (recall->left == 0 || recall->after == recall->until) {
+        suspects_.end_recall();
     }
 }
 

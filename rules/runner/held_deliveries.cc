@@ -5,7 +5,7 @@
 
 namespace causeway::rules {
 
-void HeldDeliveries::hold(OwedDelivery owed, SetMs set_now, MonoMs now, bool by_key) {
+HeldDelivery& HeldDeliveries::hold(OwedDelivery owed, SetMs set_now, MonoMs now, bool by_key) {
     const auto age = static_cast<std::int64_t>(set_now > owed.sent_at ? set_now - owed.sent_at : 0);
     const std::uint64_t n = owed.n;
     HeldDelivery& item = items_.try_emplace(items_.end(), n)->second;
@@ -14,6 +14,7 @@ void HeldDeliveries::hold(OwedDelivery owed, SetMs set_now, MonoMs now, bool by_
     item.born = static_cast<std::int64_t>(now) - age;
     bytes_ += item.bytes();
     join_line(n, item, by_key);
+    return item;
 }
 
 void HeldDeliveries::line_up(bool by_key) {

@@ -17,6 +17,7 @@
 #include "core/base/bytes.h"
 #include "core/base/time.h"
 #include "core/message/outbox.h"
+#include "rules/runner/suspects.h"
 
 namespace causeway::rules {
 
@@ -25,6 +26,7 @@ struct HeldDelivery {
     SharedBytes request;
     std::int64_t born = 0;  // by our monotonic clock; may lie before its zero
     std::uint32_t attempts = 0;
+    Attempt attempt;  // the last, or the next
     bool in_flight = false;
     bool lined = false;
     MonoMs not_before = 0;  // others may set it only between land() and wait()
@@ -38,7 +40,7 @@ public:
     using At = Items::iterator;
 
     // Effect: it waits. `by_key`: in the line of its key, if it has one.
-    void hold(OwedDelivery owed, SetMs set_now, MonoMs now, bool by_key);
+    HeldDelivery& hold(OwedDelivery owed, SetMs set_now, MonoMs now, bool by_key);
     // Effect: all stand in lines from now on, or none does.
     void line_up(bool by_key);
     // Effect: those that were delayed until `now` are startable.

@@ -180,9 +180,11 @@ void Runner::Impl::tell(const std::string& name, const One& one, const DeliveryO
     if (options.log == nullptr || outcome.kind == OutcomeKind::kUntried) {
         return;
     }
-    if (outcome.kind != OutcomeKind::kRetry) {
+    const Suspects& suspects = one.dispatcher.suspects();
+    if (outcome.kind == OutcomeKind::kDelivered ||
+        (outcome.kind == OutcomeKind::kPermanent && !suspects.any())) {
         options.log->works(name);
-    } else if (one.dispatcher.breaker() != BreakerState::kClosed) {
+    } else if (one.dispatcher.breaker() != BreakerState::kClosed || suspects.rounds() != 0) {
         options.log->fails(name, outcome);
     }
 }
@@ -369,7 +371,8 @@ std::vector<SinkStatus> Runner::status() const {
         const Dispatcher& dispatcher = one.dispatcher;
         all.push_back({name, dispatcher.configured(), dispatcher.breaker(), dispatcher.in_flight(),
                        dispatcher.held() - dispatcher.in_flight(), dispatcher.held_bytes(),
-                       dispatcher.counters(), dispatcher.recent(), impl_->leading});
+                       dispatcher.counters(), dispatcher.recent(), impl_->leading,
+                       dispatcher.suspects().any()});
     }
     return all;
 }

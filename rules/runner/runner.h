@@ -87,6 +87,7 @@ struct SinkStatus {
     DispatchCounters counters;  // since the runner was made
     RecentAttempts recent;
     bool leading = false;
+    bool has_suspects = false;  // refused deliveries wait in the outbox
     std::uint64_t oldest_age_ms = 0;  // only from survey_sinks(); see oldest_age()
 };
 

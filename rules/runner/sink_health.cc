@@ -10,7 +10,7 @@ namespace {
 constexpr MonoMs kFailureCountsMs = 60'000;
 
 bool holds_deliveries(const SinkStatus& set) {
-    return set.leading && set.in_flight + set.waiting != 0;
+    return set.leading && (set.in_flight + set.waiting != 0 || set.has_suspects);
 }
 
 struct Survey {

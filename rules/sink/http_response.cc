@@ -28,7 +28,8 @@ bool all_digits(std::string_view text) {
 }
 
 bool is_retried(std::uint32_t status, const RetryClasses& classes) {
-    return (status >= 500 && status <= 599) ||
+    const bool login_refused = status == 401 || status == 407;
+    return login_refused || (status >= 500 && status <= 599) ||
            std::find(classes.statuses.begin(), classes.statuses.end(), status) !=
                classes.statuses.end();
 }

@@ -14,7 +14,7 @@
 namespace causeway::rules {
 
 struct RetryClasses {
-    // Statuses that are tried again, besides all of 500 to 599.
+    // Statuses that are tried again, besides 401, 407 and all of 500 to 599.
     std::vector<std::uint16_t> statuses = {408, 425, 429};
     std::uint64_t after_max_ms = 300'000;  // a longer Retry-After is taken for this
 };

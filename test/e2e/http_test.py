@@ -85,8 +85,8 @@ def test_the_address_of_the_api_as_people_write_it():
 
 
 def test_what_a_sink_gives_up_is_in_the_log():
-    hooks = {f"s{status}": Hook(lambda calls, status=status: status) for status in (401, 404, 301)}
-    sinks = [{"sink": name, "type": "http", "url": hook.url + "/in?key=do-not-tell",
+    hooks = {f"s{status}": Hook(lambda calls, status=status: status) for status in (403, 404, 301)}
+    sinks = [{"sink": name, "type": "http", "url": hook.url + "/in?key=do-not-tell", "retry": {"max_attempts": 5},
               "headers": {"Authorization": "Bearer do-not-tell"}}
              for name, hook in hooks.items()]
     rule = {"id": "r", "sql": "SELECT VALUE payload FROM 'in'", "actions": [{"http": {"sink": name}} for name in hooks]}
@@ -103,6 +103,31 @@ def test_what_a_sink_gives_up_is_in_the_log():
             assert len(lines(name)) == 1, lines(name)
             assert f"http {name[1:]}" in lines(name)[0] and hook.url + "/in" in lines(name)[0], lines(name)
         assert "do-not-tell" not in hub.log_text()
+
+
+def test_a_receiver_that_refuses_everything_loses_nothing():
+    """The sinks have default settings. An odd delivery is given up once another has gone in."""
+    broken = [True]
+    hooks = {f"s{status}": Hook(lambda calls, status=status: status if broken else 200) for status in (401, 404, 308)}
+    picky = Hook(lambda calls: 400 if picky.calls[calls - 1][1] == "0" else 200)
+    sinks = [{"sink": name, "url": hook.url} for name, hook in hooks.items()]
+    sinks.append({"sink": "picky", "url": picky.url, "max_in_flight": 1})
+    rule = {"id": "r", "sql": "SELECT VALUE payload FROM 'in'",
+            "actions": [{"http": {"sink": one["sink"]}} for one in sinks]}
+    with Hub(PROGRAM, [*sinks, rule]) as hub:
+        def ends(name, count):
+            said = wait_until(name, lambda: (one := hub.read(f"/v1/sinks/{name}"))["backlog"] == count and one, 120)
+            return said["state"], said["delivered"], said["dead_lettered"]
+        publisher = Client().connect(hub)
+        for number in range(100):
+            publisher.publish("in", str(number))
+        assert ends("picky", 0) == ("ok", 99, 1)
+        for name in hooks:
+            hub.await_logged(f"sink {name}: nothing gets through, deliveries wait: http {name[1:]}")
+            assert ends(name, 100) == ("failing", 0, 0)
+        broken.clear()
+        for name in hooks:
+            assert ends(name, 0) == ("ok", 100, 0)
 
 
 def test_what_the_hub_asks_does_not_go_through_a_proxy():

@@ -123,7 +123,10 @@ def test_a_failing_sink_is_seen_and_tried_again():
           and (one["backlog"], one["delivered"], one["state"]) == (0, SETS, "ok"))
     HOOK.status = 400
     device.publish("post/refused", "1")
-    whole("/v1/sinks/web", lambda one: one["dead_lettered"] == 1)
+    whole("/v1/sinks/web", lambda one: "400" in one["last_error"]["error"]
+          and (one["backlog"], one["state"], one["breaker"]) == (1, "failing", "closed"))
+    HOOK.status = 200
+    whole("/v1/sinks/web", lambda one: run("sink retry web") and (one["backlog"], one["dead_lettered"]) == (0, 0))
     HOOK.status = 503
     device.publish("post/stays", "1")
     device.disconnect()

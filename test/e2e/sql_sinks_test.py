@@ -203,6 +203,24 @@ def test_the_server_rounds_as_for_any_insert():
     assert first == second and first[:2] == ["22", "23.10"], (first, second)
 
 
+def test_a_table_that_refuses_every_row_loses_none():
+    """The sink has default settings, and more rows than it holds in memory."""
+    sql(f"CREATE TABLE grown ({NUMBERED}, {ID}, device text, n integer CHECK (n >= 0), site varchar(9) NOT NULL)")
+    rules = into("grown")
+    del rules[0]["dead_letter"], rules[0]["retry"]
+    with hub_for(rules, cluster={"sets": 1}) as hub:
+        published = count_up(hub, range(7000))
+        said = await_sink(hub, "grown", lambda said: said["failed"] > 7000)
+        assert (said["state"], said["backlog"]) == ("failing", 7000) and "site" in said["last_error"]["error"], said
+        hub.await_logged("sink grown: nothing gets through")
+        sql("ALTER TABLE grown ALTER site SET DEFAULT 'a'")
+        assert drained(hub, "grown")["dead_lettered"] == 0
+        count_up(hub, range(-1000, 0), ["bad"])
+        published += count_up(hub, range(10), ["d1"])
+        assert drained(hub, "grown")["dead_lettered"] == 1000
+    assert_arrived(published, arrivals("grown"), once=True, in_order=False)
+
+
 def test_a_batch_that_travels_for_longer_than_the_timeout():
     sql(f"CREATE TABLE far ({ID}, words text)")
     with SlowLine(SERVER.port, 100_000) as line, \

@@ -17,6 +17,7 @@ struct Chaos {
     bool losses = false;  // ends are lost, the leader changes
     bool reconfigure = false;
     bool ordered = true;
+    bool evidence = false;
 };
 
 class World {
@@ -64,6 +65,7 @@ private:
         policy.attempts_max = random_.chance(1, 2) ? 0 : 1 + random_.below(6);
         policy.age_max_ms = random_.chance(1, 2) ? 0 : 1'000 + random_.below(100'000);
         policy.dead_letter = "lost";
+        policy.by_evidence = chaos_.evidence && (!chaos_.reconfigure || random_.chance(3, 4));
         policy.breaker.failures = static_cast<std::uint32_t>(random_.below(6));
         return policy;
     }
@@ -116,7 +118,7 @@ private:
         DeliveryOutcome outcome{OutcomeKind::kDelivered, 0, {}};
         if (may_fail && random_.chance(1, 2)) {
             outcome = {OutcomeKind::kRetry, random_.chance(1, 8) ? random_.below(2'000) : 0, "503"};
-        } else if (may_fail && random_.chance(1, 8)) {
+        } else if (may_fail && random_.chance(1, chaos_.evidence ? 2 : 8)) {
             outcome = {OutcomeKind::kPermanent, 0, "404"};
         }
         all_[n].delivered |= outcome.kind == OutcomeKind::kDelivered;
@@ -218,7 +220,8 @@ private:
         }
         for (const std::uint64_t other : owed_) {
             if (other < start.n && all_[other].key == at->second.key) {
-                EXPECT_GT(all_[other].ends, 0) << start.n << " before " << other;
+                EXPECT_TRUE(all_[other].ends > 0 || (chaos_.evidence && all_[other].refused))
+                    << start.n << " before " << other;
             }
         }
     }
@@ -320,6 +323,9 @@ TEST(DispatcherProperty, EachEndsOnceInTheOrderOfItsKey) { check({false, false, 
 TEST(DispatcherProperty, EachEndsOnceWithoutOrder) { check({false, false, false}, 25); }
 TEST(DispatcherProperty, ReconfiguringLosesAndDoublesNothing) { check({false, true, true}, 40); }
 TEST(DispatcherProperty, LostEndsAndLeadersLoseNothing) { check({true, true, true}, 40); }
+TEST(DispatcherProperty, OnlyWhatWasRefusedIsOvertaken) { check({false, false, true, true}, 40); }
+TEST(DispatcherProperty, SuspectsOutlastChanges) { check({false, true, true, true}, 40); }
+TEST(DispatcherProperty, SuspectsOutlastLeaders) { check({true, true, true, true}, 40); }
 
 }  // namespace
 }  // namespace causeway::rules

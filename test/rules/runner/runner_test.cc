@@ -173,7 +173,7 @@ TEST_F(RunnerTest, RefusedGoesToTheDeadLetterQueue) {
 TEST_F(RunnerTest, WhatASinkGivesUpIsInTheLog) {
     std::vector<std::string> lines;
     SinkLog log(loop, [&](std::string_view line) { lines.emplace_back(line); });
-    int status = 401;
+    int status = 403;
     HttpServer server(loop, [&](const auto&) { return answer(status, "bad token"); });
     Runner runner(loop, outbox, all_sinks(loop, {}, [](std::string_view) {}),
                   {GroupId(3), 1, {}, &log});
@@ -189,7 +189,7 @@ TEST_F(RunnerTest, WhatASinkGivesUpIsInTheLog) {
     runner.apply(sinks);
     outbox.add("hook", 1, "", request);
     EXPECT_TRUE(until([&] { return lines.size() == 1; }));
-    EXPECT_EQ(lines[0], "sink hook: gave up a delivery: http 401; " + server.url() +
+    EXPECT_EQ(lines[0], "sink hook: gave up a delivery: http 403; " + server.url() +
                             "/ said \"bad token\"; check the sink's credentials: \"headers\", "
                             "\"signature\", \"tls\"; now in the queue lost");
     outbox.add("down", 1, "", request);

@@ -88,7 +88,8 @@ TEST(Classify, EveryStatus) {
     for (std::uint32_t status = 200; status < 1000; ++status) {
         const DeliveryOutcome outcome = classify_status(status, "", classes, 0);
         const bool retried =
-            status == 408 || status == 425 || status == 429 || (status >= 500 && status < 600);
+            status == 401 || status == 407 || status == 408 || status == 425 || status == 429 ||
+            (status >= 500 && status < 600);
         EXPECT_EQ(outcome.kind, status < 300 ? OutcomeKind::kDelivered
                                 : retried    ? OutcomeKind::kRetry
                                              : OutcomeKind::kPermanent)

@@ -1,0 +1,83 @@
+// The deliveries of one outbox that the receiver has refused, while nothing shows whether they or
+// the receiver are at fault. Pure; part of Dispatcher. Source:
+// docs/decisions/0065-blame-by-evidence.md.
+//
+// A suspect is passed over: it stays in the outbox and leaves memory, so there can be any number.
+// A recall reads suspects back. While nothing goes in, a few are recalled after each back-off, as
+// probes. Once an attempt that began behind theirs is delivered, they are recalled for a trial, and
+// one that is refused again is at fault. But if one of a trial goes in, the receiver was at fault
+// before, and that trial blames no more.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "core/base/time.h"
+
+namespace causeway::rules {
+
+struct Attempt {
+    std::uint64_t serial = 0;  // ascends with the attempts that begin
+    std::uint64_t trial = 0;   // 0: none
+};
+
+class Suspects {
+public:
+    static constexpr std::size_t kProbes = 32;
+
+    // It is for the numbers behind `after`, and up to `until`.
+    struct Recall {
+        std::uint64_t after = 0;
+        std::uint64_t until = 0;
+        std::size_t left = SIZE_MAX;
+        std::uint64_t trial = 0;
+        bool asked = false;  // the read that is under way is for this one
+    };
+
+    // The refusal of this attempt shows that its delivery is at fault.
+    [[nodiscard]] bool blames(const Attempt& attempt) const { return attempt.trial > void_upto_; }
+    // Effect: delivery `n`, which was refused in this attempt, is passed over.
+    void add(std::uint64_t n, const Attempt& attempt);
+    void delivered(const Attempt& attempt);
+
+    // Effect: begins the recall that is due, if none is under way.
+    void plan(MonoMs now);
+    // The probes need a time, and probe_at() gives them one.
+    [[nodiscard]] bool unscheduled() const { return any() && !recall_ && !probe_at_; }
+    void probe_at(MonoMs at) { probe_at_ = at; }
+    // Effect: all are tried again, and none is blamed for it.
+    void recall_all();
+    // Null: none is under way. Its reader moves `after` on, and counts `left` down.
+    [[nodiscard]] Recall* recall() { return recall_ ? &*recall_ : nullptr; }
+    // Effect: what the recall has not reached is passed over again.
+    void end_recall();
+    // Effect: there are none, and no trial that has begun blames.
+    void forget();
+
+    [[nodiscard]] bool any() const { return upto_ != 0; }
+    // What is owed up to this number, and is not in memory, is a suspect.
+    [[nodiscard]] std::uint64_t upto() const { return upto_; }
+    // How often probes were recalled since the last delivery.
+    [[nodiscard]] std::uint32_t rounds() const { return rounds_; }
+    [[nodiscard]] std::optional<MonoMs> wake_at() const {
+        return any() && !recall_ ? probe_at_ : std::nullopt;
+    }
+
+private:
+    void begin(Recall recall);
+    void wait_from(std::uint64_t n);
+
+    std::uint64_t upto_ = 0;
+    std::uint64_t first_ = 0;            // of those that no recall is coming for; 0: there is none
+    std::uint64_t contrasted_upto_ = 0;  // a delivery has gone in behind the attempts of these
+    std::uint64_t refused_serial_ = 0;   // the highest
+    std::uint64_t delivered_serial_ = 0;
+    std::uint64_t trials_ = 0;
+    std::uint64_t void_upto_ = 0;  // of the trials
+    std::optional<Recall> recall_;
+    std::optional<MonoMs> probe_at_;
+    std::uint32_t rounds_ = 0;
+};
+
+}  // namespace causeway::rules
