@@ -19,6 +19,9 @@ bool Deadline::wait(int descriptor, short events) {
     pollfd asked{descriptor, events, 0};
     while (!over()) {
         if (::poll(&asked, 1, kSliceMs) > 0) {
+            if ((asked.revents & POLLOUT) != 0) {
+                renew();
+            }
             return true;
         }
         note_unsent(io::unsent_bytes(descriptor));

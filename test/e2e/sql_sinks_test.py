@@ -502,13 +502,19 @@ def test_postgres_chooses_the_address_that_can_write():
         if subprocess.run([launcher, "--version"], capture_output=True).returncode != 0:
             skip("it needs a mount namespace")
         try:
-            with Hub(str(launcher), into("chosen", host="both.test"), {}, SERVER.environment()) as hub:
+            rules = into("chosen", host="both.test", timeout_ms=5000)
+            with Hub(str(launcher), rules, {}, SERVER.environment()) as hub:
                 for primary, standby in ((other, SERVER), (SERVER, other)):
                     standby.restart(default_transaction_read_only="on")
                     primary.restart(default_transaction_read_only="off")
                     count_up(hub, range(10))
                     drained(hub, "chosen")
                     assert primary.sql("SELECT count(*) FROM chosen") == [["10"]]
+                other.restart(default_transaction_read_only="off")
+                with frozen():
+                    count_up(hub, range(10))
+                    drained(hub, "chosen")
+                assert other.sql("SELECT count(*) FROM chosen") == [["20"]]
         finally:
             SERVER.options.pop("default_transaction_read_only", None)
             SERVER.restart()

@@ -110,7 +110,15 @@ public:
 
     tl::expected<Greeting, SqlFault> connect(const std::vector<std::string>& addresses,
                                              Deadline& deadline) override {
-        if (auto fault = log_in(addresses, deadline)) {
+        // libpq stays at an address that is silent. This thread's next try begins behind it.
+        thread_local std::size_t time_outs = 0;
+        std::vector<std::string> in_turn = addresses;
+        if (!in_turn.empty()) {
+            std::ranges::rotate(
+                in_turn, in_turn.begin() + static_cast<std::ptrdiff_t>(time_outs % in_turn.size()));
+        }
+        if (auto fault = log_in(in_turn, deadline)) {
+            time_outs += deadline.over() ? 1 : 0;
             return tl::unexpected(std::move(*fault));
         }
         return ask(kPostgresServer, {}, false, deadline).map([&](const SqlAnswer& answer) {
