@@ -174,7 +174,8 @@ void Dispatcher::ended(std::uint64_t n, const DeliveryOutcome& outcome, MonoMs n
                !suspects_.blames(attempt)) {
         ++counters_.retried;
         if (active() && n <= high_) {  // as in retry()
-            suspects_.add(n, attempt);
+            // Without one connection, whatever was under way may have passed it.
+            suspects_.add(n, policy_->in_order ? attempt.serial : counters_.sent);
         }
         held_.release(at);
         return;

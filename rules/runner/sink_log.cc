@@ -46,7 +46,10 @@ void SinkLog::fails(std::string_view sink, const DeliveryOutcome& outcome) {
     }
     failing_.insert_or_assign(std::string(sink), Failure{now});
     write_("sink " + std::string(sink) + ": nothing gets through, deliveries wait: " +
-           outcome.reason + (outcome.detail.empty() ? "" : "; " + outcome.detail));
+           outcome.reason + (outcome.detail.empty() ? "" : "; " + outcome.detail) +
+           (outcome.kind == OutcomeKind::kPermanent
+                ? "; without \"dead_letter\", what is still refused when others go in is lost"
+                : ""));
 }
 
 void SinkLog::works(std::string_view sink) {

@@ -4,27 +4,25 @@
 
 namespace causeway::rules {
 
-void Suspects::add(std::uint64_t n, const Attempt& attempt) {
+void Suspects::add(std::uint64_t n, std::uint64_t serial) {
     wait_from(n);
-    upto_ = std::max(upto_, n);
-    refused_serial_ = std::max(refused_serial_, attempt.serial);
-    if (delivered_serial_ > refused_serial_) {
-        contrasted_upto_ = upto_;
-    } else if (delivered_serial_ < attempt.serial) {
-        contrasted_upto_ = std::min(contrasted_upto_, n - 1);
-        if (recall_ && recall_->after < n && n <= recall_->until) {
-            void_upto_ = trials_;  // It would be tried with those against which there is evidence.
-        }
+    all_ = {std::max(all_.upto, n), std::max(all_.serial, serial)};
+    contrasted_upto_ = std::min(contrasted_upto_, n - 1);
+    older_.upto = std::min(older_.upto, n - 1);
+    older_ = older_.upto == 0 ? all_ : older_;
+    if (recall_ && recall_->after < n && n <= recall_->until) {
+        void_upto_ = trials_;  // It would be tried with those against which there is evidence.
     }
 }
 
 // An answer can be late, and then tells of the receiver as it was before the refusals.
 void Suspects::delivered(const Attempt& attempt) {
-    delivered_serial_ = std::max(delivered_serial_, attempt.serial);
     void_upto_ = std::max(void_upto_, attempt.trial);
     rounds_ = 0;
-    if (delivered_serial_ > refused_serial_) {
-        contrasted_upto_ = upto_;
+    if (attempt.serial > older_.serial) {
+        const std::uint64_t upto = attempt.serial > all_.serial ? all_.upto : older_.upto;
+        contrasted_upto_ = std::max(contrasted_upto_, upto);
+        older_ = all_;
     }
 }
 
@@ -35,19 +33,25 @@ void Suspects::plan(MonoMs now) {
     if (contrasted_upto_ >= first_) {
         begin({.after = first_ - 1, .until = contrasted_upto_, .trial = ++trials_});
     } else if (probe_at_ && now >= *probe_at_) {
-        ++rounds_;
-        begin({.until = upto_, .left = kProbes});
+        // The oldest keep the order best, but they may all be bad.
+        const bool moves_on = ++rounds_ % 4 == 0;
+        begin({.after = moves_on ? probed_upto_ : 0, .until = all_.upto, .left = kProbes});
     }
 }
 
 void Suspects::recall_all() {
     if (any()) {
-        begin({.until = upto_});
+        begin({.until = all_.upto});
     }
 }
 
 void Suspects::begin(Recall recall) {
-    first_ = recall.until < upto_ ? recall.until + 1 : 0;
+    if (recall.after < first_) {
+        first_ = 0;
+    }
+    if (recall.until < all_.upto) {
+        wait_from(recall.until + 1);
+    }
     contrasted_upto_ = 0;
     probe_at_.reset();
     recall_ = recall;
@@ -56,15 +60,18 @@ void Suspects::begin(Recall recall) {
 void Suspects::end_recall() {
     if (recall_ && recall_->after < recall_->until) {
         wait_from(recall_->after + 1);
+        probed_upto_ = std::max(probed_upto_, recall_->after);
+    } else {
+        probed_upto_ = 0;
     }
     recall_.reset();
     if (first_ == 0) {
-        upto_ = contrasted_upto_ = 0;
+        all_.upto = older_.upto = contrasted_upto_ = 0;
     }
 }
 
 void Suspects::forget() {
-    upto_ = first_ = contrasted_upto_ = rounds_ = 0;
+    all_.upto = older_.upto = first_ = contrasted_upto_ = probed_upto_ = rounds_ = 0;
     void_upto_ = trials_;
     recall_.reset();
     probe_at_.reset();

@@ -4,9 +4,9 @@
 //
 // A suspect is passed over: it stays in the outbox and leaves memory, so there can be any number.
 // A recall reads suspects back. While nothing goes in, a few are recalled after each back-off, as
-// probes. Once an attempt that began behind theirs is delivered, they are recalled for a trial, and
-// one that is refused again is at fault. But if one of a trial goes in, the receiver was at fault
-// before, and that trial blames no more.
+// probes. Once an attempt that came behind their refusals is delivered, they are recalled for a
+// trial, and one that is refused again is at fault. But if one of a trial goes in, the receiver was
+// at fault before, and that trial blames no more.
 #pragma once
 
 #include <cstddef>
@@ -37,8 +37,9 @@ public:
 
     // The refusal of this attempt shows that its delivery is at fault.
     [[nodiscard]] bool blames(const Attempt& attempt) const { return attempt.trial > void_upto_; }
-    // Effect: delivery `n`, which was refused in this attempt, is passed over.
-    void add(std::uint64_t n, const Attempt& attempt);
+    // Effect: delivery `n` is passed over. The attempts up to `serial` may have reached the
+    // receiver before the one that it has refused.
+    void add(std::uint64_t n, std::uint64_t serial);
     void delivered(const Attempt& attempt);
 
     // Effect: begins the recall that is due, if none is under way.
@@ -55,9 +56,9 @@ public:
     // Effect: there are none, and no trial that has begun blames.
     void forget();
 
-    [[nodiscard]] bool any() const { return upto_ != 0; }
+    [[nodiscard]] bool any() const { return all_.upto != 0; }
     // What is owed up to this number, and is not in memory, is a suspect.
-    [[nodiscard]] std::uint64_t upto() const { return upto_; }
+    [[nodiscard]] std::uint64_t upto() const { return all_.upto; }
     // How often probes were recalled since the last delivery.
     [[nodiscard]] std::uint32_t rounds() const { return rounds_; }
     [[nodiscard]] std::optional<MonoMs> wake_at() const {
@@ -65,14 +66,20 @@ public:
     }
 
 private:
+    // The suspects up to a number. An attempt above `serial` has come behind their refusals.
+    struct Group {
+        std::uint64_t upto = 0;
+        std::uint64_t serial = 0;
+    };
+
     void begin(Recall recall);
     void wait_from(std::uint64_t n);
 
-    std::uint64_t upto_ = 0;
+    Group all_;
+    Group older_;  // It does not grow, so that quick refusals cannot outrun slow deliveries.
     std::uint64_t first_ = 0;            // of those that no recall is coming for; 0: there is none
-    std::uint64_t contrasted_upto_ = 0;  // a delivery has gone in behind the attempts of these
-    std::uint64_t refused_serial_ = 0;   // the highest
-    std::uint64_t delivered_serial_ = 0;
+    std::uint64_t contrasted_upto_ = 0;  // a delivery has gone in behind the refusals of these
+    std::uint64_t probed_upto_ = 0;
     std::uint64_t trials_ = 0;
     std::uint64_t void_upto_ = 0;  // of the trials
     std::optional<Recall> recall_;

@@ -99,7 +99,7 @@ TEST_P(Refusals, OddOnesAmongOthersAreGivenUpAfterFewAttempts) {
     add(10'000);
     run_for(30'000);
     EXPECT_EQ(delivered.size(), 9'000U);
-    EXPECT_GE(given_up.size(), 990U);  // The last may lack one that began behind them.
+    EXPECT_GE(given_up.size(), 990U);  // The last may lack one that came behind them.
     EXPECT_LE(dispatcher.counters().sent, 12'000U);
     add(1);
     run_for(1'000);
@@ -111,6 +111,8 @@ TEST_P(Refusals, MoreBadOnesInARowThanMemoryHoldsDelayTheNextBySeconds) {
     add(6'020);
     run_for(20'000);
     EXPECT_EQ(delivered.size(), 20U);
+    add(1);
+    run_for(10'000);
     EXPECT_EQ(given_up.size(), 6'000U);
 }
 
@@ -148,6 +150,35 @@ TEST_P(Refusals, ALateAnswerFromBeforeTheOutageIsNoEvidence) {
     run_for(100'000);
     EXPECT_EQ(delivered, Numbers{1});
     EXPECT_EQ(given_up, Numbers{});
+}
+
+TEST_P(Refusals, OneThatPassesOnAnotherConnectionAsTheOutageBeginsIsNoEvidence) {
+    takes = [&](std::uint64_t n) { return n == 8 && GetParam() != Order::kAll; };
+    add(8);
+    run_for(100'000);
+    EXPECT_EQ(delivered.size(), GetParam() == Order::kAll ? 0U : 1U);
+    EXPECT_EQ(given_up, Numbers{});
+}
+
+TEST_P(Refusals, GoodOnesBehindMoreBadOnesThanAreProbedGoInWithoutNewTraffic) {
+    add(1'000);
+    run_for(60'000);
+    takes = [](std::uint64_t n) { return n > 200; };
+    run_for(3'600'000);
+    EXPECT_EQ(delivered.size(), 800U);
+    EXPECT_EQ(given_up.size(), 200U);
+}
+
+TEST(Suspects, QuickRefusalsDoNotOutrunSlowDeliveries) {
+    Suspects suspects;
+    for (std::uint64_t n = 1; n < 8 && suspects.recall() == nullptr; n += 2) {
+        suspects.add(n + 2, n + 2);
+        suspects.delivered({n + 1});
+        suspects.plan(0);
+    }
+    ASSERT_NE(suspects.recall(), nullptr);
+    EXPECT_NE(suspects.recall()->trial, 0U);
+    EXPECT_EQ(suspects.recall()->until, 3U);
 }
 
 TEST_P(Refusals, AnOperatorHasAllTriedAndNoneBlamed) {
