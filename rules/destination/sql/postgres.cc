@@ -114,8 +114,8 @@ public:
         thread_local std::size_t time_outs = 0;
         std::vector<std::string> in_turn = addresses;
         if (!in_turn.empty()) {
-            std::ranges::rotate(
-                in_turn, in_turn.begin() + static_cast<std::ptrdiff_t>(time_outs % in_turn.size()));
+            const auto first = static_cast<std::ptrdiff_t>(time_outs % in_turn.size());
+            std::rotate(in_turn.begin(), in_turn.begin() + first, in_turn.end());
         }
         if (auto fault = log_in(in_turn, deadline)) {
             time_outs += deadline.over() ? 1 : 0;
