@@ -139,12 +139,10 @@ foreach(bug version_checked_before_log refused_update_applied deletion_resets_ve
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --shadows --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug ghost_will_fires command_behind_split trim_on_parents_word child_overtakes_mark
-        withdraw_early both_take_shared ghost_fences_nothing abandon_divided_split founder_founds_child)
+        withdraw_early both_take_shared ghost_fences_nothing abandon_divided_split founder_founds_child
+        layout_from_control)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --splits --full --bug ${bug} --seeds 300)
 endforeach()
-# At seed 35 this bug stalls the cluster before the check that is there for it can see it.
-causeway_add_test(cluster_sim_layout_from_control LONG planted
-                  COMMAND cluster_sim --splits --full --bug layout_from_control --first 36 --seeds 300)
 foreach(bug perform_past_cut sends_while_held deposed_leader_in_cut standby_serves promote_skips_no_epochs
         sealed_set_performs)
   causeway_add_test(cluster_sim_${bug} LONG planted SECONDS 60

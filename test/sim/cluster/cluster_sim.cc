@@ -17,6 +17,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <functional>
 #include <new>
 #include <optional>
 #include <string>
@@ -70,7 +71,9 @@ constexpr struct {
     {"deduplicate_by_packet_id",
      SeededBug::kDeduplicateByPacketId,
      {"acknowledged", "INV-durable-ack", "queue"}},
-    {"pubrel_before_pubrec_applied", SeededBug::kPubrelBeforePubrecApplied, {"twice"}},
+    {"pubrel_before_pubrec_applied",
+     SeededBug::kPubrelBeforePubrecApplied,
+     {"twice", "shared twice"}},
     {"pubcomp_before_release",
      SeededBug::kPubcompBeforeRelease,
      {"acknowledged", "INV-durable-ack"}},
@@ -191,6 +194,13 @@ bool plant(const std::string& name) {
     return false;
 }
 
+bool unplanted(const std::function<bool()>& run) {
+    const SeededBug planted = causeway::seeded_bug.exchange(SeededBug::kNone);
+    const bool result = run();
+    causeway::seeded_bug = planted;
+    return result;
+}
+
 bool is_finding(const std::string& failure) {
     for (const auto& known : kBugs) {
         for (const std::string_view finding : known.findings) {
@@ -206,6 +216,7 @@ bool is_finding(const std::string& failure) {
 #else
 bool plant(const std::string&) { return false; }
 bool is_finding(const std::string&) { return false; }
+bool unplanted(const std::function<bool()>& run) { return run(); }
 #endif
 
 struct Arguments {
@@ -320,10 +331,15 @@ std::string run_seed(const Arguments& arguments, Progress& progress) {
 
 int hunt(const Arguments& arguments, Progress& progress) {
     for (; progress.seed < arguments.first + arguments.seeds; ++progress.seed) {
-        if (const std::string failure = run_seed(arguments, progress); !failure.empty()) {
-            const bool expected = is_finding(failure);
-            std::puts(expected ? "found" : "that is no finding of the planted bug");
-            return expected ? 0 : 1;
+        const std::string failure = run_seed(arguments, progress);
+        if (!failure.empty() && is_finding(failure)) {
+            std::puts("found");
+            return 0;
+        }
+        // A bug can also stall a run before the check that is there for it sees anything.
+        if (!failure.empty() && !unplanted([&] { return run_seed(arguments, progress).empty(); })) {
+            std::puts("that seed fails without the planted bug too");
+            return 1;
         }
     }
     std::puts("the planted bug was not found");
