@@ -148,9 +148,9 @@ void LaneHost::stop_loop() {
     if (thread_.joinable()) {
         loop_.stop();
         thread_.join();
-        if (const auto line = loss_log_.rest()) {
-            share_.data.note(*line);
-        }
+    }
+    if (const auto line = loss_log_.rest()) {
+        share_.data.note(*line);
     }
 }
 

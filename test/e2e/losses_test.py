@@ -8,7 +8,7 @@ import subprocess
 import sys
 
 from client import Client
-from hub import wait_until
+from hub import Hub, wait_until
 from local_cluster import STEADY_LEADERS, LocalCluster
 from runner import chosen_tests, run_tests
 
@@ -40,8 +40,19 @@ def command(*words):
     return until("every set answers", answered)
 
 
-def publish(count):
-    device = Client("device").connect(living()[0])
+def leave_an_inbox(node):
+    app = Client("app", clean=False, expiry=3600).connect(node)
+    app.subscribe("plant/#")
+    app.disconnect()
+
+
+def logged_as_lost(*nodes):
+    logs = "".join(node.log_text() for node in nodes)
+    return sum(map(int, re.findall(r"messages lost: The hub lost (\d+)", logs)))
+
+
+def publish(count, node=None):
+    device = Client("device").connect(node or living()[0])
     for _ in range(count):
         device.publish("plant/1/up", "x")
     device.disconnect()
@@ -58,9 +69,7 @@ def all_tell_of(count):
 
 
 def test_a_loss_cannot_be_missed():
-    app = Client("app", clean=False, expiry=3600).connect(cluster.node(1))
-    app.subscribe("plant/#")
-    app.disconnect()
+    leave_an_inbox(cluster.node(1))
     publish(5)
     until("the warning", lambda: all("50 %" in cause for cause in causes("inbox_full/app")))
     assert command("losses").returncode == 0
@@ -103,9 +112,19 @@ def test_a_loss_cannot_be_missed():
     all_tell_of(103)
     for node in cluster.nodes:
         node.stop()
-    logs = "".join(node.log_text() for node in cluster.nodes)
-    told = sum(map(int, re.findall(r"messages lost: The hub lost (\d+)", logs)))
-    assert told >= 101, "the last line waited for its turn, and was not written at the stop"
+    assert logged_as_lost(*cluster.nodes) >= 101
+
+
+def test_a_stop_writes_the_line_that_waited_for_its_turn():
+    for lanes in 1, 2:
+        with Hub(PROGRAM, config=CONFIG | {"cluster": {"sets": 2, "lanes": lanes}}) as hub:
+            leave_an_inbox(hub)
+            publish(11, hub)
+            hub.await_logged("messages lost: The hub lost 1 message")
+            publish(20, hub)
+            until("the record", lambda: hub.metrics()['causeway_lost_messages{cause="inbox_full"}'] == 21)
+            hub.stop()
+            assert logged_as_lost(hub) == 21, f"with {lanes} lanes"
 
 
 if __name__ == "__main__":
