@@ -90,8 +90,11 @@ def device(hub, *arguments, given=""):
 
 
 def enters(hub, password, key="gate/g"):
+    """None: it was let in, and closed. The hub does that when it learns that the password is replaced."""
     run = subprocess.run(["mosquitto_pub", "-h", "127.0.0.1", "-p", str(hub.tcp), "-i", key, "-u", key, "-P", password,
                           "-q", "1", "-t", f"{key}/up", "-m", "hello"], capture_output=True, text=True, timeout=60)
+    if "connection was lost" in run.stderr:
+        return None
     assert run.returncode == 0 or "not authorised" in run.stderr.lower() or "bad user name" in run.stderr.lower(), run
     return run.returncode == 0
 
@@ -117,7 +120,7 @@ def test_a_password_is_changed_by_command():
             assert enters(hub, "second horse")
             last = json.loads(device(hub, "rotate", "gate/g", "--grace", "0"))["password"]
             wait_for(hub, "second horse", False)
-            assert enters(hub, last) and not enters(hub, told["password"])
+            assert enters(hub, last) and enters(hub, told["password"]) is False
             assert "secret" not in json.loads(device(hub, "rotate", "gate/g", "--again", "1"))
             status, answer = hub.post("/v1/devices/gate/g/rotate", {})
             assert (status, "secret" in answer) == ((200, True) if "hmac" in proofs else (409, False)), answer
