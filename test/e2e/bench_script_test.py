@@ -137,7 +137,7 @@ def test_an_app_gets_all_in_each_of_its_places():
 def test_idle_shadows_are_counted_after_a_restart():
     said, figures = measured("shadows", "--shadows=640", "--settle=0")
     assert figures["moments"]["restarted_all"]["shadows"] == 640 and "| bytes a shadow |" in said, said
-    assert figure_list.shadows(figures)["all-store"].rounds[0][0] > 0, figures
+    assert figures["moments"]["all"]["store"] > 0, figures
 
 
 def test_a_thread_has_a_share_of_its_own_node():
