@@ -89,6 +89,22 @@ class ReleaseCheck(unittest.TestCase):
         self.commit({"test/e2e/CMakeLists.txt": listed + "set(more 1)\n"})
         self.assertIn("north        to run", self.check(1, "", "--list"))
 
+    def test_a_changed_script_repeats_only_the_tests_that_import_it(self):
+        second = (f'causeway_add_test(e2e_polar LONG north COMMAND {sys.executable} '
+                  '${PROJECT_SOURCE_DIR}/test/e2e/polar_test.py ${PROJECT_BINARY_DIR}/causeway)\n')
+        self.commit({"CMakeLists.txt": CMAKE + second, "test/e2e/ice.py": "",
+                     "test/e2e/polar_test.py": "import ice\n" + cases(NOTICES_FALSE)})
+        self.check(0, "lint quick sanitized north south can_fail")
+        self.commit({"test/e2e/ice.py": "THIN = True\n"})
+        self.check(1, "lint", "lint")
+        said = self.check(0, "quick sanitized north can_fail")
+        self.assertIn("== north: scripts/test --long north -R '^(e2e_polar)$'", said)
+        self.assertRegex(said, r"north .* min  2 passed")
+        self.commit({"test/e2e/ice.py": "", "core/n.cc": ""})
+        self.assertIn("== north: scripts/test --long north\n", self.check(0, "lint quick sanitized north can_fail"))
+        self.commit({"test/e2e/ice.py": "raise SystemExit(1)\n"})
+        self.assertIn("FAILED  e2e_polar", self.check(1, "lint quick sanitized north can_fail"))
+
     def test_it_goes_on_in_another_clone_after_it_was_killed(self):
         self.commit({"scripts/deps": '#!/bin/sh\n[ $# != 0 ] || [ -e "$MARK" ] || kill -KILL 0\n'})
         self.check(-9, "lint quick sanitized north south can_fail")

@@ -59,16 +59,28 @@ def imports_of(script: Path) -> set[Path]:
             if (file := folder / f"{module.replace('.', '/')}.py").is_file()}
 
 
+def scripts_of(test: Test) -> set[str]:
+    """The Python files that it runs or imports."""
+    scripts = {Path(test.command[1]).resolve()} if test.command and test.command[0].endswith("python3") else set()
+    while more := {file for script in scripts for file in imports_of(script)} - scripts:
+        scripts |= more
+    return {str(script.relative_to(ROOT)) for script in scripts}
+
+
 def area_paths(tests: Sequence[Test]) -> dict[str, tuple[str, ...]]:
     """The beginnings of the paths of each area."""
-    paths = {}
-    for area, named in rows_of("test/area_paths.txt").items():
-        scripts = {Path(test.command[1]).resolve() for test in tests
-                   if f"long_{area}" in test.labels and test.command and test.command[0].endswith("python3")}
-        while more := {file for script in scripts for file in imports_of(script)} - scripts:
-            scripts |= more
-        paths[area] = (*named, *(str(script.relative_to(ROOT)) for script in scripts))
-    return paths
+    return {area: (*named, *{file for test in tests if f"long_{area}" in test.labels for file in scripts_of(test)})
+            for area, named in rows_of("test/area_paths.txt").items()}
+
+
+def tests_of_scripts(area: str, files: Sequence[str], tests: Sequence[Test]) -> list[str]:
+    """The area's tests that run or import one of the files. Empty if the files touch the area in another way too."""
+    paths = area_paths(tests)
+    named = tuple(rows_of("test/area_paths.txt")[area])
+    if any(area in touched_areas([file], paths) and (file.startswith(named) or not file.endswith(".py"))
+           for file in files):
+        return []
+    return [test.name for test in tests if f"long_{area}" in test.labels and scripts_of(test) & set(files)]
 
 
 def touched_areas(files: Iterable[str], paths: dict[str, tuple[str, ...]]) -> dict[str, float]:
