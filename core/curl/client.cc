@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <optional>
 
 #include <absl/container/flat_hash_map.h>
 
@@ -16,6 +17,7 @@ namespace {
 
 constexpr std::size_t kIdleHandlesMax = 64;
 constexpr std::uint64_t kHeldPollMs = 5;
+constexpr MonoMs kProgressLookMs = 250;
 
 // Null: no file of CAs is used.
 std::shared_ptr<AuthorityFile> authority_file_of(const Options& options) {
@@ -31,6 +33,11 @@ struct Client::Impl {
     struct Request {
         std::unique_ptr<Exchange> exchange;
         Done done;
+        // The rest is for Options::progress_renews.
+        MonoMs timeout_ms = 0;
+        MonoMs until = 0;
+        std::size_t body_bytes = 0;
+        std::optional<std::size_t> uncarried{};  // the least that a look has found
     };
     // A request that waits for the file of CAs.
     struct Held {
@@ -44,9 +51,11 @@ struct Client::Impl {
           connections_max(max),
           ca_file(authority_file_of(options)),
           multi(on, max, [this](CURL* easy, CURLcode code) { ended(easy, code); }),
-          held_timer(on, [this] { release_held(); }) {}
+          held_timer(on, [this] { release_held(); }),
+          progress_timer(on, [this] { watch_progress(); }) {}
 
     void release_held();
+    void watch_progress();
     void ended(CURL* easy, CURLcode code);
     void give_back(Handle handle);
 
@@ -58,6 +67,7 @@ struct Client::Impl {
     absl::flat_hash_map<CURL*, Request> requests;
     std::deque<Held> held;  // They are among `requests`.
     io::Timer held_timer;
+    io::Timer progress_timer;
     std::vector<Handle> idle;
 };
 
@@ -77,6 +87,36 @@ void Client::Impl::release_held() {
     }
     if (held.empty()) {
         held_timer.stop();
+    }
+}
+
+void Client::Impl::watch_progress() {
+    const MonoMs now = loop.now_ms();
+    std::vector<CURL*> late;
+    for (auto& [easy, request] : requests) {
+        curl_off_t handed = 0;
+        curl_easy_getinfo(easy, CURLINFO_SIZE_UPLOAD_T, &handed);
+        const std::size_t uncarried =
+            request.body_bytes - std::min(request.body_bytes, static_cast<std::size_t>(handed)) +
+            multi.unsent_bytes(easy);
+        if (uncarried < request.uncarried.value_or(0)) {
+            request.until = now + request.timeout_ms;
+        } else if (now >= request.until) {
+            late.push_back(easy);
+        }
+        // With HTTP/2 the socket also has the bytes of later requests.
+        request.uncarried = std::min(uncarried, request.uncarried.value_or(uncarried));
+    }
+    // Whoever is told of an end may close the client, or use a handle for a new request.
+    for (CURL* easy : late) {
+        if (const auto at = requests.find(easy); at != requests.end() && now >= at->second.until) {
+            std::erase_if(held, [easy](const Held& one) { return one.easy == easy; });
+            multi.remove(easy);
+            ended(easy, CURLE_OPERATION_TIMEDOUT);
+        }
+    }
+    if (requests.empty()) {
+        progress_timer.stop();
     }
 }
 
@@ -129,14 +169,20 @@ bool Client::start(const Call& call, std::string_view body, Done done) {
         impl_->give_back(exchange->take_handle());
         return false;
     }
+    const MonoMs limit = call.timeout_ms != 0 ? call.timeout_ms : impl_->options.timeout_ms;
+    const MonoMs until = impl_->loop.now_ms() + limit;
+    if (impl_->options.progress_renews && !impl_->progress_timer.active()) {
+        const MonoMs every = std::clamp<MonoMs>(limit / 8, 1, kProgressLookMs);
+        impl_->progress_timer.start(every, every);
+    }
     if (waits) {
         if (impl_->held.empty()) {
             impl_->held_timer.start(kHeldPollMs, kHeldPollMs);
         }
-        const MonoMs limit = call.timeout_ms != 0 ? call.timeout_ms : impl_->options.timeout_ms;
-        impl_->held.push_back({easy, impl_->loop.now_ms() + limit});
+        impl_->held.push_back({easy, until});
     }
-    impl_->requests.emplace(easy, Impl::Request{std::move(exchange), std::move(done)});
+    impl_->requests.emplace(
+        easy, Impl::Request{std::move(exchange), std::move(done), limit, until, body.size()});
     return true;
 }
 
@@ -147,6 +193,7 @@ void Client::close() {
     impl_->requests.clear();
     impl_->held.clear();
     impl_->held_timer.stop();
+    impl_->progress_timer.stop();
 }
 
 struct BlockingClient::Impl {

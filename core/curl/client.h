@@ -30,6 +30,8 @@ struct Options {
     // kept.
     std::size_t reply_bytes_max = std::size_t{64} << 10;
     std::size_t reply_bytes_kept = std::size_t{64} << 10;
+    // Only for Client: the time of a request begins anew while the line carries its body.
+    bool progress_renews = false;
 };
 
 struct Call {

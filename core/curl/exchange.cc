@@ -77,7 +77,7 @@ bool Exchange::set_up(const Call& call, std::string_view body) {
     set(CURLOPT_NOSIGNAL, 1L);
     set(CURLOPT_QUICK_EXIT, 1L);  // What is cut does not wait for the resolver's thread.
     const long timeout_ms = call.timeout_ms != 0 ? call.timeout_ms : options_.timeout_ms;
-    set(CURLOPT_TIMEOUT_MS, timeout_ms);
+    set(CURLOPT_TIMEOUT_MS, options_.progress_renews ? 0L : timeout_ms);
     set(CURLOPT_CONNECTTIMEOUT_MS, timeout_ms);
     set(CURLOPT_TCP_KEEPALIVE, 1L);
     set(CURLOPT_OPENSOCKETFUNCTION, &open_socket);

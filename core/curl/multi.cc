@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/io/loop_state.h"
+#include "core/io/unsent.h"
 
 namespace causeway::curl {
 
@@ -61,9 +62,15 @@ bool Multi::add(CURL* easy) { return curl_multi_add_handle(multi_, easy) == CURL
 void Multi::remove(CURL* easy) {
     std::erase_if(done_, [easy](const auto& one) { return one.first == easy; });
     curl_multi_remove_handle(multi_, easy);
+    sockets_.erase(easy);
 }
 
-int Multi::on_socket(CURL*, curl_socket_t socket, int what, void* self, void* poll_of) {
+std::size_t Multi::unsent_bytes(CURL* easy) const {
+    const auto found = sockets_.find(easy);
+    return found == sockets_.end() ? 0 : io::unsent_bytes(found->second);
+}
+
+int Multi::on_socket(CURL* easy, curl_socket_t socket, int what, void* self, void* poll_of) {
     auto& multi = *static_cast<Multi*>(self);
     auto* poll = static_cast<Poll*>(poll_of);
     if (what == CURL_POLL_REMOVE) {
@@ -73,6 +80,7 @@ int Multi::on_socket(CURL*, curl_socket_t socket, int what, void* self, void* po
         }
         return 0;
     }
+    multi.sockets_[easy] = socket;
     if (poll == nullptr) {
         poll = new Poll;
         if (uv_poll_init_socket(&multi.loop_.state().uv, &poll->handle, socket) != 0) {
@@ -121,6 +129,7 @@ void Multi::collect() {
     }
     for (std::size_t i = first; i < done_.size(); ++i) {
         curl_multi_remove_handle(multi_, done_[i].first);
+        sockets_.erase(done_[i].first);
     }
     std::reverse(done_.begin() + static_cast<std::ptrdiff_t>(first), done_.end());
 }

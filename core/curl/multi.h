@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include <absl/container/flat_hash_map.h>
 #include <absl/functional/any_invocable.h>
 
 #include "core/io/loop.h"
@@ -32,6 +33,8 @@ public:
     [[nodiscard]] bool add(CURL* easy);
     // Effect: cuts the transfer; it will not be reported.
     void remove(CURL* easy);
+    // What the transfer's socket has taken and its peer has not acknowledged.
+    [[nodiscard]] std::size_t unsent_bytes(CURL* easy) const;
 
 private:
     struct Poll;
@@ -45,6 +48,7 @@ private:
     CURLM* multi_;
     Ended ended_;
     std::vector<std::pair<CURL*, CURLcode>> done_;  // not yet reported
+    absl::flat_hash_map<CURL*, curl_socket_t> sockets_;  // the one that each waited for last
 };
 
 }  // namespace causeway::curl

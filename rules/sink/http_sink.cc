@@ -28,6 +28,7 @@ curl::Options client_options(const HttpSinkOptions& options) {
     made.user_agent = options.user_agent;
     made.reply_bytes_max = kResponseBytesMax;
     made.reply_bytes_kept = kAnswerBytesKept;
+    made.progress_renews = true;
     return made;
 }
 
