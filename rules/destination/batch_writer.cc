@@ -192,6 +192,9 @@ void BatchWriter::conclude(const std::vector<Waiting>& batch,
         written.over_quota = written.over_quota || outcomes[i].over_quota;
     }
     const bool paced = pace_.note(written);
+    if (written.delivered == 0 && std::ranges::any_of(outcomes, &DeliveryOutcome::doubtful)) {
+        destination_.reset();  // It may be this connection that is at fault.
+    }
     if (!written.failed) {
         return;
     }

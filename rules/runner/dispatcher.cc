@@ -161,17 +161,19 @@ void Dispatcher::ended(std::uint64_t n, const DeliveryOutcome& outcome, MonoMs n
         return;
     }
     recent_.note(outcome, now);
-    if (outcome.kind == OutcomeKind::kRetry) {
+    if (outcome.kind == OutcomeKind::kRetry ||
+        (outcome.doubtful && policy_ && policy_->attempts_max != 0)) {
         retry(at, outcome, now);
         return;
     }
     breaker_.succeeded();
     const bool delivered = outcome.kind == OutcomeKind::kDelivered;
     const Attempt attempt = at->second.attempt;
+    const bool by_evidence =
+        outcome.doubtful || (policy_ ? policy_->by_evidence : dead_letter_.empty());
     if (delivered) {
         suspects_.delivered(attempt);
-    } else if ((policy_ ? policy_->by_evidence : dead_letter_.empty()) && !outcome.certain &&
-               !suspects_.blames(attempt)) {
+    } else if (by_evidence && !outcome.certain && !suspects_.blames(attempt)) {
         ++counters_.retried;
         if (active() && n <= high_) {  // as in retry()
             // Without one connection, whatever was under way may have passed it.

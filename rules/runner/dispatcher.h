@@ -13,7 +13,8 @@
 // Attempts are counted in memory: a new leader begins at one.
 //
 // Refusals: with by_evidence, a refused delivery is one of the Suspects, which are known too. It
-// ends only when it is shown to be at fault, and those behind it overtake it meanwhile.
+// ends only when it is shown to be at fault, and those behind it overtake it meanwhile. Without
+// by_evidence that holds for a doubtful refusal, unless attempts are limited: it is then retried.
 //
 // Order: with ordered_by_key, deliveries of one key are a line; only its head may be tried, and the
 // next becomes the head when the head has ended. Deliveries with an empty key are in no line.

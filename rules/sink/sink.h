@@ -40,6 +40,7 @@ struct DeliveryOutcome {
     std::uint32_t status = 0;  // of HTTP; 0: there was none
     bool certain = false;      // kPermanent: no change at the receiver can help
     bool over_quota = false;   // kRetry: the receiver takes less in a second
+    bool doubtful = false;     // kPermanent: the answer does not say that the delivery is at fault
 };
 inline constexpr std::size_t kReasonBytesMax = 200;
 

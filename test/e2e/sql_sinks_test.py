@@ -221,6 +221,29 @@ def test_a_table_that_refuses_every_row_loses_none():
     assert_arrived(published, arrivals("grown"), once=True, in_order=False)
 
 
+def test_an_error_whose_code_does_not_tell_holds_up_no_good_row():
+    plain_table("unclear")
+    if POSTGRES:  # currval() fails with 55000 in a session that has not used the sequence.
+        sql("CREATE SEQUENCE unused; GRANT USAGE ON unused TO PUBLIC;"
+            "ALTER TABLE unclear ADD CHECK (CASE WHEN n < 0 THEN currval('unused') > 0 ELSE true END)")
+    else:
+        sql("DELIMITER //\nCREATE TRIGGER unclear BEFORE INSERT ON unclear FOR EACH ROW IF NEW.n < 0 THEN "
+            "SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = 4242; END IF //")
+    with hub_for(into("unclear"), cluster={"sets": 1}) as hub:
+        count_up(hub, range(-3, 0), ["bad"])
+        waits(hub, "unclear", "55000" if POSTGRES else "4242")
+        published = []
+
+        def given_up():
+            """A row is evidence only once it has gone in, and the next try of the bad ones may begin before that."""
+            published.extend(count_up(hub, [len(published)]))
+            return hub.read("/v1/sinks/unclear")["dead_lettered"] == 3
+        wait_until("the bad rows are given up", given_up, 120, 0.3)
+        drained(hub, "unclear")
+        reasons(hub, 3)
+    assert_arrived(published, arrivals("unclear"), once=True)
+
+
 def test_a_batch_that_travels_for_longer_than_the_timeout():
     sql(f"CREATE TABLE far ({ID}, words text)")
     with SlowLine(SERVER.port, 100_000) as line, \

@@ -101,6 +101,11 @@ SqlFault refusal_of_row(const std::string& message) {
     return {"row: " + message, "mend the rule or the table, and redrive any dead letters", true};
 }
 
+// Any code may come of one row's values, by way of a function, an index or a generated column.
+SqlFault unclear_fault(const std::string& message) {
+    return {"server: " + message, "see the server's log", true, true};
+}
+
 }  // namespace
 
 PostgresInsert postgres_insert(const std::string& table, const SqlRows& rows, RowIndexes chosen) {
@@ -202,6 +207,13 @@ SqlFault postgres_fault(std::string_view state, std::string_view function,
     if (state == "42501") {
         return {"table: " + said, "grant the user INSERT, and SELECT on the id's unique index"};
     }
+    // The line, a read-only server, the login, conflicts, the table, resources, operators and
+    // files.
+    constexpr std::string_view kClassesOfServer = ",08,25,26,28,3D,3F,40,42,53,57,58,";
+    if (!state.empty() && !listed_in(kClassesOfServer, state.substr(0, 2)) &&
+        !listed_in(",2200H,55P03,XX001,XX002,", state)) {
+        return unclear_fault(said);
+    }
     return {(state.empty() || state.starts_with("08") || state.starts_with("57P") ? "connect: "
              : state == "57014" || state == "55P03"                               ? "timeout: "
              : state.starts_with("42")                                            ? "table: "
@@ -226,6 +238,16 @@ SqlFault mysql_fault(unsigned code, std::string_view state, const std::string& m
     }
     if (listed_in(",1142,1143,", number)) {
         return {"table: " + said, "grant the user INSERT, and SELECT on the id's column"};
+    }
+    // Files, memory, a full table, locks, a read-only server, a used-up counter, logs and
+    // time-outs.
+    constexpr std::string_view kOfServer =
+        ",1021,1026,1030,1036,1041,1114,1135,1180,1197,1205,1206,1223,1290,1467,1598,1836,1874,"
+        "3024,3100,3101,";
+    const bool of_client = (code >= 2000 && code < 3000) || (code >= 5000 && code < 6000);
+    if (code >= 1000 && !of_client && !listed_in(kOfServer, number) && state != "HY001" &&
+        !listed_in(",08,25,28,3D,40,42,70,", state.substr(0, 2))) {
+        return unclear_fault(said);
     }
     return {(code == 2026                                               ? "tls: "
              : state.starts_with("08") || (code >= 2000 && code < 3000) ? "connect: "

@@ -18,7 +18,8 @@ enum class SqlDialect : std::uint8_t { kPostgres, kMysql };
 struct SqlFault {
     std::string reason;  // begins with its class, as destination.h says
     std::string remedy{};
-    bool of_rows = false;  // one of the rows is at fault, or they are too many; none was written
+    bool of_rows = false;   // one of the rows is at fault, or they are too many; none was written
+    bool doubtful = false;  // with of_rows: it may as well be the server
 };
 
 enum class ColumnKind : std::uint8_t {

@@ -55,7 +55,9 @@ Addresses look_up_host(const std::string& host, const Deadline& deadline) {
 }
 
 DeliveryOutcome outcome_of(const SqlFault& fault) {
-    return (fault.of_rows ? refused : to_retry)(fault.reason, fault.remedy);
+    DeliveryOutcome outcome = (fault.of_rows ? refused : to_retry)(fault.reason, fault.remedy);
+    outcome.doubtful = fault.doubtful;
+    return outcome;
 }
 
 TrialStep failed_step(std::string name, const SqlFault& fault) {

@@ -41,8 +41,10 @@ struct Refusals : testing::TestWithParam<Order> {
     // Returns when to go on. A round trip takes 10 ms.
     std::optional<MonoMs> turn() {
         for (const auto& [n, taken] : std::exchange(answers, {})) {
-            dispatcher.ended(
-                n, {taken ? OutcomeKind::kDelivered : OutcomeKind::kPermanent, 0, "no"}, now);
+            DeliveryOutcome outcome{taken ? OutcomeKind::kDelivered : OutcomeKind::kPermanent, 0,
+                                    "no"};
+            outcome.doubtful = doubtful && !taken;
+            dispatcher.ended(n, outcome, now);
         }
         const DispatchActions actions = dispatcher.poll(now);
         for (const EndDelivery& end : actions.ended) {
@@ -69,6 +71,7 @@ struct Refusals : testing::TestWithParam<Order> {
     Dispatcher dispatcher{1};
     SharedBytes request = SharedBytes::copy(std::string(200, 'r'));
     std::function<bool(std::uint64_t)> takes = [](std::uint64_t) { return false; };
+    bool doubtful = false;
     std::uint64_t last = 0;
     std::map<std::uint64_t, SetMs> owed;
     std::vector<std::pair<std::uint64_t, bool>> answers;
@@ -92,6 +95,34 @@ TEST_P(Refusals, IfAllAreRefusedTheyWaitCheaplyAndGoInByThemselves) {
     EXPECT_EQ(given_up, (Numbers{1, 5'001, 10'001, 15'001}));
     EXPECT_TRUE(owed.empty());
     EXPECT_FALSE(dispatcher.suspects().any());
+}
+
+TEST_P(Refusals, DoubtfulOnesNeedEvidenceAlsoWithAQueueForDeadLetters) {
+    policy.by_evidence = false;
+    policy.dead_letter = "dead";
+    dispatcher.configure(policy, now);
+    doubtful = true;
+    add(100);
+    run_for(600'000);
+    EXPECT_EQ(owed.size(), 100U);
+    takes = [](std::uint64_t n) { return n != 7; };
+    run_for(100'000);
+    add(1);  // Without an order, those that went in may all have passed the odd one.
+    run_for(1'000);
+    EXPECT_EQ(given_up, Numbers{7});
+    EXPECT_TRUE(owed.empty());
+}
+
+TEST_P(Refusals, DoubtfulOnesKeepToALimitOfAttempts) {
+    policy.by_evidence = false;
+    policy.attempts_max = 3;
+    dispatcher.configure(policy, now);
+    doubtful = true;
+    takes = [](std::uint64_t n) { return n != 7; };
+    add(100);
+    run_for(100'000);
+    EXPECT_EQ(given_up, Numbers{7});
+    EXPECT_EQ(dispatcher.counters().sent, 102U);
 }
 
 TEST_P(Refusals, OddOnesAmongOthersAreGivenUpAfterFewAttempts) {

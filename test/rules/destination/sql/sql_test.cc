@@ -166,6 +166,19 @@ TEST(SqlFaults, AreOfARowOnlyIfItsDataCausedThem) {
     EXPECT_THAT(mysql_fault(1045, "28000", "").reason, StartsWith("login: "));
 }
 
+TEST(SqlFaults, AreDoubtfulIfTheirCodeDoesNotTell) {
+    for (const SqlFault& fault : {postgres_fault("XX000", "", ""), postgres_fault("55000", "", ""),
+                                  mysql_fault(3751, "01000", ""), mysql_fault(4242, "HY000", "")}) {
+        EXPECT_TRUE(fault.of_rows && fault.doubtful) << fault.reason;
+    }
+    EXPECT_FALSE(postgres_fault("23502", "", "").doubtful);
+    for (const auto& [code, state] :
+         {std::pair(1205U, "HY000"), std::pair(1213U, "40001"), std::pair(1290U, "HY000"),
+          std::pair(1226U, "42000"), std::pair(2013U, "HY000"), std::pair(1927U, "70100")}) {
+        EXPECT_FALSE(mysql_fault(code, state, "").of_rows) << code;
+    }
+}
+
 // The columns behind the id, for rules that are each given as their keys.
 std::string columns_for(const std::vector<std::string>& rules) {
     std::string text =
