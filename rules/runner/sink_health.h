@@ -21,6 +21,7 @@ struct IncomingHealth {
     std::uint64_t taken = 0;
     std::uint64_t dropped = 0;
     std::uint64_t returned = 0;
+    std::uint64_t sessions_lost = 0;
 };
 
 struct SinkHealth {

@@ -142,7 +142,8 @@ causeway_e2e(bridge_sink sinks 90 2 THREADS test_a_ring_of_hubs test_version_3_1
              test_what_the_other_broker_does_not_take test_what_the_hub_does_not_take test_the_names_that_tls_gives
              test_tls_and_a_changed_certificate test_one_of_three_nodes_holds_the_connection
              test_a_second_campus_takes_nothing_in test_another_hub_that_is_full_and_refuses_a_filter
-             test_a_broker_that_falls_silent test_a_broker_with_a_quota
+             test_a_broker_that_falls_silent test_a_broker_with_a_quota test_a_lost_session_is_reported
+             test_maps_that_overlap_bring_each_message_once
              test_a_message_that_travels_for_longer_than_the_keep_alive)
 causeway_e2e(bridge_sink_kills sinks 100 6 SCRIPT bridge_sink test_outgoing_through_kills test_incoming_through_kills)
 causeway_e2e(bridge_backlog heavy 240 8 5000000)

@@ -256,6 +256,40 @@ def test_a_message_that_travels_for_longer_than_the_keep_alive():
         assert [one[1] for one in heard(there, 2)] == payloads
 
 
+def test_maps_that_overlap_bring_each_message_once():
+    covered, crossing = ["down/a/#", "down/#"], ["down/+/b", "down/a/#"]
+    for protocol, filters in ("3.1.1", covered), ("5.0", covered), ("5.0", crossing):
+        with Mosquitto(reserved_port()) as broker, Hub(PROGRAM, [
+                bridge(broker.tcp, protocol=protocol, **{"in": [{"filter": one} for one in filters]}), KEEP]) as hub:
+            await_incoming(hub)
+            there = Client().connect(broker)
+            for payload in "1", "1", "2":
+                there.publish("down/a/b", payload)
+            there.publish("down/a/c", "3")
+            kept = []
+            wait_until("the last", lambda: kept.extend(hub.drain_queue("kept")) or "3" in kept)
+            assert kept == list("1123"), (protocol, filters, kept)
+
+
+def test_a_lost_session_is_reported():
+    with Mosquitto(reserved_port()) as broker, Hub(PROGRAM, [bridge(broker.tcp, **DOWN)]) as hub:
+        await_incoming(hub, state="connected", sessions_lost=0)
+        hub.stop()
+        hub.start()
+        await_incoming(hub, state="connected", sessions_lost=0)
+        broker.kill()
+        broker.start()
+        said = await_incoming(hub, state="connected", sessions_lost=1)
+        assert "session lost" in said["last_error"]["error"], said
+        hub.await_logged("sink up: incoming session lost")
+        hub.stop()
+        broker.kill()
+        broker.start()
+        hub.start()
+        await_incoming(hub, state="connected", sessions_lost=1)
+        assert hub.metrics()['causeway_bridge_sessions_lost_total{sink="up"}'] == 1
+
+
 def test_changed_maps():
     def taking(*names):
         return bridge(broker.tcp, **{"in": [{"filter": f"{name}/#"} for name in names]})

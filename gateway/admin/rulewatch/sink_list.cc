@@ -58,7 +58,8 @@ void put_health(const rules::SinkHealth& health, std::uint64_t wall_ms, Json& si
                                                                        : 0)},
                             {"taken", in->taken},
                             {"dropped", in->dropped},
-                            {"returned", in->returned}};
+                            {"returned", in->returned},
+                            {"sessions_lost", in->sessions_lost}};
     }
     if (!health.last_error.empty()) {
         sink["last_error"] = {{"at_ms", wall_ms - health.last_error_ago_ms},
@@ -82,7 +83,7 @@ void add_incoming(const std::string& node, const Json& part, Json& incoming) {
     if (incoming["state"] == part.value("state", "")) {
         incoming["node"] = incoming["state"] == "idle" ? "" : node;
     }
-    for (const char* key : {"taken", "dropped", "returned"}) {
+    for (const char* key : {"taken", "dropped", "returned", "sessions_lost"}) {
         incoming[key] = incoming.value(key, kNone) + part.value(key, kNone);
     }
 }

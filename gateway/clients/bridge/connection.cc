@@ -267,11 +267,15 @@ void Connection::take_connack(const mqtt::Connack& connack) {
                     remedy_for_login(options_, login_));
     }
     stage_ = Stage::kAccepted;
+    session_present_ = connack.session_present;
     offer_ = version_ != mqtt::Version::k5
                  ? kUnspokenOffer
-                 : Offer{said.receive_maximum, said.receive_maximum, said.maximum_qos,
+                 : Offer{said.receive_maximum,
+                         said.receive_maximum,
+                         said.maximum_qos,
                          said.retain_available,
-                         said.maximum_packet_size.value_or(mqtt::kPacketBytesMax)};
+                         said.maximum_packet_size.value_or(mqtt::kPacketBytesMax),
+                         said.subscription_identifier_available};
     if (const std::uint16_t seconds = said.server_keep_alive_s.value_or(0); seconds != 0) {
         ping_after_ms_ = MonoMs{seconds} * 500;
     }

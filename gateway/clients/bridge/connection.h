@@ -66,6 +66,7 @@ public:
     // The broker has ended it in a way that a message may have caused.
     [[nodiscard]] bool may_blame_message() const { return may_blame_; }
     [[nodiscard]] const Offer& offer() const { return offer_; }
+    [[nodiscard]] bool session_present() const { return session_present_; }
     [[nodiscard]] std::uint64_t pongs() const { return pongs_; }
     // The version and the cipher.
     [[nodiscard]] const std::string& tls() const { return tls_; }
@@ -92,6 +93,7 @@ private:
     std::optional<rules::DeliveryOutcome> end_;
     bool may_blame_ = false;
     bool held_ = false;
+    bool session_present_ = false;
     Offer offer_;
     std::string tls_;
     std::string received_;

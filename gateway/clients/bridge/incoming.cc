@@ -58,6 +58,7 @@ void Incoming::keep_connected(MonoMs now) {
         Listener& listener = *this;
         connection_ =
             std::make_unique<Connection>(parts_.loop, options_.destination, login, listener);
+        subscriptions_.emplace(rules::ways_in(options_.destination.settings));
     }
     if (!connection_) {
         return;
@@ -66,7 +67,8 @@ void Incoming::keep_connected(MonoMs now) {
     connection_->tick();
     if (connection_->end()) {
         report(connection_->end(), now);
-        failures_ = subscriptions_ && now - connected_at_ >= kLastingMs ? 0 : failures_;
+        const bool asked = subscriptions_ && subscriptions_->asked();
+        failures_ = asked && now - connected_at_ >= kLastingMs ? 0 : failures_;
         back_off(now);
         connection_.reset();
         subscriptions_.reset();
@@ -78,14 +80,35 @@ void Incoming::keep_connected(MonoMs now) {
 // It subscribes even if the session is there, which a broker may have restored from an older state.
 void Incoming::keep_subscribed(MonoMs now) {
     if (!subscriptions_) {
-        subscriptions_.emplace(rules::ways_in(options_.destination.settings))
-            .ask(*connection_, former_);
+        return;
+    }
+    if (!subscriptions_->asked()) {
+        note_session(now);
+        subscriptions_->ask(*connection_, connection_->offer(), former_);
         connected_at_ = now;
         retry_at_ = now + options_.retry_initial_ms;
     } else if (now >= retry_at_ && subscriptions_->answered() && subscriptions_->refusal()) {
-        subscriptions_->ask(*connection_, {});
+        subscriptions_->ask(*connection_, connection_->offer(), {});
         back_off(now);
     }
+}
+
+void Incoming::note_session(MonoMs now) {
+    const rules::SinkSettings& settings = options_.destination.settings;
+    IncomingStatus& status = parts_.status;
+    const std::string name = rules::incoming_client_id(settings) + "@" + settings.text("host") +
+                             ":" + settings.text("port");
+    const bool takes_in = !settings.topic_maps("in").empty();
+    const bool had_one = std::exchange(status.session, takes_in ? name : "") == name;
+    if (!takes_in || !had_one || connection_->session_present()) {
+        return;
+    }
+    ++status.sessions_lost;
+    status.last_error =
+        "incoming session lost: the broker no longer had it, so messages of the time without a "
+        "connection may be missing; let the broker keep sessions on disk, and for longer";
+    status.last_error_at = now;
+    parts_.log("sink " + options_.destination.sink + ": " + status.last_error);
 }
 
 void Incoming::back_off(MonoMs now) {
@@ -131,13 +154,15 @@ void Incoming::log_dropped(std::string_view topic, std::string_view why) {
 
 void Incoming::on_packet(const mqtt::Packet& packet) {
     if (const auto* publish = std::get_if<mqtt::Publish>(&packet)) {
-        if (const auto why = intake_.take(*publish, parts_.loop.now_ms()); !why.empty()) {
+        if (subscriptions_ && subscriptions_->is_further_copy(*publish)) {
+            intake_.pass_over(*publish);
+        } else if (const auto why = intake_.take(*publish, parts_.loop.now_ms()); !why.empty()) {
             log_dropped(publish->topic, why);
         }
     } else if (const auto* pubrel = std::get_if<mqtt::Pubrel>(&packet)) {
         connection_->send(mqtt::Pubcomp{.packet_id = pubrel->packet_id});
     } else if (subscriptions_) {
-        subscriptions_->take(packet);
+        subscriptions_->take(packet, *connection_);
     }
     connection_->hold(intake_.full());
 }

@@ -30,6 +30,8 @@ struct IncomingStatus {
     bool wanted = false;     // this node is to hold the connection
     bool connected = false;  // and the broker has answered the subscriptions
     IntakeCounts counts;
+    std::string session;  // names the one that the broker should have; empty: none is known
+    std::uint64_t sessions_lost = 0;
     std::optional<MonoMs> failing_since;
     std::string last_error;
     MonoMs last_error_at = 0;
@@ -66,6 +68,7 @@ private:
 
     void keep_connected(MonoMs now);
     void keep_subscribed(MonoMs now);
+    void note_session(MonoMs now);
     void back_off(MonoMs now);
     // Nothing: all is well.
     void report(const std::optional<rules::DeliveryOutcome>& trouble, MonoMs now);

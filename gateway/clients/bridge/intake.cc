@@ -37,7 +37,7 @@ std::string_view Intake::take(const mqtt::Publish& publish, MonoMs now) {
     const mqtt::UserProperty ours{rules::kPassedBridge, name_};
     if (std::ranges::count(publish.properties.forward.user_properties, ours) != 0) {
         ++counts_.returned;
-        held_.push_back({publish.packet_id, publish.qos});
+        pass_over(publish);
         return {};
     }
     auto to = publish.topic.empty() ? std::nullopt : rules::map_topic(ways_, publish.topic);
@@ -53,7 +53,7 @@ std::string_view Intake::take(const mqtt::Publish& publish, MonoMs now) {
 
 void Intake::drop(const mqtt::Publish& head) {
     ++counts_.dropped;
-    held_.push_back({head.packet_id, head.qos});
+    pass_over(head);
 }
 
 void Intake::hold(const mqtt::Publish& publish, rules::MappedTopic to, MonoMs now) {

@@ -51,6 +51,8 @@ public:
     // Returns why it is dropped, or nothing. It is acknowledged in its turn in either case.
     std::string_view take(const mqtt::Publish& publish, MonoMs now);
     void drop(const mqtt::Publish& head);
+    // Effect: it is only acknowledged, in its turn.
+    void pass_over(const mqtt::Publish& head) { held_.push_back({head.packet_id, head.qos}); }
     // Nothing: its outcome is lost.
     void on_result(std::uint64_t token, std::optional<ResultCode> code, MonoMs now);
     // Effect: acknowledges and submits what it can. `wire` is that on which all of them came, or

@@ -97,7 +97,7 @@ private:
         if (flight_) {
             flight_->take(packet, *connection_);
         } else if (subscriptions_) {
-            subscriptions_->take(packet);
+            subscriptions_->take(packet, *connection_);
         }
     }
 
@@ -179,7 +179,7 @@ private:
 
     rules::TrialStep try_subscriptions(Deadline& deadline) {
         Subscriptions& asked = subscriptions_.emplace(terms_.ways_in);
-        asked.ask(*connection_, {});
+        asked.ask(*connection_, connection_->offer(), {});
         if (!turn_until(deadline, [&] { return asked.answered(); })) {
             return failed_step("subscribe", trouble());
         }

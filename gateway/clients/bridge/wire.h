@@ -15,6 +15,7 @@ struct Offer {
     std::uint8_t qos_max = 2;
     bool retain_available = true;
     std::uint32_t packet_bytes_max = mqtt::kPacketBytesMax;
+    bool subscription_identifiers = false;
 };
 
 class Wire {

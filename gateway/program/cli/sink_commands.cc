@@ -63,6 +63,9 @@ void print_one_sink(const Json& answer) {
         rows.push_back({"incoming", cell(in, "state") + where + ": " + cell(in, "taken") +
                                         " taken, " + cell(in, "dropped") + " dropped, " +
                                         cell(in, "returned") + " returned"});
+        if (in.value("sessions_lost", 0) != 0) {
+            rows.push_back({"sessions lost", cell(in, "sessions_lost")});
+        }
     }
     if (const Json& last = sink.at("last_error"); last.is_object()) {
         rows.push_back({"last error", cell(last, "at_ms") + " on " + cell(last, "node") + ": " +

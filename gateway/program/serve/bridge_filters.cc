@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::size_t kFormerFiltersMax = 256;
 constexpr std::size_t kFiltersFileBytesMax = 16U << 20U;
+constexpr const char* kSessionSuffix = "/session";
 
 std::vector<std::string> remote_filters(std::span<const rules::TopicWay> ways) {
     std::vector<std::string> filters;
@@ -34,7 +35,8 @@ BridgeFilters::BridgeFilters(const std::string& data_dir) : path_(data_dir + kFi
     }
     for (const auto& sink : all.items()) {
         for (const nlohmann::json& filter : sink.value()) {
-            if (filter.is_string() && valid_topic_filter(filter.get<std::string>())) {
+            if (filter.is_string() && (sink.key().ends_with(kSessionSuffix) ||
+                                       valid_topic_filter(filter.get<std::string>()))) {
                 by_sink_[sink.key()].push_back(filter.get<std::string>());
             }
         }
@@ -57,6 +59,17 @@ std::vector<std::string> BridgeFilters::note(const std::string& sink,
 
 void BridgeFilters::settle(const std::string& sink, std::span<const rules::TopicWay> ways) {
     store(sink, remote_filters(ways));
+}
+
+std::string BridgeFilters::session(const std::string& sink) const {
+    const auto found = by_sink_.find(sink + kSessionSuffix);
+    return found == by_sink_.end() || found->second.empty() ? "" : found->second.front();
+}
+
+void BridgeFilters::note_session(const std::string& sink, const std::string& name) {
+    if (session(sink) != name) {
+        store(sink + kSessionSuffix, {name});
+    }
 }
 
 void BridgeFilters::store(const std::string& sink, std::vector<std::string> filters) {

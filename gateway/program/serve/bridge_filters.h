@@ -1,6 +1,9 @@
 // The filters that each bridge's session at the other broker may have, in the file
 // DATA/bridges.json. MQTT has no way to ask for them, and the rules may change while the hub is
 // stopped. Every node keeps the file, since any may hold the connection next. One thread.
+//
+// The file maps a sink's id to its filters. "ID/session" has the name of the session that this node
+// has last seen.
 #pragma once
 
 #include <map>
@@ -23,6 +26,10 @@ public:
     std::vector<std::string> note(const std::string& sink, std::span<const rules::TopicWay> ways);
     // Effect: the sink has only those of `ways`.
     void settle(const std::string& sink, std::span<const rules::TopicWay> ways);
+
+    // Empty: none is known.
+    [[nodiscard]] std::string session(const std::string& sink) const;
+    void note_session(const std::string& sink, const std::string& name);
 
 private:
     void store(const std::string& sink, std::vector<std::string> filters);

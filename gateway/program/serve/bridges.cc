@@ -126,6 +126,9 @@ private:
                 continue;
             }
             One& one = all_[sink];
+            if (one.incoming == nullptr) {
+                one.status.session = filters_.session(sink);
+            }
             one.ways = rules::ways_in(options->destination.settings);
             std::vector<std::string> former = filters_.note(sink, one.ways);
             one.has_former = !former.empty();
@@ -157,6 +160,7 @@ private:
                 one.has_former = false;
                 filters_.settle(sink, one.ways);
             }
+            filters_.note_session(sink, one.status.session);
             if (!one.ways.empty()) {
                 statuses[sink] = one.status;
             }
@@ -234,8 +238,8 @@ void Bridges::add_health(std::vector<rules::SinkHealth>& sinks, MonoMs now) cons
             continue;
         }
         const bridge::IntakeCounts& counts = status.counts;
-        sink->incoming = {status.wanted, status.connected, counts.taken, counts.dropped,
-                          counts.returned};
+        sink->incoming = {status.wanted,  status.connected, counts.taken,
+                          counts.dropped, counts.returned,  status.sessions_lost};
         const auto ago = [now](MonoMs at) { return now - std::min(now, at); };
         const bool newer = sink->last_error.empty() || (status.failing_since && !sink->failing) ||
                            ago(status.last_error_at) < sink->last_error_ago_ms;
@@ -261,8 +265,13 @@ std::string Bridges::metrics() const {
         "# HELP causeway_bridge_messages_total Messages from another broker by what became of "
         "them\n"
         "# TYPE causeway_bridge_messages_total counter\n";
+    std::string lost =
+        "# HELP causeway_bridge_sessions_lost_total The other broker no longer had the session\n"
+        "# TYPE causeway_bridge_sessions_lost_total counter\n";
     for (const auto& [id, status] : worker_ ? worker_->statuses() : BridgeStatuses()) {
         const std::string label = "{sink=\"" + id + "\"";
+        absl::StrAppend(&lost, "causeway_bridge_sessions_lost_total", label, "} ",
+                        status.sessions_lost, "\n");
         absl::StrAppend(&connected, "causeway_bridge_connected", label,
                         status.connected ? "} 1\n" : "} 0\n");
         absl::StrAppend(&failing, "causeway_bridge_failing", label,
@@ -274,7 +283,7 @@ std::string Bridges::metrics() const {
                             outcome, "\"} ", count, "\n");
         }
     }
-    return connected + failing + messages;
+    return connected + failing + messages + lost;
 }
 
 void Bridges::start() {

@@ -10,6 +10,7 @@
 #include "gateway/clients/bridge/discard_watch.h"
 #include "gateway/clients/bridge/flight.h"
 #include "gateway/clients/bridge/intake.h"
+#include "gateway/clients/bridge/subscriptions.h"
 #include "gateway/clients/mqtt/encode.h"
 
 namespace causeway::bridge {
@@ -27,6 +28,11 @@ public:
             lines_.push_back(std::string(publish->payload) + "@" + std::to_string(publish->qos));
         } else if (const auto* puback = std::get_if<mqtt::Puback>(&packet)) {
             lines_.push_back("PUBACK " + std::to_string(puback->packet_id));
+        } else if (const auto* wanted = std::get_if<mqtt::Subscribe>(&packet)) {
+            identifiers.push_back(wanted->properties.subscription_identifier.value_or(0));
+            lines_.push_back("+" + std::string(wanted->subscriptions[0].filter));
+        } else if (const auto* unwanted = std::get_if<mqtt::Unsubscribe>(&packet)) {
+            lines_.push_back("-" + std::string(unwanted->filters[0]));
         } else {
             lines_.emplace_back(mqtt::name(mqtt::type_of(packet)));
         }
@@ -37,6 +43,7 @@ public:
     }
     Lines sent() { return std::exchange(lines_, {}); }
 
+    std::vector<std::uint32_t> identifiers;
     std::uint16_t last_id = 0;
     std::uint32_t expiry_s = 0;
     std::uint64_t pings = 0;
@@ -44,6 +51,48 @@ public:
 private:
     Lines lines_;
 };
+
+TEST(Subscribing, ACoveredFilterIsUsedOnlyWhileItsCoverIsRefused) {
+    NotingWire wire;
+    Subscriptions subscriptions(std::vector<rules::TopicWay>{
+        {"", "a/b", "", "a/b"}, {"", "a/+", "", "a/+"}, {"", "a/#", "", "a/#"}});
+    const auto answer = [&](std::uint16_t packet_id, ReasonCode code) {
+        mqtt::Suback suback{.packet_id = packet_id};
+        suback.reason_codes.push_back(code);
+        subscriptions.take(suback, wire);
+        return wire.sent();
+    };
+    subscriptions.ask(wire, {}, {});
+    EXPECT_EQ(wire.sent(), Lines{"+a/#"});
+    EXPECT_EQ(answer(3, ReasonCode::kNotAuthorized), (Lines{"+a/b", "+a/+"}));
+    answer(1, ReasonCode{});
+    answer(2, ReasonCode::kNotAuthorized);
+    EXPECT_TRUE(subscriptions.answered() && subscriptions.refusal());
+    subscriptions.ask(wire, {}, {});
+    EXPECT_EQ(answer(3, ReasonCode{}), (Lines{"+a/#", "-a/b", "-a/+"}));
+    EXPECT_FALSE(subscriptions.refusal());
+}
+
+TEST(Subscribing, OnlyTheCopyForAnotherSubscriptionIsPassedOver) {
+    NotingWire wire;
+    Subscriptions subscriptions(std::vector<rules::TopicWay>{
+        {"", "a/+", "", "a/+"}, {"", "+/b", "", "+/b"}, {"", "c/d", "", "c/d"}});
+    subscriptions.ask(wire, {.subscription_identifiers = true}, {});
+    const std::uint32_t first = wire.identifiers.at(0);
+    const std::uint32_t second = wire.identifiers.at(1);
+    EXPECT_EQ(wire.identifiers.at(2), 0U);
+    const auto further = [&](std::string_view payload, std::uint32_t identifier, std::uint8_t qos) {
+        mqtt::Publish publish{.topic = "a/b", .qos = qos, .payload = payload};
+        publish.properties.subscription_identifiers.push_back(identifier);
+        return subscriptions.is_further_copy(publish);
+    };
+    EXPECT_FALSE(further("x", first, 1));
+    EXPECT_TRUE(further("x", second, 1));
+    EXPECT_FALSE(further("x", second, 1)) << "an equal message of its own";
+    EXPECT_FALSE(further("y", first, 0));
+    EXPECT_FALSE(further("y", second, 1)) << "the first copy was not durable";
+    EXPECT_FALSE(further("y", 1, 1)) << "by a filter that is gone";
+}
 
 class Sending : public testing::Test {
 protected:
