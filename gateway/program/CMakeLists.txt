@@ -26,6 +26,7 @@ add_library(gateway_program STATIC
   cli/stream_call.cc cli/stream_commands.cc cli/stream_records.cc cli/fleet_call.cc cli/fleet_commands.cc
   cli/rules_commands.cc cli/rules_offline.cc cli/stream_history.cc cli/serve_command.cc cli/standard_output.cc cli/terminal.cc
   cli/token_commands.cc cli/completion_names.cc cli/rules_try_command.cc cli/shell_line.cc cli/sink_commands.cc cli/sink_schema.cc cli/sink_trial.cc cli/table.cc
+  cli/sink_warnings.cc
   cli/migrate_commands.cc cli/retained_copy.cc cli/source_broker.cc
   cli/growth_commands.cc cli/recover_commands.cc cli/refill_command.cc cli/rules_canary.cc cli/rules_state_commands.cc
   cli/rule_files.cc cli/rules_convert_command.cc cli/rules_replay_command.cc cli/saved_lists.cc cli/trace_commands.cc cli/trace_tree.cc cli/upgrade_commands.cc cli/upgrade_plan.cc)

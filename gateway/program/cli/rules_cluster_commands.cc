@@ -23,6 +23,7 @@
 #include "gateway/program/cli/http_client.h"
 #include "gateway/program/cli/rule_files.h"
 #include "gateway/program/cli/rules_canary.h"
+#include "gateway/program/cli/sink_warnings.h"
 #include "gateway/program/cli/table.h"
 #include "gateway/program/config/rules_directory.h"
 
@@ -79,6 +80,7 @@ int wait_for(const RulesClusterArguments& arguments, std::uint64_t version) {
         if (behind.empty()) {
             std::cout << "rules version " << version << " is active on " << (*rules)["nodes"].size()
                       << " node(s)\n";
+            warn_of_unmade_sinks(arguments.api);
             return 0;
         }
         if (std::chrono::steady_clock::now() >= end) {
@@ -135,6 +137,7 @@ int apply(const RulesClusterArguments& arguments) {
         for (const rules::Diagnostic& warning : (*set)->warnings()) {
             std::cerr << "warning: " << rules::to_string(warning, *sources) << "\n";
         }
+        warn_of_backlogs(arguments.api, **set);
     } else if (!std::all_of(sources->begin(), sources->end(), is_text)) {
         // The hub decides what it takes, but this cannot be sent.
         for (const rules::Diagnostic& fault : set.error()) {
@@ -155,7 +158,25 @@ int apply(const RulesClusterArguments& arguments) {
     return send(arguments, "/v1/rules", body, true);
 }
 
+// Null: the hub does not show its files, or this program cannot read them.
+std::shared_ptr<const rules::RuleSet> stored_version(const RulesClusterArguments& arguments) {
+    const Json rules = Json::parse(fetch(arguments.api, "/v1/rules").value_or(""), nullptr, false);
+    for (const Json& version : rules.is_object() ? rules.value("versions", Json()) : Json()) {
+        if (version.value("version", std::uint64_t{0}) == arguments.version) {
+            std::vector<rules::SourceFile> sources;
+            for (const Json& file : version.value("files", Json())) {
+                sources.push_back({file.value("name", ""), file.value("text", "")});
+            }
+            return rules::RuleSet::compile(sources).value_or(nullptr);
+        }
+    }
+    return nullptr;
+}
+
 int activate(const RulesClusterArguments& arguments) {
+    if (const auto set = stored_version(arguments)) {
+        warn_of_backlogs(arguments.api, *set);
+    }
     return send(arguments, "/v1/rules/activate", Json{{"version", arguments.version}}, false);
 }
 
