@@ -1,6 +1,7 @@
 #include "core/io/descriptors.h"
 
 #include <fcntl.h>
+#include <sys/eventfd.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -9,6 +10,7 @@
 #include <atomic>
 #include <filesystem>
 #include <limits>
+#include <vector>
 
 namespace causeway::io {
 namespace {
@@ -21,7 +23,9 @@ struct DescriptorPlan {
         int end = 0;
     };
     int shared_end = kNoDescriptorLimit;
+    int spare_end = kNoDescriptorLimit;
     std::array<Band, 4> bands{};  // by SocketUse
+    std::atomic<int> kept_from_clients = 0;
     std::atomic<std::uint64_t> refused = 0;
 };
 
@@ -47,16 +51,37 @@ int raise_descriptor_limit() {
 void reserve_descriptors(int limit, const DescriptorReserve& reserve) {
     DescriptorPlan& plan = descriptor_plan();
     plan.shared_end = limit - reserve.total();
+    plan.spare_end = plan.shared_end + reserve.files / 2;
     const int links = plan.shared_end + reserve.files;
     const int api = links + reserve.links;
     const int requests = api + reserve.api;
     plan.bands = {{{}, {links, api}, {api, requests}, {requests, limit}}};
 }
 
+void keep_from_clients(int count) { descriptor_plan().kept_from_clients = count; }
+int kept_from_clients() { return descriptor_plan().kept_from_clients; }
+
+bool has_spare_descriptors(std::size_t count) {
+    std::vector<int> opened;
+    bool spare = true;
+    while (spare && opened.size() < count) {
+        const int one = ::eventfd(0, EFD_CLOEXEC);
+        if (one >= 0) {
+            opened.push_back(one);
+        }
+        spare = one >= 0 && one < descriptor_plan().spare_end;
+    }
+    for (const int one : opened) {
+        ::close(one);
+    }
+    return spare;
+}
+
 int place_socket(int socket, SocketUse use) {
     DescriptorPlan& plan = descriptor_plan();
     const auto [begin, end] = plan.bands.at(static_cast<std::size_t>(use));
-    if (socket < plan.shared_end || (socket >= begin && socket < end)) {
+    const int kept = use == SocketUse::kClient ? kept_from_clients() : 0;
+    if (socket < plan.shared_end - kept || (socket >= begin && socket < end)) {
         return socket;
     }
     const int moved = begin < end ? ::fcntl(socket, F_DUPFD_CLOEXEC, begin) : -1;

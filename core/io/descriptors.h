@@ -38,8 +38,15 @@ int raise_descriptor_limit();
 // call, nothing is kept.
 void reserve_descriptors(int limit, const DescriptorReserve& reserve);
 
+// Effect: clients get none of the `count` numbers below shared_end from now on. They are for sinks,
+// which cannot move their descriptors. Any thread may call this and what follows.
+void keep_from_clients(int count);
+[[nodiscard]] int kept_from_clients();
+// Whether `count` more descriptors could be opened, and leave half of the band of files free.
+[[nodiscard]] bool has_spare_descriptors(std::size_t count);
+
 // Returns `socket` if it may stay where it is, a duplicate of it in the band of its use, or -1 if
-// it is refused. `socket` stays open in any case. Any thread may call this and what follows.
+// it is refused. `socket` stays open in any case.
 [[nodiscard]] int place_socket(int socket, SocketUse use);
 // Returns how many sockets were refused since the start.
 [[nodiscard]] std::uint64_t sockets_refused();

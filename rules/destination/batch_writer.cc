@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/base/one_line.h"
+#include "core/io/descriptors.h"
 #include "core/io/thread_name.h"
 #include "rules/sink/http_secrets.h"
 
@@ -29,6 +30,14 @@ MonoMs ms_at(std::chrono::steady_clock::time_point time) {
 
 // Servers answer in several lines, and name tables and values in any script.
 std::string plain_reason(std::string_view text) { return first_words(text, kReasonBytesMax); }
+
+// Null: clients hold the descriptors, as when they came before the sink. It would take those of the
+// store.
+std::unique_ptr<Destination> make_if_room(MakeDestination make, const DestinationOptions& options) {
+    static std::mutex one_at_a_time;
+    const std::lock_guard lock(one_at_a_time);
+    return io::has_spare_descriptors(options.files_max) ? make(options) : nullptr;
+}
 
 }  // namespace
 
@@ -158,7 +167,12 @@ std::vector<DeliveryOutcome> BatchWriter::write(const std::vector<Waiting>& batc
         }
     }
     if (destination_ == nullptr) {
-        destination_ = make_(options_);
+        destination_ = make_if_room(make_, options_);
+    }
+    if (destination_ == nullptr) {
+        return {batch.size(),
+                to_retry("files: clients hold all the open files that this node may have",
+                         "raise that limit (ulimit -n, or LimitNOFILE of the service)")};
     }
     std::vector<DeliveryOutcome> outcomes;
     if (Deadline deadline(options_.timeout_ms, stop_); !records.empty()) {

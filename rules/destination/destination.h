@@ -3,6 +3,7 @@
 // order, retrying, dead letters and hiding secrets are done for it. Source: docs/sinks.md.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -42,6 +43,7 @@ struct DestinationOptions {
     std::uint32_t wait_ms = 0;
     bool has_dead_letter = false;   // else what is refused is lost
     std::uint32_t node_number = 1;  // in the cluster
+    std::size_t files_max = 0;      // that a connection has open
 
     friend bool operator==(const DestinationOptions&, const DestinationOptions&) = default;
 };

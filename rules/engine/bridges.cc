@@ -158,17 +158,6 @@ std::optional<Rule> read_bridge(const FileReader& file, const JsonNode& object,
     return forwarding_rule(sink, std::move(ways), file.at(object.find("out")->offset));
 }
 
-void make_room_to_forward(std::size_t payload_bytes, std::size_t& bytes_left,
-                          std::initializer_list<std::size_t*> reserves) {
-    std::size_t wanted = payload_bytes > bytes_left / 2 ? payload_bytes : 0;
-    for (std::size_t* reserve : reserves) {
-        const std::size_t moved = std::min(wanted, *reserve);
-        *reserve -= moved;
-        wanted -= moved;
-        bytes_left += moved;
-    }
-}
-
 bool has_passed_bridge(const Action& action, const MessageView& message) {
     return action.kind == ActionKind::kMqtt &&
            std::ranges::any_of(message.user_properties, [&](const UserProperty& one) {

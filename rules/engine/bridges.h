@@ -2,8 +2,6 @@
 // `out` maps, and the deliveries of the action `mqtt`. Internal to rules/engine.
 #pragma once
 
-#include <cstddef>
-#include <initializer_list>
 #include <optional>
 #include <span>
 
@@ -23,10 +21,5 @@ namespace causeway::rules {
 // Effect: checks what the templates have made, and adds what goes on with the message.
 [[nodiscard]] std::optional<RenderError> make_bridged(const Action& action,
                                                       const MessageView& message, Output& made);
-
-// Effect: a large payload that is to be forwarded gets its room from the `reserves` of its message,
-// so that their sum with `bytes_left`, for which the log has room, stays the same.
-void make_room_to_forward(std::size_t payload_bytes, std::size_t& bytes_left,
-                          std::initializer_list<std::size_t*> reserves);
 
 }  // namespace causeway::rules

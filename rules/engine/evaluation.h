@@ -9,6 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "rules/engine/recent_failures.h"
+
 namespace causeway::rules {
 
 // Those from kHttp on are deliveries to a sink of that type. Those from kPostgres on go to a
@@ -112,7 +114,7 @@ struct RuleCounters {
     std::uint64_t matched = 0;         // a message on one of its sources
     std::uint64_t passed = 0;          // WHERE was true and something was made
     std::uint64_t no_result = 0;       // WHERE was not true, or FOREACH made nothing
-    std::uint64_t failed = 0;          // the SQL failed
+    std::uint64_t failed = 0;          // the SQL failed, be it for one element of FOREACH
     std::uint64_t cut = 0;             // it had made this message before: a loop
     std::uint64_t suspended = 0;       // not run, because it kept going over its budget
     std::uint64_t remembered = 0;      // the run ended with an observation
@@ -125,8 +127,10 @@ struct RuleCounters {
     std::vector<ActionCounters> actions;
     std::vector<ActionCounters> error_actions;
     // Evaluations in a row that went over the rule's own budget. At EvalLimits::suspend_after the
-    // rule is suspended for as long as these counters are used.
+    // rule is suspended. It stays below that while few clients are behind them.
     std::uint32_t over_budget_in_row = 0;
+    std::uint64_t over_budget_clients = 0;  // a bit for the hash of each
+    RecentFailures lately;                  // of the messages that WHERE let through
 };
 
 inline constexpr std::string_view kNumberAsText =

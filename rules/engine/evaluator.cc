@@ -1,23 +1,21 @@
 #include "rules/engine/evaluator.h"
 
 #include <algorithm>
-#include <charconv>
+#include <bit>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "core/base/check.h"
-#include "core/message/own_topic.h"
-#include "core/message/topic.h"
-#include "core/streaming/mqtt_record.h"
+#include "core/base/hash.h"
 #include "rules/engine/bridges.h"
 #include "rules/engine/codecs/births.h"
 #include "rules/engine/definitions.h"
 #include "rules/engine/machine.h"
 #include "rules/engine/memory/kept_message.h"
 #include "rules/engine/memory/observer.h"
+#include "rules/engine/outputs.h"
 #include "rules/engine/rule.h"
-#include "rules/engine/shadow_update.h"
 #include "rules/engine/witness.h"
 
 namespace causeway::rules {
@@ -25,48 +23,13 @@ namespace {
 
 // Of one rule and message that are listed; all are counted.
 constexpr std::size_t kFailuresMax = 32;
-
-std::size_t size_of(const Output& output) {
-    std::size_t size = output.target.size() + output.key.size() + output.body.size() +
-                       output.path.size() + output.forwarded.size() + 8 * output.trail.size();
-    for (const Property& property : output.properties) {
-        size += property.name.size() + property.value.size();
-    }
-    for (const std::string& tag : output.tags) {
-        size += tag.size();
-    }
-    return size;
-}
+// It takes about so many clients to suspend a rule, so that a few odd ones harm no others.
+constexpr int kSuspendingClientsMin = 8;
+// A suspended rule runs for one message of so many, and goes on if that fits its budget.
+constexpr std::uint64_t kTriedOneIn = 100;
 
 bool contains(std::span<const std::uint64_t> trail, std::uint64_t rule) {
     return std::find(trail.begin(), trail.end(), rule) != trail.end();
-}
-
-// A record keeps the properties of its message, but the content type only with the same payload.
-std::optional<RenderError> make_record(const Machine& machine, Output& made) {
-    if (machine.context().level < kLevelOfStreaming) {
-        return RenderError{FailReason::kType,
-                           "a stream can be used once the upgrade to version 1.7 is finished: "
-                           "`causeway cluster upgrade finish`"};
-    }
-    using enum streaming::MqttProperty;
-    const MessageView& message = machine.message();
-    if (made.key.empty() && message.topic.empty()) {
-        made.key = message.clientid;
-    }
-    if (message.content_type && made.body == message.payload) {
-        append_property(kContentType, *message.content_type, made.forwarded);
-    }
-    if (message.response_topic) {
-        append_property(kResponseTopic, *message.response_topic, made.forwarded);
-    }
-    if (message.correlation_data) {
-        append_property(kCorrelationData, *message.correlation_data, made.forwarded);
-    }
-    for (const UserProperty& property : message.user_properties) {
-        streaming::append_user_property(property.name, property.value, made.forwarded);
-    }
-    return std::nullopt;
 }
 
 }  // namespace
@@ -88,14 +51,16 @@ struct Evaluator::Impl {
           machine({given.steps_per_rule, given.steps, given.scratch_bytes,
                    given.payload_bytes_as_json, given.payload_depth}) {}
 
-    void begin(const RuleSet& rules, const EvalContext& given, std::span<RuleCounters> counts,
-               Evaluation& evaluation);
+    void begin(const RuleSet& rules, const MessageView& message, const EvalContext& given,
+               std::span<RuleCounters> counts, Evaluation& evaluation);
     void follow_republishes(const MessageView& first, std::uint64_t at_ms);
     void message(const MessageView& message);
     void witnessed_rule(std::uint32_t index, const MessageView& message,
                         const keyed::Recall* recall);
     // Result: the run has ended with an observation. Else `values` has what the rule made.
-    bool run_sql(const Rule& rule, const keyed::Recall* recall);
+    bool run_sql(std::uint32_t index, const keyed::Recall* recall);
+    // Effect: lists the machine's failure, with `where` before its words.
+    void fail_sql(std::uint32_t index, const std::string& where);
     // Effect: `observation` joins the evaluation. False: there is no room for it.
     bool remember();
     [[nodiscard]] std::optional<SparkplugTopic> sparkplug(const MessageView& message) const;
@@ -104,11 +69,9 @@ struct Evaluator::Impl {
     bool ask_for_birth(const Rule& rule, const MessageView& message);
     void tell_failures(const MessageView& message);
     void rule(std::uint32_t index, const MessageView& message, const keyed::Recall* recall);
+    void run_rule(std::uint32_t index, const MessageView& message, const keyed::Recall* recall);
+    void note_spending(RuleCounters& count, const MessageView& message) const;
     void run_actions(std::uint32_t index, const MessageView& message, const Value& output);
-    std::optional<RenderError> make(const Action& action, const RenderContext& context,
-                                    Output& out);
-    std::optional<RenderError> make_republish(const Action& action, const RenderContext& context,
-                                              Output& out);
     void emit(const Action& action, Output&& output, const MessageView& message);
     void fail(std::uint32_t index, const RenderError& error, std::string action,
               std::string resource, std::uint32_t at);
@@ -128,9 +91,7 @@ struct Evaluator::Impl {
     const EvalContext* context = nullptr;
     std::span<RuleCounters> counters;
     Evaluation* out = nullptr;
-    std::size_t bytes_left = 0;
-    std::size_t error_bytes_left = 0;
-    std::size_t kept_bytes_left = 0;
+    OutputBudget budget;
     std::size_t first_failure = 0;     // of the rule that runs
     std::size_t message_failures = 0;  // of the message that is evaluated: the first
 };
@@ -141,7 +102,7 @@ Evaluator::~Evaluator() = default;
 void Evaluator::evaluate(const RuleSet& rules, const MessageView& message,
                          const EvalContext& context, std::span<RuleCounters> counters,
                          Evaluation& out) {
-    impl_->begin(rules, context, counters, out);
+    impl_->begin(rules, message, context, counters, out);
     impl_->message(message);
     impl_->follow_republishes(message, message.timestamp_ms);
 }
@@ -152,27 +113,26 @@ void Evaluator::recall(const RuleSet& rules, const Recalled& recalled, const Eva
     if (recalled.recall.name.rule == kBirthsId) {
         message.birth = recalled.recall.results.at(0).summary.last;
     }
-    impl_->begin(rules, context, counters, out);
+    impl_->begin(rules, message, context, counters, out);
     impl_->machine.begin_message(message, context);
     impl_->witnessed_rule(recalled.rule, message, &recalled.recall);
     impl_->tell_failures(message);
     impl_->follow_republishes(message, recalled.recall.at);
 }
 
-void Evaluator::Impl::begin(const RuleSet& rules, const EvalContext& given,
-                            std::span<RuleCounters> counts, Evaluation& evaluation) {
+void Evaluator::Impl::begin(const RuleSet& rules, const MessageView& message,
+                            const EvalContext& given, std::span<RuleCounters> counts,
+                            Evaluation& evaluation) {
     CW_CHECK(counts.size() == rules.rules().size());
     evaluation.clear();
     set = &rules.impl();
     context = &given;
     counters = counts;
     out = &evaluation;
-    bytes_left = limits.output_bytes;
-    error_bytes_left = 2 * limits.output_bytes;
-    kept_bytes_left = 2 * limits.output_bytes;
+    budget.begin(limits, message);
     pending.clear();
     message_failures = 0;
-    machine.refill_steps();
+    machine.refill_steps(message.payload.size());
 }
 
 void Evaluator::Impl::follow_republishes(const MessageView& first, std::uint64_t at_ms) {
@@ -268,7 +228,17 @@ void Evaluator::Impl::tell_failures(const MessageView& message) {
     message_failures = out->failures.size();
 }
 
-bool Evaluator::Impl::run_sql(const Rule& rule, const keyed::Recall* recall) {
+void Evaluator::Impl::fail_sql(std::uint32_t index, const std::string& where) {
+    if (out->failures.size() - first_failure < kFailuresMax) {
+        const std::string at =
+            " (at byte " + std::to_string(machine.error_offset()) + " of the SQL)";
+        fail(index, {machine.reason(), where + machine.error() + at}, "sql", {},
+             machine.error_offset());
+    }
+}
+
+bool Evaluator::Impl::run_sql(std::uint32_t index, const keyed::Recall* recall) {
+    const Rule& rule = set->rules[index];
     machine.begin_rule(rule.program);
     values.clear();
     Observed observed = Observed::kNothing;
@@ -280,7 +250,9 @@ bool Evaluator::Impl::run_sql(const Rule& rule, const keyed::Recall* recall) {
         observed = observe_recall(machine, rule, *recall, observation);
     }
     if (observed == Observed::kFires) {
-        machine.outputs(limits.outputs, values);
+        machine.outputs(budget.results_max(), values, [&](std::size_t element) {
+            fail_sql(index, "element " + std::to_string(element + 1) + ": ");
+        });
     }
     if (observed != Observed::kObservation) {
         return false;
@@ -294,11 +266,11 @@ bool Evaluator::Impl::run_sql(const Rule& rule, const keyed::Recall* recall) {
 bool Evaluator::Impl::remember() {
     Remembered remembered{observation.key, {}};
     encode(observation, remembered.observation);
-    if (remembered.observation.size() > kept_bytes_left ||
+    if (remembered.observation.size() > budget.room(OutputBudget::kKept) ||
         out->remembered.size() >= limits.outputs) {
         return false;
     }
-    kept_bytes_left -= remembered.observation.size();
+    budget.take(OutputBudget::kKept, remembered.observation.size());
     out->remembered.push_back(std::move(remembered));
     return true;
 }
@@ -316,12 +288,13 @@ void Evaluator::Impl::remember_birth(const MessageView& message) {
         return;
     }
     // An entry of the log has room for one such addition.
-    const std::size_t room = kept_bytes_left + (message.hops == 0 ? limits.output_bytes : 0);
+    const std::size_t own = budget.own_room(OutputBudget::kKept);
+    const std::size_t room = own + (message.hops == 0 ? limits.output_bytes : 0);
     observation = birth_observation(std::move(topic->key), message.payload, room);
     observation.at = message.timestamp_ms;
     Remembered& remembered = out->remembered.emplace_back(Remembered{observation.key, {}});
     encode(observation, remembered.observation);
-    kept_bytes_left -= std::min(kept_bytes_left, remembered.observation.size());
+    budget.take(OutputBudget::kKept, std::min(own, remembered.observation.size()));
 }
 
 // Also a message that lacks nothing waits, or it would overtake those that do.
@@ -343,52 +316,80 @@ bool Evaluator::Impl::ask_for_birth(const Rule& rule, const MessageView& message
 
 void Evaluator::Impl::rule(std::uint32_t index, const MessageView& message,
                            const keyed::Recall* recall) {
-    const Rule& rule = set->rules[index];
     RuleCounters& count = counters[index];
     ++(recall == nullptr ? count.matched : count.recalled);
-    if (limits.suspend_after != 0 && count.over_budget_in_row >= limits.suspend_after) {
-        ++count.suspended;
-        return;
-    }
-    if (contains(message.trail, rule.id_hash)) {
+    if (contains(message.trail, set->rules[index].id_hash)) {
         ++count.cut;
         ++out->loops_cut;
         return;
     }
     first_failure = out->failures.size();
-    if (recall == nullptr && ask_for_birth(rule, message)) {
+    const std::uint64_t passed = count.passed;
+    // One that has asked for its birth was chosen to be tried then.
+    const bool tried = (count.matched + count.recalled) % kTriedOneIn == 0 ||
+                       (recall != nullptr && recall->name.rule == kBirthsId);
+    if (limits.suspend_after != 0 && count.over_budget_in_row >= limits.suspend_after && !tried) {
+        ++count.suspended;
+        fail(index, {FailReason::kBudget, "it is suspended, because it kept going over its budget"},
+             "sql", {}, 0);
+    } else {
+        run_rule(index, message, recall);
+    }
+    if (out->failures.size() > first_failure) {
+        if (out->failures[first_failure].reason != FailReason::kLate) {
+            count.lately.note_failure(context->now_ms);
+        }
+        run_error_actions(index, message);
+    } else if (count.passed != passed) {
+        count.lately.note_success();
+    }
+}
+
+void Evaluator::Impl::run_rule(std::uint32_t index, const MessageView& message,
+                               const keyed::Recall* recall) {
+    RuleCounters& count = counters[index];
+    if (recall == nullptr && ask_for_birth(set->rules[index], message)) {
         ++count.remembered;
         return;
     }
     const bool first_run = recall == nullptr || recall->name.rule == kBirthsId;
-    const bool remembered = run_sql(rule, first_run ? nullptr : recall);
+    const bool remembered = run_sql(index, first_run ? nullptr : recall);
     count.not_json += machine.saw_no_json() && first_run ? 1 : 0;
     count.unborn += machine.saw_unborn_metric() && first_run ? 1 : 0;
     count.number_as_text += machine.saw_number_as_text() ? 1 : 0;
-    if (!machine.over_own_budget()) {
-        count.over_budget_in_row = 0;
-    } else if (count.over_budget_in_row < limits.suspend_after) {
-        ++count.over_budget_in_row;
-    }
+    note_spending(count, message);
     if (machine.failed()) {
+        out->failures.resize(first_failure);  // Those of single elements would hide it.
+        fail_sql(index, {});
+    }
+    if (out->failures.size() > first_failure) {
         ++count.failed;
-        ++count.failed_by_reason[static_cast<std::size_t>(machine.reason())];
-        const std::string at =
-            " (at byte " + std::to_string(machine.error_offset()) + " of the SQL)";
-        fail(index, {machine.reason(), machine.error() + at}, "sql", {}, machine.error_offset());
+        ++count.failed_by_reason[static_cast<std::size_t>(out->failures[first_failure].reason)];
     } else if (remembered) {
         ++count.remembered;
-    } else if (values.empty()) {
-        ++count.no_result;
+        count.lately.note_success();
     } else {
-        ++count.passed;
+        ++(values.empty() ? count.no_result : count.passed);
+    }
+    if (!machine.failed()) {
         count.outputs += values.size();
         for (const Value& value : values) {
             run_actions(index, message, value);
         }
     }
-    if (out->failures.size() > first_failure) {
-        run_error_actions(index, message);
+}
+
+void Evaluator::Impl::note_spending(RuleCounters& count, const MessageView& message) const {
+    if (!machine.over_own_budget()) {
+        count.over_budget_in_row = 0;
+        count.over_budget_clients = 0;
+        return;
+    }
+    const std::string_view client = message.clientid.empty() ? message.topic : message.clientid;
+    count.over_budget_clients |= std::uint64_t{1} << (hash64(client) % 64);
+    const bool many = std::popcount(count.over_budget_clients) >= kSuspendingClientsMin;
+    if (count.over_budget_in_row + (many ? 0 : 1) < limits.suspend_after) {
+        ++count.over_budget_in_row;
     }
 }
 
@@ -401,6 +402,12 @@ bool Evaluator::Impl::is_cut(const Action& action, const MessageView& message) {
 void Evaluator::Impl::run_actions(std::uint32_t index, const MessageView& message,
                                   const Value& output) {
     const Rule& rule = set->rules[index];
+    const auto part = values.size() > limits.outputs ? OutputBudget::kMany : OutputBudget::kOutputs;
+    if (part == OutputBudget::kMany) {
+        constexpr std::size_t kEnvelopeBytes = 16U << 10U;  // beside the payload in base64
+        budget.keep_for_errors(
+            rule.error_actions.empty() ? 0 : message.payload.size() / 3 * 4 + kEnvelopeBytes);
+    }
     for (std::uint32_t i = 0; i < rule.actions.size(); ++i) {
         const Action& action = rule.actions[i];
         ActionCounters& count = counters[index].actions[i];
@@ -410,114 +417,23 @@ void Evaluator::Impl::run_actions(std::uint32_t index, const MessageView& messag
             continue;
         }
         if (rule.implied) {
-            make_room_to_forward(message.payload.size(), bytes_left,
-                                 {&error_bytes_left, &kept_bytes_left});
+            budget.make_room_to_forward(message.payload.size());
         }
         Output made;
-        made.kind = action.kind;
         made.rule = index;
         made.action = i;
-        auto error =
-            make(action, {machine, output, rule.id, bytes_left, action.missing_is_error}, made);
-        const std::size_t size = size_of(made);
-        if (!error && (size > bytes_left || out->outputs.size() >= limits.outputs)) {
-            error = RenderError{FailReason::kBudget, "the message makes too much output"};
-        }
-        if (error) {
+        const std::size_t room = budget.room(part);
+        if (const auto error =
+                make_output(action, {machine, output, rule.id, room, action.missing_is_error},
+                            budget, part, made)) {
             ++count.failed;
             fail(index, *error, std::string(name(action.kind)), action.target, i);
             machine.forget_failure();
             continue;
         }
-        bytes_left -= size;
         ++count.sent;
         emit(action, std::move(made), message);
     }
-}
-
-std::optional<RenderError> Evaluator::Impl::make(const Action& action,
-                                                 const RenderContext& render_context,
-                                                 Output& made) {
-    made.method = action.method;
-    made.delay_s = action.delay_s;
-    if (action.kind == ActionKind::kRepublish) {
-        if (auto error = make_republish(action, render_context, made)) {
-            return error;
-        }
-    } else if (action.kind != ActionKind::kShadow) {
-        made.target = action.target;
-    } else if (auto error = render(action.topic, render_context, made.target)) {
-        return error;
-    }
-    if (auto error = render(action.key, render_context, made.key)) {
-        return error;
-    }
-    for (const Template& tag : action.tags) {
-        if (auto error = render(tag, render_context, made.tags.emplace_back())) {
-            return error;
-        }
-    }
-    if (auto error = render(action.path, render_context, made.path)) {
-        return error;
-    }
-    for (const auto& [property, text] : action.properties) {
-        made.properties.push_back({property, {}});
-        if (auto error = render(text, render_context, made.properties.back().value)) {
-            return error;
-        }
-        const std::string& value = made.properties.back().value;
-        if (action.kind == ActionKind::kRepublish &&
-            (value.size() > 65'535 || !valid_utf8(value))) {
-            return RenderError{FailReason::kTemplate,
-                               "the user property '" + property + "' is no MQTT string"};
-        }
-        if (action.kind >= ActionKind::kPostgres && (value.size() > 65'535 || !valid_utf8(value))) {
-            return RenderError{FailReason::kTemplate,
-                               "'" + text.source +
-                                   "' made a text that has NUL, is not UTF-8, or "
-                                   "has more than 65,535 bytes"};
-        }
-    }
-    if (auto error = render(action.body, render_context, made.body)) {
-        return error;
-    }
-    if (action.kind == ActionKind::kShadow) {
-        return make_shadow_update(action, context->level, made);
-    }
-    if (action.kind == ActionKind::kMqtt) {
-        return make_bridged(action, machine.message(), made);
-    }
-    return action.kind == ActionKind::kStream ? make_record(machine, made) : std::nullopt;
-}
-
-std::optional<RenderError> Evaluator::Impl::make_republish(const Action& action,
-                                                           const RenderContext& render_context,
-                                                           Output& made) {
-    if (auto error = render(action.topic, render_context, made.target)) {
-        return error;
-    }
-    if (!valid_topic_name(made.target)) {
-        return RenderError{FailReason::kTemplate, "'" + action.target + "' made no topic name"};
-    }
-    if (is_own_topic(made.target) || (context->features_of != nullptr &&
-                                      shadow::is_reserved(made.target, *context->features_of))) {
-        return RenderError{FailReason::kTemplate,
-                           "'" + action.target + "' made a topic of the hub's own"};
-    }
-    made.retain = action.retain;
-    made.qos = action.qos;
-    if (action.qos_template) {
-        std::string text;
-        if (auto error = render(*action.qos_template, render_context, text)) {
-            return error;
-        }
-        if (text.size() != 1 || text[0] < '0' || text[0] > '2') {
-            return RenderError{FailReason::kTemplate,
-                               "'" + action.qos_template->source + "' made no QoS (0, 1 or 2)"};
-        }
-        made.qos = static_cast<std::uint8_t>(text[0] - '0');
-    }
-    return std::nullopt;
 }
 
 void Evaluator::Impl::emit(const Action& action, Output&& made, const MessageView& message) {
@@ -570,24 +486,19 @@ void Evaluator::Impl::run_error_actions(std::uint32_t index, const MessageView& 
             continue;
         }
         Output made;
-        made.kind = action.kind;
         made.rule = index;
         made.action = i;
         made.error_action = true;
-        auto error = make(
-            action, {machine, output, rule.id, error_bytes_left, action.missing_is_error}, made);
-        const std::size_t size = size_of(made);
-        if (!error && (size > error_bytes_left || out->outputs.size() >= 2 * limits.outputs)) {
-            error = RenderError{FailReason::kBudget, "the message makes too much output"};
-        }
-        if (error) {
+        const std::size_t room = budget.room(OutputBudget::kErrors);
+        if (const auto error =
+                make_output(action, {machine, output, rule.id, room, action.missing_is_error},
+                            budget, OutputBudget::kErrors, made)) {
             ++count.failed;
             out->failures.push_back(Failure{index, error->reason, std::string(name(action.kind)),
                                             action.target, error->message, true, i});
             machine.forget_failure();
             continue;
         }
-        error_bytes_left -= size;
         ++count.sent;
         emit(action, std::move(made), message);
     }

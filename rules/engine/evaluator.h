@@ -10,25 +10,11 @@
 #include <span>
 
 #include "rules/engine/evaluation.h"
+#include "rules/engine/limits.h"
 #include "rules/engine/message_view.h"
 #include "rules/engine/rule_set.h"
 
 namespace causeway::rules {
-
-// What one message may cost. Beyond it the rule at work fails with FailReason::kBudget; steps,
-// output bytes and outputs are shared by all rules and republishes of the message.
-struct EvalLimits {
-    std::uint64_t steps_per_rule = 20'000;
-    std::uint64_t steps = 1'000'000;
-    std::size_t scratch_bytes = std::size_t{1024} * 1024;  // values made by one rule
-    std::size_t output_bytes =
-        std::size_t{256} *
-        1024;  // bodies, keys, properties; error actions and observations: twice that each, apart
-    std::size_t outputs = 1024;
-    std::uint32_t suspend_after = 100;  // evaluations over budget in a row; 0: never suspended
-    std::size_t payload_bytes_as_json = std::size_t{1024} * 1024;  // a larger payload is bytes
-    std::size_t payload_depth = 64;                                // of a value in it
-};
 
 struct Recalled {
     std::uint32_t rule;  // by RuleSet::rule_for()

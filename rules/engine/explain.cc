@@ -73,7 +73,7 @@ public:
 private:
     // A budget of its own for each part: showing them costs more than running them.
     void begin() {
-        machine_.refill_steps();
+        machine_.refill_steps(machine_.message().payload.size());
         machine_.begin_rule(rule_.program);
         machine_.recall(recall_);
     }

@@ -22,11 +22,12 @@ void Machine::begin_message(const MessageView& message, const EvalContext& conte
 
 void Machine::begin_rule(const Program& program) {
     program_ = &program;
-    arena_.reset();
+    const std::size_t growth = message_ == nullptr ? 0 : growth_of(message_->payload.size());
+    arena_.reset(limits_.scratch_bytes + kScratchBytesPerByte * growth);
     slots_.assign(program.slots.size(), Slot{});
     // The names that a birth adds must not push a message over the budget.
     const bool has_birth = message_ != nullptr && !message_->birth.value_or("").empty();
-    rule_steps_left_ = limits_.steps_per_rule * (has_birth ? 2 : 1);
+    rule_steps_left_ = limits_.steps_per_rule * (has_birth ? 2 : 1) + kRuleStepsPerByte * growth;
     failed_ = false;
     saw_no_json_ = false;
     saw_number_as_text_ = false;
@@ -136,12 +137,12 @@ Value Machine::output() {
     return program_->value ? slot(0) : output_node(0, {});
 }
 
-void Machine::outputs(std::size_t outputs_max, std::vector<Value>& out) {
+void Machine::outputs(std::size_t outputs_max, std::vector<Value>& out, BadElement bad_element) {
     out.clear();
     if (!program_->loop) {
         out.push_back(output());
     } else {
-        loop(outputs_max, out);
+        loop(outputs_max, out, bad_element);
     }
     if (failed_) {
         out.clear();
@@ -153,7 +154,7 @@ void Machine::begin_element(const Value& element) {
     slots_.assign(program_->slots.size(), Slot{});
 }
 
-void Machine::loop(std::size_t outputs_max, std::vector<Value>& out) {
+void Machine::loop(std::size_t outputs_max, std::vector<Value>& out, BadElement bad_element) {
     const Value over = evaluate(*program_->loop);
     if (!over.absent() && !over.is(Type::kArray)) {
         current_offset_ = program_->nodes[*program_->loop].offset;
@@ -164,15 +165,16 @@ void Machine::loop(std::size_t outputs_max, std::vector<Value>& out) {
     }
     for (const Value& element : over.items()) {
         begin_element(element);
-        if (program_->in_case && !holds(*program_->in_case, "INCASE")) {
-            if (failed_) {
-                return;
-            }
-            continue;
-        }
-        const Value made = output();
-        if (failed_) {
+        const bool chosen = !program_->in_case || holds(*program_->in_case, "INCASE");
+        const Value made = chosen ? output() : Value{};
+        if (failed_ && reason_ == FailReason::kBudget) {
             return;
+        }
+        if (failed_) {
+            bad_element(static_cast<std::size_t>(&element - over.items().data()));
+        }
+        if (std::exchange(failed_, false) || !chosen) {
+            continue;
         }
         if (out.size() >= outputs_max) {
             fail(FailReason::kBudget,

@@ -17,8 +17,11 @@
 #include <string_view>
 #include <vector>
 
+#include <absl/functional/function_ref.h>
+
 #include "rules/engine/document.h"
 #include "rules/engine/evaluation.h"
+#include "rules/engine/limits.h"
 #include "rules/engine/message_view.h"
 #include "rules/engine/program.h"
 #include "rules/engine/value.h"
@@ -43,7 +46,9 @@ public:
 
     // Effect: a new message for the same or a new budget. Both must outlive the rules' evaluation.
     void begin_message(const MessageView& message, const EvalContext& context);
-    void refill_steps() { steps_left_ = limits_.steps; }
+    void refill_steps(std::size_t payload_bytes = 0) {
+        steps_left_ = limits_.steps + kSharedStepsPerByte * growth_of(payload_bytes);
+    }
     void begin_rule(const Program& program);
 
     // Effect: the next action of the same rule goes on, with the values and the budget that are
@@ -70,8 +75,10 @@ public:
     Value output();
     // Effect: `out` holds what the rule makes: one output, or for FOREACH one for each element that
     // INCASE lets through. Empty on failure, and when the array is undefined, null or empty. More
-    // than `outputs_max` is a failure.
-    void outputs(std::size_t outputs_max, std::vector<Value>& out);
+    // than `outputs_max` is a failure. An element that fails within the budget is left out, and
+    // `bad_element` gets its index while error() has the cause.
+    using BadElement = absl::FunctionRef<void(std::size_t index)>;
+    void outputs(std::size_t outputs_max, std::vector<Value>& out, BadElement bad_element);
     Value evaluate(std::uint32_t node);
     // A field of the message, or what lies behind it.
     Value field(Field field, std::span<const sql::Segment> path);
@@ -143,7 +150,7 @@ private:
     }
     bool overspend(std::uint64_t steps);
     Value slot(std::uint32_t index);
-    void loop(std::size_t outputs_max, std::vector<Value>& out);
+    void loop(std::size_t outputs_max, std::vector<Value>& out, BadElement bad_element);
     Value dispatch(const Node& node);
     Value call(const Node& node);
     Value negate(const Value& value);

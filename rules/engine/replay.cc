@@ -203,7 +203,7 @@ tl::expected<std::string, std::string> decoded_payload(const RuleSet& set, std::
     MessageView message;
     message.product = product;
     message.payload = payload;
-    machine.refill_steps();
+    machine.refill_steps(payload.size());
     machine.begin_message(message, context);
     machine.begin_rule(program);
     const Value value = machine.field(Field::kPayload, {});

@@ -183,11 +183,13 @@ std::string_view Arena::copy(std::string_view text) {
     return {memory, text.size()};
 }
 
-void Arena::reset() {
-    used_ = 0;
-    if (blocks_.size() > 1) {
-        blocks_.resize(1);
+void Arena::reset(std::size_t bytes_max) {
+    constexpr std::size_t kKeptBytesMax = 1U << 20U;
+    if (used_ > kBlockBytes || blocks_.size() > 1) {
+        blocks_.resize(blocks_[0].size <= kKeptBytesMax ? 1 : 0);
     }
+    bytes_max_ = bytes_max;
+    used_ = 0;
     at_ = blocks_.empty() ? nullptr : blocks_[0].memory.get();
     left_ = blocks_.empty() ? 0 : blocks_[0].size;
 }

@@ -147,7 +147,8 @@ public:
         std::uninitialized_value_construct_n(first, count);
         return first;
     }
-    void reset();
+    // Effect: forgets all values, and has this limit from now on.
+    void reset(std::size_t bytes_max);
 
 private:
     static constexpr std::size_t kBlockBytes = std::size_t{16} * 1024;

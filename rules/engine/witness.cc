@@ -81,9 +81,6 @@ void Witness::after(std::uint32_t rule, const MessageView& message, const RuleCo
         account.reason = first.resource.empty()
                              ? first.error
                              : first.action + " " + first.resource + ": " + first.error;
-    } else if (counters.suspended != counters_.suspended) {
-        account.verdict = Verdict::kFailed;
-        account.reason = "it is suspended, because it kept going over its budget";
     } else if (counters.passed != counters_.passed) {
         account.verdict = Verdict::kFired;
         account.reason = outputs_in_words(std::span(evaluation.outputs).subspan(outputs_));

@@ -4,6 +4,7 @@
 
 #include "core/io/text_file.h"
 #include "rules/runner/runner.h"
+#include "rules/runner/sink_budget.h"
 #include "rules/sink/console_sink.h"
 #include "rules/sink/file_sink.h"
 #include "rules/sink/http_sink.h"
@@ -105,7 +106,8 @@ Result<DestinationOptions> destination_options(const SinkConfig& config, const s
         .items_max = config.batch.items_max,
         .bytes_max = config.batch.bytes_max,
         .wait_ms = config.batch.wait_ms,
-        .has_dead_letter = !config.dead_letter.empty()};
+        .has_dead_letter = !config.dead_letter.empty(),
+        .files_max = files_of_connection(config.type)};
     for (const auto& [key, named] : config.secrets) {
         auto value = resolve(source_of(named));
         if (!value) {

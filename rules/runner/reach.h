@@ -10,6 +10,7 @@
 //   path of a file sink       any, not in data_dir          below output_dir, not in data_dir
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,9 @@ struct SinkReach {
     std::string secrets_dir;
     std::string output_dir;
     std::string beside{};  // where relative paths lead from (rules/sink/real_path.h)
+    // These two are for SinkBudget.
+    std::size_t open_files_max = 0;  // 0: there is no limit
+    std::size_t sets = 1;
 };
 
 struct OutOfReach {

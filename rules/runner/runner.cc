@@ -8,6 +8,7 @@
 #include "core/base/hash.h"
 #include "core/io/timer.h"
 #include "core/message/trace_notes.h"
+#include "rules/runner/sink_budget.h"
 #include "rules/sink/real_path.h"
 
 namespace causeway::rules {
@@ -279,7 +280,12 @@ std::vector<SinkProblem> Runner::apply(std::span<const SinkConfig> sinks, const 
     std::vector<SinkProblem> problems;
     std::vector<std::string_view> allowed;
     const MonoMs now = impl_->loop.now_ms();
+    SinkBudget budget(reach);
     for (const SinkConfig& config : sinks) {
+        if (const Result<> fits = budget.admit(config); !fits) {
+            problems.push_back({config.id, fits.error().message});
+            continue;
+        }
         SinkConfig placed = config;
         placed.file.path = impl_->place_of(config, reach);
         const auto resolved = within(reach, placed);

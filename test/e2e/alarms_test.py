@@ -42,7 +42,7 @@ def rules():
          "retry": {"initial_ms": 100, "max_ms": 200}},
         {"id": "order", "sql": "SELECT payload FROM 'order'", "actions": [{"http": {"sink": "shop"}}]},
         {"id": "job", "sql": "SELECT payload FROM 'job'", "actions": [{"queue": {"name": "jobs"}}]},
-        {"id": "greedy", "sql": "FOREACH range(1, 1000) AS i INCASE length(range(1, 1000)) < 0 FROM 'greedy'",
+        {"id": "greedy", "sql": "FOREACH range(1, 1000) AS i INCASE length(range(1, 1000)) < 0 FROM 'greedy/#'",
          "actions": [{"queue": {"name": "never"}}]},
         {"queue": "jobs", "max_messages": 5}, {"queue": "never"}]
 
@@ -130,8 +130,8 @@ def test_refusals_a_suspended_rule_and_a_broken_file():
     expect(["refusals/n2"], meanwhile=knock)
 
     def suspended():
-        for _ in range(25):
-            publish("greedy")
+        for number in range(25):
+            publish(f"greedy/all/{number}")
         return [name for name in expect() if re.fullmatch("rule_suspended/n./greedy", name)]
     alarms = wait_until("the rule is suspended", suspended, LIMIT_S) + [f"file_refused/n{i}/rules" for i in (1, 2, 3)]
     (rules_dir / "more.json").write_text("[{")

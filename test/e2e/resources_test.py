@@ -20,11 +20,15 @@ import sys
 import threading
 
 from auth_clients import connect_code
+from bridge_rig import bridge
 from faults_test import fill, small_disk
 from hub import Certificates, Hook, Hub, wait_until
 from local_cluster import LocalCluster
+from ports import reserved_port
 from raw_client import CONNACK, PUBACK
+from rig.mosquitto import Mosquitto
 from runner import chosen_tests, run_tests, skip
+from sink_rig import await_sink
 from wire import Wire
 
 PROGRAM = sys.argv[1]
@@ -101,6 +105,34 @@ def test_a_crowd_leaves_the_hub_its_descriptors():
             assert "waits for a file descriptor" not in hub.log_text()
         wait_until("the API has room again", lambda: hub.get("/healthz")[0] == 200, 60)
         publish(Wire(hub, "late").accepted())
+
+
+def test_many_sinks_leave_the_hub_its_descriptors():
+    with Mosquitto(reserved_port()) as broker:
+        def bridges(count):
+            return [bridge(broker.tcp, sink=f"s{n}", client_id=f"s{n}", out=[{"filter": "up"}]) for n in range(count)]
+
+        def put(count):
+            return hub.send("PUT", "/v1/rules", {"files": [{"name": "a.json", "text": json.dumps(bridges(count))}]})
+        with started_by(Hub(PROGRAM, bridges(200), FLUSHES), "prlimit", "--nofile=1024:1024") as hub:
+            with contextlib.ExitStack() as stack:
+                publish(connect_crowd(hub, stack)[0], topic="up")
+                await_sink(hub, "s24", lambda said: said["delivered"] == 1)
+            said = await_sink(hub, "s25", lambda said: said["state"] == "not_configured")
+            assert said["backlog"] == 1 and "1024 open files" in said["problem"], said
+            status, answer = put(26)
+            assert status == 422 and "s25" in answer["error"] and "LimitNOFILE" in answer["error"], answer
+
+        with started_by(Hub(PROGRAM, None, FLUSHES), "prlimit", "--nofile=1024:1024") as hub:
+            with contextlib.ExitStack() as stack:
+                inside = connect_crowd(hub, stack)
+                assert put(25)[0] == 200
+                hub.await_logged("25 sinks is active")
+                publish(inside[0], topic="up")
+                wait_until("a sink finds no room", lambda: "clients hold all" in json.dumps(hub.read("/v1/sinks")), 60)
+                flush(hub, inside[0])
+            for n in range(25):
+                await_sink(hub, f"s{n}", lambda said: said["delivered"] == 1)
 
 
 def test_requests_of_sinks_leave_the_hub_its_descriptors():

@@ -17,6 +17,7 @@
 #include "rules/engine/replay.h"
 #include "rules/engine/run_tests.h"
 #include "rules/engine/set_changes.h"
+#include "rules/runner/sink_budget.h"
 
 namespace causeway::api {
 namespace {
@@ -97,7 +98,13 @@ io::HttpResponse refuse_rules(const std::string& text,
 std::vector<rules::Diagnostic> reach_faults(const rules::RuleSet& set,
                                             const rules::SinkReach& reach) {
     std::vector<rules::Diagnostic> faults;
+    rules::SinkBudget budget(reach);
     for (std::size_t i = 0; i < set.sinks().size() && faults.size() < rules::kDiagnosticsMax; ++i) {
+        if (const Result<> fits = budget.admit(set.sinks()[i]); !fits) {
+            faults.emplace_back(set.sink_places()[i]).message =
+                "sink " + set.sinks()[i].id + ": " + fits.error().message;
+            break;
+        }
         if (const auto good = rules::within(reach, set.sinks()[i]); !good) {
             faults.emplace_back(set.sink_places()[i]).message =
                 "sink " + set.sinks()[i].id + ": " + good.error().message;

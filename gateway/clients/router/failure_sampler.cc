@@ -35,8 +35,8 @@ std::vector<FailedRule> FailureSampler::pick(std::span<const rules::Failure> fai
     std::vector<FailedRule> picked;
     for (const rules::Failure& failure : failures) {
         OfRule& rule = rules_[failure.rule];
-        const bool suspends =
-            is_suspended(counters[failure.rule]) && !std::exchange(rule.suspended, true);
+        const bool suspended = is_suspended(counters[failure.rule]);
+        const bool suspends = !std::exchange(rule.suspended, suspended) && suspended;
         if (!suspends && (now < rule.next || picked_ >= kPerSecondMax)) {
             ++rule.skipped;
             continue;

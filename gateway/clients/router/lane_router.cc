@@ -82,8 +82,8 @@ LaneRouter::InUse::InUse(Set rules) : set(std::move(rules)) {
     }
 }
 
-LaneRouter::LaneRouter(std::string node_id, std::uint64_t seed)
-    : node_id_(std::move(node_id)), random_(seed), ids_(new_incarnation()) {}
+LaneRouter::LaneRouter(std::string node_id, std::uint64_t seed, const rules::EvalLimits& limits)
+    : node_id_(std::move(node_id)), random_(seed), ids_(new_incarnation()), evaluator_(limits) {}
 
 void LaneRouter::activate(Set rules) {
     const std::lock_guard lock(mutex_);

@@ -40,7 +40,7 @@ class LaneRouter final : public Router {
 public:
     using Set = std::shared_ptr<const rules::RuleSet>;
 
-    LaneRouter(std::string node_id, std::uint64_t seed);
+    LaneRouter(std::string node_id, std::uint64_t seed, const rules::EvalLimits& limits = {});
     // Before the first message. It outlives the last one.
     void set_recorder(trace::Recorder* recorder) { steps_.set_recorder(recorder); }
     // Likewise. It is called on the lane's loop.

@@ -47,7 +47,7 @@ void add_counts(std::vector<rules::RuleStatistics>& sum, std::vector<rules::Rule
 
 Router& RulesRouter::add_lane() {
     const std::lock_guard lock(mutex_);
-    LaneRouter& lane = lanes_.emplace_back(node_id_, seeds_.next());
+    LaneRouter& lane = lanes_.emplace_back(node_id_, seeds_.next(), limits_);
     lane.set_recorder(recorder_);
     lane.on_failure(tell_);
     lane.set_features(features_of_);
@@ -113,6 +113,19 @@ std::vector<std::string> RulesRouter::suspended() const {
         }
     }
     return ids;
+}
+
+std::map<std::string, std::uint32_t> RulesRouter::failing(std::uint64_t wall_ms) const {
+    const std::lock_guard lock(mutex_);
+    std::map<std::string, std::uint32_t> percents;
+    for (const LaneRouter& lane : lanes_) {
+        for (const rules::RuleStatistics& rule : lane.statistics()) {
+            if (const std::uint32_t percent = rule.counters.lately.percent(wall_ms)) {
+                percents[rule.id] = std::max(percents[rule.id], percent);
+            }
+        }
+    }
+    return percents;
 }
 
 }  // namespace causeway::router

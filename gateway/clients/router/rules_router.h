@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <mutex>
 #include <string>
 #include <utility>
@@ -18,8 +19,8 @@ class RulesRouter {
 public:
     using Set = LaneRouter::Set;
 
-    RulesRouter(std::string node_id, std::uint64_t seed)
-        : node_id_(std::move(node_id)), seeds_(seed) {}
+    RulesRouter(std::string node_id, std::uint64_t seed, const rules::EvalLimits& limits = {})
+        : node_id_(std::move(node_id)), limits_(limits), seeds_(seed) {}
     // These before the first lane is added. Their functions are called on the lanes' loops.
     void set_recorder(trace::Recorder* recorder) { recorder_ = recorder; }
     void on_failure(std::function<void(FailedRule)> tell) { tell_ = std::move(tell); }
@@ -37,9 +38,12 @@ public:
     [[nodiscard]] std::uint64_t untaken_recalls() const;
     // The ids of the rules that some lane does not run any more.
     [[nodiscard]] std::vector<std::string> suspended() const;
+    // The rules that fail for a share of their messages, with the percent in the worst lane.
+    [[nodiscard]] std::map<std::string, std::uint32_t> failing(std::uint64_t wall_ms) const;
 
 private:
     std::string node_id_;
+    rules::EvalLimits limits_;
     trace::Recorder* recorder_ = nullptr;
     std::function<void(FailedRule)> tell_;
     shadow::FeaturesOf features_of_;

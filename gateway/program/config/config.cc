@@ -117,6 +117,11 @@ std::string read_limits(const Json& json, Config& out) {
     section.number("outbox_bytes_max", state.outbox_bytes_max, 0, 1024 * kTiB);
     section.number("records_max", state.records_max, 0, 1'000'000'000);
     section.number("records_bytes_max", state.records_bytes_max, 0, 1024 * kTiB);
+    rules::EvalLimits& budget = out.rules.limits;
+    section.number("rule_steps_max", budget.steps_per_rule, 1'000, 10'000'000);
+    section.number("rule_memory_bytes_max", budget.scratch_bytes, 64 << 10, 256 * kMiB);
+    section.number("rule_output_bytes_max", budget.grown_output_bytes_max, 0, 16 * kMiB);
+    budget.steps = std::max(budget.steps, 4 * budget.steps_per_rule);
     client.waiting_bytes_max = shard.output_bytes_max;
     client.session_expiry_max_s = state.session_expiry_max_s;
     return section.done();
@@ -424,11 +429,18 @@ std::string read_config(const Json& json, Config& out) {
         section.adopt(
             "wal.segment_bytes: must be at least twice (limits.packet_bytes_max + 2 MiB)");
     }
+    if (const std::size_t grown = out.rules.limits.grown_output_bytes_max;
+        grown != 0 && out.node.log.segment_bytes / 2 <
+                          out.gateway.shard.limits.packet_bytes_max + grown + 3 * kMiB) {
+        section.adopt(
+            "wal.segment_bytes: must be at least twice (limits.packet_bytes_max + "
+            "limits.rule_output_bytes_max + 3 MiB)");
+    }
     section.text("bootstrap_file", out.bootstrap_file);
     section.flag("strict_paths", out.strict_paths);
     section.text("rules_dir", out.rules_dir);
-    section.text("rules_secrets_dir", out.rules_secrets_dir);
-    section.text("rules_output_dir", out.rules_output_dir);
+    section.text("rules_secrets_dir", out.rules.secrets_dir);
+    section.text("rules_output_dir", out.rules.output_dir);
     std::size_t level = 2;
     const std::vector<std::string> levels = {"trace", "debug", "info", "warn", "warning", "error"};
     section.word("log_level", level, levels);

@@ -19,6 +19,7 @@
 #include "gateway/clients/auth/admit.h"
 #include "gateway/clients/callout/http_callout.h"
 #include "gateway/clients/net/options.h"
+#include "rules/engine/limits.h"
 
 namespace causeway::root {
 
@@ -106,6 +107,14 @@ struct SealingConfig {
     std::string key_command;
 };
 
+// What rules may do.
+struct RulesConfig {
+    // What sinks of rules that come by the API may read and write below; empty: nothing.
+    std::string secrets_dir;
+    std::string output_dir;
+    rules::EvalLimits limits;
+};
+
 // Keys are read straight into the options of the module that uses them. What no key can say, such
 // as seeds, callbacks and TLS contexts, is added when the module is opened.
 // Large because it is a plain record with a member for each section and each top-level key of the
@@ -133,9 +142,7 @@ struct Config {
     bool strict_paths = false;  // no relative path leads from the working directory
     SealingConfig sealing;
     std::string rules_dir;  // empty: no rules
-    // What sinks of rules that come by the API may read and write below; empty: nothing.
-    std::string rules_secrets_dir;
-    std::string rules_output_dir;
+    RulesConfig rules;
     std::string log_level = "info";
     LogFormat log_format = LogFormat::kText;
     std::uint32_t sys_interval_s = 10;  // between messages under $SYS; 0: none

@@ -16,6 +16,7 @@
 #include "gateway/clients/bridge/incoming.h"
 #include "gateway/program/serve/bridge_filters.h"
 #include "gateway/program/serve/random_number.h"
+#include "rules/runner/sink_budget.h"
 
 namespace causeway::root {
 namespace {
@@ -29,8 +30,9 @@ using BridgeStatuses = std::map<std::string, bridge::IncomingStatus>;
 // The runners report the sinks that cannot be made.
 WantedBridges wanted_bridges(const rules::RuleSet& set, const rules::SinkReach& reach) {
     WantedBridges wanted;
+    rules::SinkBudget budget(reach);
     for (const rules::SinkConfig& sink : set.sinks()) {
-        if (sink.type != rules::ActionKind::kMqtt) {
+        if (!budget.admit(sink) || sink.type != rules::ActionKind::kMqtt) {
             continue;
         }
         const auto resolved = rules::within(reach, sink);

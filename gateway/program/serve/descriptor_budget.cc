@@ -31,10 +31,11 @@ int DescriptorBudget::share(std::uint64_t wanted, int parts) const {
 }
 
 void DescriptorBudget::tell_cap() const {
+    const int kept = reserve_.total() + io::kept_from_clients();
     spdlog::info(
         "the limit of {} open files leaves room for about {} connections; {} are kept for the "
         "store, the log, links, sinks and the API",
-        limit_, std::max(limit_ - reserve_.total() - io::open_descriptors(), 0), reserve_.total());
+        limit_, std::max(limit_ - kept - io::open_descriptors(), 0), kept);
 }
 
 void DescriptorBudget::tell_refusals(MonoMs now) {

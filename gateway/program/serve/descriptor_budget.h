@@ -2,6 +2,7 @@
 // that. core/io/descriptors.h enforces it. Admin loop's thread.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 
@@ -16,6 +17,7 @@ public:
     // Effect: raises the limit and keeps the reserve. Make it before other threads run.
     explicit DescriptorBudget(const Config& config);
 
+    [[nodiscard]] std::size_t limit() const { return static_cast<std::size_t>(limit_); }
     // How many table files the store may keep open.
     [[nodiscard]] int store_files() const { return store_files_; }
     // Effect: logs how many connections fit. Call it when the hub's own files are open.

@@ -49,7 +49,7 @@ Result<std::string> text_of_key_file(const Config& config) {
         return fail(file + " lies in node.data_dir, so whoever has the data would have its key: " +
                     "move it elsewhere");
     }
-    if (key_lies_in(file, config.rules_secrets_dir)) {
+    if (key_lies_in(file, config.rules.secrets_dir)) {
         return fail(file +
                     " lies in rules_secrets_dir, where rules may read it: move it elsewhere");
     }

@@ -80,7 +80,7 @@ public:
           descriptors_(config),
           config_watch_(std::move(options)),
           seed_(random_number()),
-          router_(config.node.name, seed_),
+          router_(config.node.name, seed_, config.rules.limits),
           kept_(config.node.data_dir + "/last-good", config.keep_last_good, keys_.ring().get()),
           own_rules_(config.rules_dir, kept_),
           rules_timer_(admin_, [this] { reload_rules(false); }),
@@ -104,8 +104,7 @@ private:
     // `own_files`: they are those of rules_dir.
     void activate(const std::shared_ptr<const rules::RuleSet>& set, bool own_files);
     [[nodiscard]] rules::SinkReach reach(bool own_files) const {
-        return {own_files, config_.node.data_dir, config_.rules_secrets_dir,
-                config_.rules_output_dir, config_.folder};
+        return sink_reach(config_, own_files, descriptors_.limit(), node_->sets().size());
     }
     [[nodiscard]] api::EvaluatedRules evaluated() {
         return {[this] { return router_.active(); }, [this] { return router_.statistics(); },

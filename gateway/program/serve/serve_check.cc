@@ -21,6 +21,7 @@
 #include "gateway/program/serve/link_tls.h"
 #include "gateway/program/serve/listeners_tls.h"
 #include "gateway/program/serve/sealing_keys.h"
+#include "gateway/program/serve/sinks.h"
 #include "gateway/program/serve/start_obstacles.h"
 #include "rules/runner/runner.h"
 
@@ -159,9 +160,7 @@ private:
         }
     }
     void check_sink(const rules::SinkConfig& config) {
-        const auto resolved = rules::within({true, config_.node.data_dir, config_.rules_secrets_dir,
-                                             config_.rules_output_dir, config_.folder},
-                                            config);
+        const auto resolved = rules::within(sink_reach(config_, true, 0, 1), config);
         if (!resolved) {
             return refuse("sink " + config.id, resolved.error().message);
         }

@@ -11,8 +11,10 @@
 
 #include "certs/watch.h"
 #include "cluster/control/paused_sinks.h"
+#include "core/io/descriptors.h"
 #include "core/io/thread_name.h"
 #include "gateway/program/serve/destinations.h"
+#include "rules/runner/sink_budget.h"
 
 namespace causeway::root {
 namespace {
@@ -24,6 +26,17 @@ void print_line(std::string_view line) {
 }
 
 }  // namespace
+
+rules::SinkReach sink_reach(const Config& config, bool own_files, std::size_t open_files_max,
+                            std::size_t sets) {
+    return {own_files,
+            config.node.data_dir,
+            config.rules.secrets_dir,
+            config.rules.output_dir,
+            config.folder,
+            open_files_max,
+            sets};
+}
 
 Sinks::Sinks(io::Loop& admin, std::string node_name)
     : admin_(admin),
@@ -107,10 +120,13 @@ void Sinks::use(const std::shared_ptr<const rules::RuleSet>& set, rules::SinkRea
     bridges_.use(set, reach);
     reach_ = std::move(reach);
     files_.clear();
+    rules::SinkBudget budget(reach_);
     for (const rules::SinkConfig& sink : *configs_) {
+        static_cast<void>(budget.admit(sink));  // The runners report those that do not fit.
         std::vector<std::string> read = rules::files_read(reach_, sink);
         std::move(read.begin(), read.end(), std::back_inserter(files_));
     }
+    io::keep_from_clients(static_cast<int>(budget.kept_from_clients()));
     make();
 }
 

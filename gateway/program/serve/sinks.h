@@ -23,6 +23,10 @@
 
 namespace causeway::root {
 
+// What sinks may name and open on a node with this configuration.
+[[nodiscard]] rules::SinkReach sink_reach(const Config& config, bool own_files,
+                                          std::size_t open_files_max, std::size_t sets);
+
 class Sinks {
 public:
     // `admin` outlives it.

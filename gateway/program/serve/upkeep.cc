@@ -18,7 +18,7 @@ public:
     Worker(node::Node& node, const Config& config, const router::RulesRouter& rules)
         : node_(node),
           rules_(rules),
-          router_(config.node.name, random_number()),
+          router_(config.node.name, random_number(), config.rules.limits),
           link_(node.link(loop_, *this)),
           calls_(*link_, [this] { return loop_.now_ms(); }),
           client_(*link_, calls_),

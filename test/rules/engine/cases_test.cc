@@ -86,7 +86,9 @@ std::string result_of(const std::string& sql, const std::string& payload) {
     }
     std::vector<Value> values;
     if (machine.where()) {
-        machine.outputs(100, values);
+        machine.outputs(100, values, [&](std::size_t index) {
+            out += "element " + std::to_string(index + 1) + " fails: " + machine.error();
+        });
     }
     if (machine.failed()) {
         return "fail " + std::string(name(machine.reason())) + ": " + machine.error();
@@ -94,7 +96,7 @@ std::string result_of(const std::string& sql, const std::string& payload) {
     for (const Value& value : values) {
         out += (out.empty() ? "" : " ; ") + shown(value);
     }
-    return values.empty() ? "no result" : out;
+    return out.empty() ? "no result" : out;
 }
 
 std::vector<std::string> lines_of(const std::string& file) {

@@ -338,7 +338,7 @@ TEST(Evaluator, DeepAndLargePayloadsAreBytes) {
     EXPECT_EQ(bench.run("t", deep).outputs[0].body, "true");
     const std::string shallow = std::string(40, '[') + std::string(40, ']');
     EXPECT_EQ(bench.run("t", shallow).outputs[0].body, "false");
-    const std::string large = "\"" + std::string(2 * 1024 * 1024, 'x') + "\"";
+    const std::string large = "\"" + std::string(4 * 1024 * 1024, 'x') + "\"";
     EXPECT_EQ(bench.run("t", large).outputs[0].body, "true");
 }
 
@@ -401,13 +401,92 @@ TEST(Foreach, RunsTheActionsOncePerElement) {
     bench.expect_sums();
 }
 
-TEST(Foreach, AnElementThatFailsFailsTheWholeRule) {
-    Bench bench(R"({"id": "r", "sql": "FOREACH payload DO 1 / item AS x FROM 't'",
+TEST(Foreach, AnElementThatFailsCostsOnlyItself) {
+    Bench bench(
+        R"({"id": "r", "sql": "FOREACH payload DO 4 div item AS x INCASE item * 1 < 9 FROM 't'",
                     "actions": [{"queue": {"name": "a"}}], "error_actions": [{"queue": {"name": "e", "body": "${rule}"}}]})");
-    EXPECT_EQ(Bench::lines(bench.run("t", "[1, 2, 0]")), std::vector<std::string>{"queue e r"});
+    const Evaluation& out = bench.run("t", R"([1, 0, "text", 9, 2])");
+    EXPECT_THAT(Bench::lines(out),
+                ElementsAre(R"(queue a {"x":4})", R"(queue a {"x":2})", "queue e r"));
+    ASSERT_EQ(out.failures.size(), 2U);
+    EXPECT_THAT(out.failures[0].error, HasSubstr("element 2: division by zero"));
+    EXPECT_THAT(out.failures[1].error, HasSubstr("element 3: "));
     EXPECT_EQ(bench.counters(0).failed, 1U);
-    EXPECT_EQ(bench.counters(0).outputs, 0U);
+    EXPECT_EQ(bench.counters(0).outputs, 2U);
     bench.expect_sums();
+}
+
+std::string readings(int count, const std::string& each) {
+    std::string list = "[" + each;
+    for (int i = 1; i < count; ++i) {
+        list += "," + each;
+    }
+    return list + "]";
+}
+
+TEST(Budgets, GrowWithTheMessage) {
+    Bench bench(R"([
+        {"id": "whole", "sql": "SELECT payload FROM 'doc'", "actions": [{"queue": {"name": "a"}}]},
+        {"id": "sum", "sql": "SELECT array_sum(payload) AS s FROM 'sum'", "actions": [{"queue": {"name": "a"}}]},
+        {"id": "plain", "sql": "FOREACH payload AS v DO clientid AS device, timestamp AS time, v * 2 AS w FROM 'plain'",
+         "actions": [{"queue": {"name": "a"}}]},
+        {"id": "parts", "sql": "FOREACH payload AS r DO clientid AS device, r.t * 1000 AS time, r.v AS v FROM 'parts'",
+         "actions": [{"queue": {"name": "a"}}]}])");
+    for (const auto& [topic, payload, outputs] :
+         {std::tuple("doc", "\"" + std::string(1'048'000, 'x') + "\"", 1U),
+          std::tuple("sum", readings(2'000'000, "1"), 1U),
+          std::tuple("plain", readings(1'440, "7"), 1'440U),
+          std::tuple("plain", readings(3'600, "21.5"), 3'600U),
+          std::tuple("parts", readings(6'000, R"({"t":1790000000,"v":1.5})"), 6'000U)}) {
+        const Evaluation& out = bench.run(topic, payload);
+        EXPECT_EQ(out.failures.empty() ? "" : out.failures[0].error, "") << topic;
+        EXPECT_EQ(out.outputs.size(), outputs) << topic;
+    }
+}
+
+TEST(Budgets, ALargeMessageThatFailsReachesTheErrorAction) {
+    Bench bench(rule("SELECT payload.text * 2 AS x FROM '#'", R"({"queue": {"name": "q"}})",
+                     R"(, "error_actions": [{"queue": {"name": "e"}}])"));
+    const Evaluation& out = bench.run("t", R"({"text": ")" + std::string(1'000'000, 'x') + "\"}");
+    ASSERT_EQ(out.outputs.size(), 1U);
+    EXPECT_GT(out.outputs[0].body.size(), 1'333'333U);
+}
+
+TEST(Budgets, TooManyResultsLeaveRoomForTheErrorActionAndForOtherRules) {
+    Bench bench(R"([
+        {"id": "rows", "sql": "FOREACH payload FROM 't'", "actions": [{"queue": {"name": "a"}}],
+         "error_actions": [{"queue": {"name": "e"}}]},
+        {"id": "later", "sql": "SELECT length(payload) AS n FROM 't'", "actions": [{"queue": {"name": "b"}}]}])");
+    const Evaluation& out = bench.run("t", readings(5'000, "\"" + std::string(120, 'x') + "\""));
+    ASSERT_GT(out.outputs.size(), 1'024U);
+    EXPECT_EQ(out.outputs[out.outputs.size() - 2].target, "e");
+    EXPECT_EQ(out.outputs.back().target, "b");
+}
+
+TEST(Budgets, TheOutputsOfALargeMessageStayWithinTheSetting) {
+    const std::string payload = readings(30'000, R"({"t":1790000000,"v":1.5})");
+    const std::string text = rule("FOREACH payload FROM '#'", R"({"queue": {"name": "q"}})");
+    EXPECT_THAT(Bench(text).run("t", payload).failures, testing::Not(IsEmpty()));
+    EXPECT_EQ(Bench(text, {.grown_output_bytes_max = 8U << 20U}).run("t", payload).outputs.size(),
+              30'000U);
+}
+
+TEST(RecentFailures, AreThoseOfTheLastMessagesThatWhereLetThrough) {
+    constexpr std::uint64_t kNow = 1'700'000'000'000;
+    Bench bench(rule("SELECT 1 / payload.n AS x FROM '#' WHERE payload.n < 5",
+                     R"({"queue": {"name": "q"}})"));
+    const auto send = [&](int count, const char* payload) {
+        for (; count > 0; --count) {
+            bench.run("t", payload);
+        }
+        return bench.counters(0).lately.percent(kNow);
+    };
+    EXPECT_EQ(send(3, R"({"n": 0})"), 0U);
+    EXPECT_EQ(send(1, R"({"n": 0})"), 100U);
+    EXPECT_EQ(send(100, R"({"n": 9})"), 100U);
+    EXPECT_EQ(send(36, R"({"n": 1})"), 10U);
+    EXPECT_EQ(bench.counters(0).lately.percent(kNow + RecentFailures::kCountForMs), 0U);
+    EXPECT_EQ(send(25, R"({"n": 1})"), 0U);
 }
 
 TEST(Foreach, MakesAtMostTheMessagesOutputs) {
@@ -437,28 +516,45 @@ TEST(Foreach, ListsABoundedNumberOfFailures) {
 
 // --- suspension
 
-TEST(Suspension, ARuleThatKeepsGoingOverItsBudgetIsNotRunAnyMore) {
-    EvalLimits limits;
-    limits.suspend_after = 3;
-    limits.steps_per_rule = 100;
-    Bench bench(
-        R"([{"id": "r", "sql": "SELECT array_sum(payload) AS s FROM 't'", "actions": [{"queue": {"name": "a"}}]},
-                    {"id": "other", "sql": "SELECT 1 AS one FROM 't'", "actions": [{"queue": {"name": "b"}}]}])",
-        limits);
-    std::string large = "[1";
-    for (int i = 0; i < 200; ++i) {
-        large += ",1";
+struct Suspensions : testing::Test {
+    // Returns the queues that it goes to.
+    std::string send(const std::string& client, const std::string& payload) {
+        MessageView message = message_on("t", payload);
+        message.clientid = client;
+        std::string queues;
+        for (const Output& output : bench.run(message, {.random = bench.random()}).outputs) {
+            queues += output.target;
+        }
+        return queues;
     }
-    large += "]";
-    bench.run("t", large);
-    bench.run("t", large);
-    EXPECT_EQ(bench.run("t", "[1]").outputs.size(), 2U);  // Ends well: counted anew.
-    for (int i = 0; i < 3; ++i) {
-        EXPECT_EQ(bench.run("t", large).outputs.size(), 1U);
+
+    const std::string dear = readings(200, "1");
+    Bench bench{
+        R"([{"id": "r", "sql": "SELECT array_sum(payload) AS s FROM 't'", "actions": [{"queue": {"name": "a"}}],
+             "error_actions": [{"queue": {"name": "e"}}]},
+            {"id": "other", "sql": "SELECT 1 AS one FROM 't'", "actions": [{"queue": {"name": "b"}}]}])",
+        {.steps_per_rule = 100}};
+};
+
+TEST_F(Suspensions, AFewClientsCannotCauseOne) {
+    for (int i = 0; i < 1'000; ++i) {
+        EXPECT_EQ(send("logger" + std::to_string(i % 7), dear), "eb");
     }
-    EXPECT_EQ(bench.counters(0).failed, 5U);
-    EXPECT_EQ(bench.run("t", "[1]").outputs.size(), 1U);
-    EXPECT_EQ(bench.counters(0).suspended, 1U);
+    EXPECT_EQ(send("good", "[1]"), "ab");
+    EXPECT_EQ(bench.counters(0).suspended, 0U);
+}
+
+TEST_F(Suspensions, GiveTheMessagesToTheErrorActionsAndEndByThemselves) {
+    for (int i = 0; i < 150; ++i) {
+        send("logger" + std::to_string(i), i == 49 ? "[1]" : dear);
+    }
+    EXPECT_EQ(bench.counters(0).failed, 149U);
+    for (int i = 150; i < 199; ++i) {
+        EXPECT_EQ(send("good", "[1]"), "eb");
+    }
+    EXPECT_EQ(send("good", "[1]"), "ab");
+    EXPECT_EQ(send("good", "[1]"), "ab");
+    EXPECT_EQ(bench.counters(0).suspended, 49U);
     EXPECT_EQ(bench.counters(1).suspended, 0U);
     bench.expect_sums();
 }
@@ -471,9 +567,13 @@ TEST(Suspension, OthersSpendingTheMessagesBudgetIsNotTheRulesFault) {
         R"([{"id": "greedy", "sql": "SELECT range(1, 120) AS l FROM 't'", "actions": [{"queue": {"name": "a"}}]},
                     {"id": "late", "sql": "SELECT range(1, 100) AS l FROM 't'", "actions": [{"queue": {"name": "b"}}]}])",
         limits);
-    bench.run("t", "{}");
-    bench.run("t", "{}");
-    EXPECT_EQ(bench.counters(1).failed, 2U);
+    for (int i = 0; i < 50; ++i) {
+        const std::string client = std::to_string(i);
+        MessageView message = message_on("t", "{}");
+        message.clientid = client;
+        bench.run(message, {.random = bench.random()});
+    }
+    EXPECT_EQ(bench.counters(1).failed, 50U);
     EXPECT_EQ(bench.counters(1).suspended, 0U);
     bench.expect_sums();
 }

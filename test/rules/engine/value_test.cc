@@ -74,7 +74,7 @@ TEST(Arena, IsBoundedAndReused) {
     ASSERT_NE(first, nullptr);
     EXPECT_EQ(arena.allocate(600), nullptr);
     EXPECT_EQ(arena.allocate(SIZE_MAX - 3), nullptr);
-    arena.reset();
+    arena.reset(1000);
     EXPECT_NE(arena.allocate(600), nullptr);
     EXPECT_EQ(arena.copy(std::string(500, 'x')).data(), nullptr);
     EXPECT_NE(arena.copy("").data(), nullptr);

@@ -25,7 +25,7 @@ protected:
     void publish(std::string_view topic, MonoMs now, rules::EvalLimits limits = {}) {
         rules::MessageView message;
         message.topic = topic;
-        message.clientid = "dev\n7";
+        message.clientid = client;
         message.payload = R"({"n": 0})";
         Random random(1);
         rules::Evaluation evaluation;
@@ -37,6 +37,7 @@ protected:
         }
     }
 
+    std::string client = "dev\n7";
     std::shared_ptr<const rules::RuleSet> set;
     std::vector<rules::RuleCounters> counters;
     router::FailureSampler sampler;
@@ -74,6 +75,7 @@ TEST_F(FailingRules, ManyRulesTogetherAreBounded) {
 TEST_F(FailingRules, ASuspensionIsAlwaysLogged) {
     use(R"({"id": "dear", "sql": "SELECT payload.n + payload.n + payload.n AS r FROM 'a'"})");
     for (int i = 0; i < 110; ++i) {
+        client = std::to_string(i);
         publish("a", 0, {.steps_per_rule = 1});
     }
     EXPECT_THAT(lines, ElementsAre(HasSubstr("rule dear"), HasSubstr("is suspended")));

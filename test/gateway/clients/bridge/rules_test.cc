@@ -67,7 +67,7 @@ TEST(BridgeRules, ALargePayloadIsForwardedAndLeavesOtherRulesTheirBudget) {
     Bench bench(bridge_with(R"("out": [{"filter": "a"}])", R"(, {"id": "r",
         "sql": "SELECT topic FROM 'a'", "actions": [{"queue": {"name": "q"}}]})"));
     EXPECT_EQ(bench.run("a", std::string(1U << 20U, 'x')).outputs.size(), 2U);
-    EXPECT_EQ(bench.run("a", std::string(5U << 18U, 'x')).failures.size(), 1U);
+    EXPECT_EQ(bench.run("a", std::string(2U << 20U, 'x')).failures.size(), 1U);
 }
 
 TEST(BridgeRules, ASinkThatOnlyReceivesIsInUse) {

@@ -1,0 +1,154 @@
+#include "rules/engine/outputs.h"
+
+#include <string>
+
+#include "core/message/own_topic.h"
+#include "core/message/topic.h"
+#include "core/streaming/mqtt_record.h"
+#include "rules/engine/bridges.h"
+#include "rules/engine/machine.h"
+#include "rules/engine/shadow_update.h"
+
+namespace causeway::rules {
+namespace {
+
+std::size_t size_of(const Output& output) {
+    std::size_t size = output.target.size() + output.key.size() + output.body.size() +
+                       output.path.size() + output.forwarded.size() + 8 * output.trail.size();
+    for (const Property& property : output.properties) {
+        size += property.name.size() + property.value.size();
+    }
+    for (const std::string& tag : output.tags) {
+        size += tag.size();
+    }
+    return size;
+}
+
+// A record keeps the properties of its message, but the content type only with the same payload.
+std::optional<RenderError> make_record(const Machine& machine, Output& made) {
+    if (machine.context().level < kLevelOfStreaming) {
+        return RenderError{FailReason::kType,
+                           "a stream can be used once the upgrade to version 1.7 is finished: "
+                           "`causeway cluster upgrade finish`"};
+    }
+    using enum streaming::MqttProperty;
+    const MessageView& message = machine.message();
+    if (made.key.empty() && message.topic.empty()) {
+        made.key = message.clientid;
+    }
+    if (message.content_type && made.body == message.payload) {
+        append_property(kContentType, *message.content_type, made.forwarded);
+    }
+    if (message.response_topic) {
+        append_property(kResponseTopic, *message.response_topic, made.forwarded);
+    }
+    if (message.correlation_data) {
+        append_property(kCorrelationData, *message.correlation_data, made.forwarded);
+    }
+    for (const UserProperty& property : message.user_properties) {
+        streaming::append_user_property(property.name, property.value, made.forwarded);
+    }
+    return std::nullopt;
+}
+
+std::optional<RenderError> make_republish(const Action& action, const RenderContext& render_context,
+                                          Output& made) {
+    const auto* features_of = render_context.machine.context().features_of;
+    if (auto error = render(action.topic, render_context, made.target)) {
+        return error;
+    }
+    if (!valid_topic_name(made.target)) {
+        return RenderError{FailReason::kTemplate, "'" + action.target + "' made no topic name"};
+    }
+    if (is_own_topic(made.target) ||
+        (features_of != nullptr && shadow::is_reserved(made.target, *features_of))) {
+        return RenderError{FailReason::kTemplate,
+                           "'" + action.target + "' made a topic of the hub's own"};
+    }
+    made.retain = action.retain;
+    made.qos = action.qos;
+    if (action.qos_template) {
+        std::string text;
+        if (auto error = render(*action.qos_template, render_context, text)) {
+            return error;
+        }
+        if (text.size() != 1 || text[0] < '0' || text[0] > '2') {
+            return RenderError{FailReason::kTemplate,
+                               "'" + action.qos_template->source + "' made no QoS (0, 1 or 2)"};
+        }
+        made.qos = static_cast<std::uint8_t>(text[0] - '0');
+    }
+    return std::nullopt;
+}
+
+std::optional<RenderError> render_output(const Action& action, const RenderContext& render_context,
+                                         Output& made) {
+    const Machine& machine = render_context.machine;
+    made.kind = action.kind;
+    made.method = action.method;
+    made.delay_s = action.delay_s;
+    if (action.kind == ActionKind::kRepublish) {
+        if (auto error = make_republish(action, render_context, made)) {
+            return error;
+        }
+    } else if (action.kind != ActionKind::kShadow) {
+        made.target = action.target;
+    } else if (auto error = render(action.topic, render_context, made.target)) {
+        return error;
+    }
+    if (auto error = render(action.key, render_context, made.key)) {
+        return error;
+    }
+    for (const Template& tag : action.tags) {
+        if (auto error = render(tag, render_context, made.tags.emplace_back())) {
+            return error;
+        }
+    }
+    if (auto error = render(action.path, render_context, made.path)) {
+        return error;
+    }
+    for (const auto& [property, text] : action.properties) {
+        made.properties.push_back({property, {}});
+        if (auto error = render(text, render_context, made.properties.back().value)) {
+            return error;
+        }
+        const std::string& value = made.properties.back().value;
+        if (action.kind == ActionKind::kRepublish &&
+            (value.size() > 65'535 || !valid_utf8(value))) {
+            return RenderError{FailReason::kTemplate,
+                               "the user property '" + property + "' is no MQTT string"};
+        }
+        if (action.kind >= ActionKind::kPostgres && (value.size() > 65'535 || !valid_utf8(value))) {
+            return RenderError{FailReason::kTemplate,
+                               "'" + text.source +
+                                   "' made a text that has NUL, is not UTF-8, or "
+                                   "has more than 65,535 bytes"};
+        }
+    }
+    if (auto error = render(action.body, render_context, made.body)) {
+        return error;
+    }
+    if (action.kind == ActionKind::kShadow) {
+        return make_shadow_update(action, machine.context().level, made);
+    }
+    if (action.kind == ActionKind::kMqtt) {
+        return make_bridged(action, machine.message(), made);
+    }
+    return action.kind == ActionKind::kStream ? make_record(machine, made) : std::nullopt;
+}
+
+}  // namespace
+
+std::optional<RenderError> make_output(const Action& action, const RenderContext& render_context,
+                                       OutputBudget& budget, OutputBudget::Part part,
+                                       Output& made) {
+    if (auto error = render_output(action, render_context, made)) {
+        return error;
+    }
+    if (!budget.take_output(part, size_of(made), made.properties.size() + made.tags.size())) {
+        return RenderError{FailReason::kBudget, "the message makes too much output"};
+    }
+    return std::nullopt;
+}
+
+}  // namespace causeway::rules

@@ -1,0 +1,20 @@
+// What an action makes of one result of its rule. Internal to rules/engine.
+#pragma once
+
+#include <optional>
+
+#include "rules/engine/evaluation.h"
+#include "rules/engine/output_budget.h"
+#include "rules/engine/rule.h"
+#include "rules/engine/template.h"
+
+namespace causeway::rules {
+
+// Effect: fills `made` by the action's templates, and takes its room from that part of `budget`.
+// After an error the budget is unchanged.
+[[nodiscard]] std::optional<RenderError> make_output(const Action& action,
+                                                     const RenderContext& render_context,
+                                                     OutputBudget& budget, OutputBudget::Part part,
+                                                     Output& made);
+
+}  // namespace causeway::rules
