@@ -83,6 +83,7 @@ void Dispatcher::retry_now(MonoMs now) {
     breaker_.probe_now(now);
     suspects_.recall_all();
     paused_until_ = 0;
+    recent_.given_up = {};
     held_.promote(std::numeric_limits<MonoMs>::max());
 }
 
@@ -248,6 +249,7 @@ void Dispatcher::retry(At at, const DeliveryOutcome& outcome, MonoMs now) {
 void Dispatcher::end(At at, bool delivered, std::string reason, MonoMs now,
                      const std::string& detail) {
     const std::uint64_t n = at->first;
+    delivered ? recent_.given_up.note_success() : recent_.given_up.note_failure(now);
     EndDelivery end{n, delivered, std::move(reason), delivered ? std::string() : dead_letter_};
     if (leading_) {
         settled_.insert_or_assign(

@@ -43,6 +43,7 @@
 #include "core/base/random.h"
 #include "core/base/time.h"
 #include "core/message/outbox.h"
+#include "rules/engine/recent_failures.h"
 #include "rules/runner/breaker.h"
 #include "rules/runner/held_deliveries.h"
 #include "rules/runner/suspects.h"
@@ -129,6 +130,7 @@ struct RecentAttempts {
     MonoMs last_error_at = 0;
     MonoMs last_delivery_at = 0;
     std::optional<MonoMs> failing_since;  // nothing was delivered after that failure
+    RecentFailures given_up{};            // of the deliveries that have ended
 
     void note(const DeliveryOutcome& outcome, MonoMs now);
 };
@@ -171,7 +173,7 @@ public:
     [[nodiscard]] std::size_t in_flight() const { return held_.in_flight(); }
     // In flight or waiting.
     [[nodiscard]] std::size_t held() const { return held_.count(); }
-    [[nodiscard]] std::uint64_t held_bytes() const { return held_.bytes(); }
+    [[nodiscard]] const HeldDeliveries& deliveries() const { return held_; }
     [[nodiscard]] std::size_t settled() const { return settled_.size(); }
 
 private:

@@ -1,5 +1,6 @@
 #include "rules/runner/held_deliveries.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -24,6 +25,12 @@ void HeldDeliveries::line_up(bool by_key) {
     for (auto& [n, item] : items_) {
         join_line(n, item, by_key);
     }
+}
+
+std::size_t HeldDeliveries::delayed_after(std::uint32_t attempts) const {
+    return static_cast<std::size_t>(
+        std::count_if(delayed_.begin(), delayed_.end(),
+                      [&](const auto& one) { return items_.at(one.second).attempts >= attempts; }));
 }
 
 void HeldDeliveries::promote(MonoMs now) {

@@ -73,6 +73,8 @@ public:
     [[nodiscard]] std::optional<MonoMs> delayed_until() const {
         return delayed_.empty() ? std::nullopt : std::optional(delayed_.begin()->first);
     }
+    // How many are delayed after so many attempts or more.
+    [[nodiscard]] std::size_t delayed_after(std::uint32_t attempts) const;
     [[nodiscard]] std::size_t count() const { return items_.size(); }
     [[nodiscard]] std::size_t in_flight() const { return in_flight_; }
     [[nodiscard]] std::uint64_t bytes() const { return bytes_; }

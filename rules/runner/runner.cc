@@ -376,9 +376,9 @@ std::vector<SinkStatus> Runner::status() const {
     for (const auto& [name, one] : impl_->sinks) {
         const Dispatcher& dispatcher = one.dispatcher;
         all.push_back({name, dispatcher.configured(), dispatcher.breaker(), dispatcher.in_flight(),
-                       dispatcher.held() - dispatcher.in_flight(), dispatcher.held_bytes(),
+                       dispatcher.held() - dispatcher.in_flight(), dispatcher.deliveries().bytes(),
                        dispatcher.counters(), dispatcher.recent(), impl_->leading,
-                       dispatcher.suspects().any()});
+                       dispatcher.suspects().any(), dispatcher.deliveries().delayed_after(3)});
     }
     return all;
 }

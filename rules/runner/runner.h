@@ -88,6 +88,7 @@ struct SinkStatus {
     RecentAttempts recent;
     bool leading = false;
     bool has_suspects = false;  // refused deliveries wait in the outbox
+    std::size_t stuck = 0;      // deliveries that wait after three attempts or more
     std::uint64_t oldest_age_ms = 0;  // only from survey_sinks(); see oldest_age()
 };
 

@@ -56,6 +56,19 @@ SinkHealth health_of(std::span<const SinkStatus> sets, MonoMs now) {
             health.failing = true;
             health.failing_for_ms = std::max(health.failing_for_ms, now - since);
         }
+        if (!set.configured || !set.leading) {
+            continue;
+        }
+        if (const std::uint32_t percent = recent.given_up.percent(now)) {
+            health.failing = true;
+            health.given_up_percent = std::max(health.given_up_percent, percent);
+            health.failing_for_ms =
+                std::max(health.failing_for_ms, now - std::min(now, recent.given_up.first_at()));
+        }
+        if (set.stuck >= RecentFailures::kFailuresMin) {
+            health.failing = true;
+            health.failing_for_ms = std::max(health.failing_for_ms, set.oldest_age_ms);
+        }
     }
     return health;
 }

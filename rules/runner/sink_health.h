@@ -27,8 +27,10 @@ struct IncomingHealth {
 struct SinkHealth {
     std::string sink;
     bool configured = false;
-    // Deliveries wait behind a failed attempt, or the newest attempt failed within the last minute.
+    // Deliveries wait behind a failed attempt, or the newest attempt failed within the last minute,
+    // or a share of the deliveries fails while others go in.
     bool failing = false;
+    std::uint32_t given_up_percent = 0;  // of the last ones, in the worst set
     std::uint64_t failing_for_ms = 0;
     std::uint64_t oldest_age_ms = 0;               // 0: nothing is owed
     BreakerState breaker = BreakerState::kClosed;  // the worst of those that hold something back

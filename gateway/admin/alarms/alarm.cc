@@ -117,6 +117,9 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
     {"outbox_full", "A full outbox refuses the publishes that rules route to its sink.",
      "`causeway sink show NAME` says why deliveries wait. Mend or resume the sink, or raise "
      "limits.outbox_bytes_max."},
+    {"rule_failing",
+     "These messages are acknowledged, and the rule's outputs for them are missing.",
+     "`causeway rules status` shows the failures. Mend the rule, or what the devices send."},
 }};
 
 const Meaning& meaning_of(Kind kind) { return kMeanings.at(static_cast<std::size_t>(kind)); }

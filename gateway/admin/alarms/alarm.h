@@ -46,8 +46,9 @@ enum class Kind : std::uint8_t {
     kWaysFull,
     kWayOld,
     kOutboxFull,
+    kRuleFailing,
 };
-inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kOutboxFull) + 1;
+inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kRuleFailing) + 1;
 
 enum class Severity : std::uint8_t { kNone, kWarning, kCritical };
 

@@ -125,6 +125,10 @@ struct Examination {
                 StrCat(facts.node, " has suspended the rule ", rule,
                        ", which kept exceeding its budget."));
         }
+        for (const auto& [rule, percent] : facts.failing_rules) {
+            add(Severity::kWarning, Kind::kRuleFailing, {}, rule,
+                StrCat("The rule ", rule, " is failing for ", percent, " % of its last messages."));
+        }
         for (const SinkState& sink : facts.sinks) {
             if (sink.trouble.empty()) {
                 add(grade(sink.oldest_age_ms, options.backlog_age_ms), Kind::kSinkFailing, {},

@@ -24,6 +24,7 @@ struct Facts {
     std::uint64_t refusals_per_minute = 0;
     std::vector<FilesState> files;
     std::vector<std::string> suspended_rules;
+    std::map<std::string, std::uint32_t> failing_rules;
     std::vector<SinkState> sinks;
     std::map<std::string, state::QueueFigures> queues;
     std::map<std::string, std::uint64_t> outboxes_full_percent;

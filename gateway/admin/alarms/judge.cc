@@ -15,7 +15,8 @@ bool is_out_of_sight(const Finding& alarm, const Round& round) {
                             alarm.kind == Kind::kStreamsFull || alarm.kind == Kind::kNeedsSets ||
                             alarm.kind == Kind::kSetLimit || alarm.kind == Kind::kOutboxFull ||
                             alarm.kind == Kind::kMessagesLost || alarm.kind == Kind::kInboxFull ||
-                            alarm.kind == Kind::kWaysFull || alarm.kind == Kind::kWayOld;
+                            alarm.kind == Kind::kWaysFull || alarm.kind == Kind::kWayOld ||
+                            alarm.kind == Kind::kRuleFailing;
     return round.silent.contains(alarm.node) || (of_leaders && !round.all_sets);
 }
 

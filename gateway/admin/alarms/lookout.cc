@@ -102,6 +102,7 @@ void Lookout::take(const node::Vitals& vitals) {
     facts_.wall_s = static_cast<std::int64_t>(parts_.node.clock().wall_ms() / 1000);
     facts_.files = sources_.files();
     facts_.suspended_rules = sources_.suspended_rules();
+    facts_.failing_rules = sources_.failing_rules(parts_.node.clock().wall_ms());
     facts_.campus = sources_.campus ? sources_.campus() : CampusState{};
     if (sources_.streams && vitals.level >= kLevelOfStreaming) {
         facts_.streams =

@@ -43,6 +43,8 @@ struct Sources {
 
     std::function<std::vector<FilesState>()> files;
     std::function<std::vector<std::string>()> suspended_rules;
+    // With the percent of their last messages.
+    std::function<std::map<std::string, std::uint32_t>(std::uint64_t wall_ms)> failing_rules;
     std::function<std::vector<std::string>()> sink_dead_letters;  // names of queues
     std::function<void(TakeSinks)> sinks;                         // answers later
     std::function<StreamsState(bool in_charge)> streams;          // one node is

@@ -51,7 +51,8 @@ std::string failure_line(const std::string& rule, const router::FailedRule& fail
         absl::StrAppend(&line, "; ", unsaid, " failures before this one were not logged");
     }
     if (failed.suspends) {
-        line += "; the rule is suspended on this node: make it cheaper, and apply the rules again";
+        line +=
+            "; the rule is suspended on this node: make it cheaper, or raise limits.rule_steps_max";
     }
     return one_line(line);
 }
@@ -113,6 +114,7 @@ Json Failures::newest(const std::string& rule, std::size_t limit) const {
 Json whole_failures(const std::vector<api::NodeSays>& said, std::size_t limit, bool strings) {
     std::vector<Json> failures;
     Json suspended = Json::array();
+    Json failing = Json::array();
     Json missing = Json::array();
     for (const api::NodeSays& node : said) {
         Json part = api::parse_json(node.text.value_or("{}"));
@@ -131,12 +133,19 @@ Json whole_failures(const std::vector<api::NodeSays>& said, std::size_t limit, b
         for (const Json& rule : part["suspended"]) {
             suspended.push_back({{"rule", rule}, {"node", node.node}});
         }
+        for (const auto& rule : part["failing"].items()) {
+            failing.push_back(
+                {{"rule", rule.key()}, {"node", node.node}, {"percent", rule.value()}});
+        }
     }
     std::stable_sort(failures.begin(), failures.end(), [](const Json& a, const Json& b) {
         return a.value("at_ms", Json()) > b.value("at_ms", Json());
     });
     failures.resize(std::min(failures.size(), limit));
-    return {{"failures", failures}, {"suspended", suspended}, {"missing_nodes", missing}};
+    return {{"failures", failures},
+            {"suspended", suspended},
+            {"failing", failing},
+            {"missing_nodes", missing}};
 }
 
 }  // namespace causeway::rulewatch

@@ -45,7 +45,8 @@ private:
     std::size_t lines_ = 0;  // in that minute
 };
 
-// Each node says {"failures", "suspended"}. `strings`: excerpts show the strings of the SQL.
+// Each node says {"failures", "suspended", "failing"}. `strings`: excerpts show the strings of the
+// SQL.
 [[nodiscard]] Json whole_failures(const std::vector<api::NodeSays>& said, std::size_t limit,
                                   bool strings);
 

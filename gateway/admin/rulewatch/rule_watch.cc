@@ -87,9 +87,12 @@ void RuleWatch::Parts::say_failures(std::string_view details, Reply reply) const
     const std::string rule = asked.value("rule", "");
     std::vector<std::string> suspended = router.suspended();
     std::erase_if(suspended, [&](const std::string& id) { return !rule.empty() && id != rule; });
+    auto failing = router.failing(node->clock().wall_ms());
+    std::erase_if(failing, [&](const auto& one) { return !rule.empty() && one.first != rule; });
     reply(api::compact_json(
         {{"failures", failures.newest(rule, asked.value("limit", Failures::kKeptMax))},
-         {"suspended", suspended}}));
+         {"suspended", suspended},
+         {"failing", failing}}));
 }
 
 void RuleWatch::Parts::say_sinks(Reply reply) {

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::array kSummed = {"backlog",   "backlog_bytes", "in_flight",
                                 "delivered", "failed",        "dead_lettered"};
-constexpr std::array kLongest = {"oldest_age_s", "failing_for_s"};
+constexpr std::array kLongest = {"oldest_age_s", "failing_for_s", "given_up_percent"};
 constexpr std::array kTexts = {"kind", "target", "dead_letter", "problem"};
 // From good to bad.
 using Grades = std::array<const char*, 3>;
@@ -51,6 +51,7 @@ void put_health(const rules::SinkHealth& health, std::uint64_t wall_ms, Json& si
     sink["failed"] = health.failed;
     sink["oldest_age_s"] = health.oldest_age_ms / 1000;
     sink["failing_for_s"] = health.failing_for_ms / 1000;
+    sink["given_up_percent"] = health.given_up_percent;
     sink["problem"] = health.problem;
     if (const auto& in = health.incoming) {
         sink["incoming"] = {{"state", kIncomingStates.at(in->connected ? 2

@@ -301,6 +301,10 @@ void print_rule_failures(const Json& last) {
         std::cout << "rule " << display::cell(one, "rule") << " is suspended on "
                   << display::cell(one, "node") << ": make it cheaper, and apply the rules again\n";
     }
+    for (const Json& one : last.value("failing", Json::array())) {
+        std::cout << "rule " << display::cell(one, "rule") << " fails for " << one["percent"]
+                  << " % of its last messages on " << display::cell(one, "node") << "\n";
+    }
     std::cout << (last["failures"].empty() ? "" : "\nThe last failures, newest first:\n");
     for (const Json& failure : last["failures"]) {
         print_rule_failure(failure);

@@ -58,6 +58,9 @@ void print_one_sink(const Json& answer) {
     if (const std::string pause = pause_text(sink); !pause.empty()) {
         rows.push_back({"paused", pause});
     }
+    if (sink.value("given_up_percent", 0) != 0) {
+        rows.push_back({"given up", sink["given_up_percent"].dump() + " % of the last deliveries"});
+    }
     if (const Json in = sink.value("incoming", Json()); in.is_object()) {
         const std::string where = in.value("node", "").empty() ? "" : " on " + cell(in, "node");
         rows.push_back({"incoming", cell(in, "state") + where + ": " + cell(in, "taken") +

@@ -23,6 +23,9 @@ std::vector<alarms::SinkState> sink_states(const Sinks& own,
             trouble = sink.last_error.empty()
                           ? "the log says why"
                           : sink.last_error.substr(0, sink.last_error.find("; "));
+            if (sink.given_up_percent != 0) {
+                trouble += "; " + std::to_string(sink.given_up_percent) + " % were given up lately";
+            }
         }
         states.push_back({sink.sink, std::move(trouble), sink.oldest_age_ms});
     }
@@ -44,6 +47,7 @@ std::unique_ptr<alarms::Alarms> open_alarms(const alarms::Parts& parts,
         return states;
     };
     sources.suspended_rules = [&router] { return router.suspended(); };
+    sources.failing_rules = [&router](std::uint64_t wall_ms) { return router.failing(wall_ms); };
     sources.sink_dead_letters = [&router] {
         std::vector<std::string> queues;
         if (const auto set = router.active()) {

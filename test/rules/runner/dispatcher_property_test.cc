@@ -255,7 +255,7 @@ private:
         }
         EXPECT_LE(dispatcher_.held(), 30U + 2 * 8U);
         EXPECT_LE(dispatcher_.settled(), 16U + 30U + 8U);
-        EXPECT_LE(dispatcher_.held_bytes(), 1'000U + (2 * 8U + 1) * 2'001U);
+        EXPECT_LE(dispatcher_.deliveries().bytes(), 1'000U + (2 * 8U + 1) * 2'001U);
     }
 
     // No more faults: everything must end, in bounded time, by itself.

@@ -390,7 +390,7 @@ TEST_F(DispatcherTest, ReadAheadIsBoundedInBytesAndItems) {
     }
     small.taken(actions.read->id, all, kSetNow, now);
     actions = small.poll(now);
-    EXPECT_LE(small.held_bytes(), 100U + 10U);
+    EXPECT_LE(small.deliveries().bytes(), 100U + 10U);
     EXPECT_FALSE(actions.read) << "until half of it is gone";
     for (std::uint64_t n = 1; !actions.read; ++n) {
         ASSERT_LE(n, 10U);

@@ -173,6 +173,8 @@ TEST_F(Conditions, RefusalsAndSuspendedRules) {
     EXPECT_EQ(with(facts.refusals_per_minute, 449), "");
     facts.suspended_rules = {"greedy"};
     EXPECT_EQ(found(), "rule_suspended/n1/greedy!");
+    facts.failing_rules = {{"odd", 12}};
+    EXPECT_EQ(found(), "rule_suspended/n1/greedy! rule_failing/odd");
 }
 
 TEST_F(Conditions, OutboxesThatFill) {
