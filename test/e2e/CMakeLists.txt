@@ -168,6 +168,7 @@ causeway_e2e(births rules 30 4)
 causeway_e2e(canary rules 20 5)
 causeway_e2e(rule_watch rules 30 4)
 causeway_e2e(sink_pause rules 25 4)
+causeway_e2e(rule_mistakes quick 20 3 THREADS)
 causeway_e2e(sink_trial quick 3 3)
 
 causeway_e2e(alarms operating 35 2)
