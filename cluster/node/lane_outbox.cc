@@ -9,6 +9,8 @@
 namespace causeway::node {
 namespace {
 
+using Fate = OutboxDone::Fate;
+
 // What was owed before there was a watcher.
 void tell_owed(LaneHost& host, GroupId set) {
     host.apply_thread().ask(set, [&host, set](replica::SetState& state) {
@@ -64,7 +66,7 @@ void LaneOutbox::read(std::string_view sink, std::uint64_t after, std::uint64_t 
                                  answer = std::move(answer)](replica::SetState& state) mutable {
                                     auto owed = read_owed(state.machine(), name, after, bytes_max);
                                     answer(std::move(owed), std::max(now, state.machine().time()),
-                                           state.machine().outbox_front(name));
+                                           state.machine().outbox_marks(name).front);
                                 });
     });
 }
@@ -77,6 +79,42 @@ void LaneOutbox::done(std::string_view sink, std::uint64_t n, bool delivered,
         if (SetReplica* held = lane.find_set(set)) {
             held->propose(command);
         }
+    });
+}
+
+void LaneOutbox::park(std::string_view sink, std::uint64_t n, std::string_view reason,
+                      std::string_view dead_letter) {
+    host_.post([set = set_, name = std::string(sink), n, why = std::string(reason),
+                queue = std::string(dead_letter)](Lane& lane) {
+        if (SetReplica* held = lane.find_set(set)) {
+            const Fate fate = held->level() >= kLevelOfParking ? Fate::kParked : Fate::kPlain;
+            std::string command;
+            encode(CommandHeader{}, OutboxDone{name, n, false, why, queue, 0, fate}, command);
+            held->propose(command);
+        }
+    });
+}
+
+// Nothing is logged unless a child waits.
+void LaneOutbox::let_overtake(std::string_view sink, std::uint64_t n) {
+    host_.post([&host = host_, set = set_, name = std::string(sink), n](Lane& lane) {
+        const SetReplica* asked = lane.find_set(set);
+        if (asked == nullptr || asked->level() < kLevelOfParking) {
+            return;
+        }
+        host.apply_thread().ask(set, [&host, set, name, n](replica::SetState& state) {
+            if (state.machine().outbox_marks(name).awaited_upto > n) {
+                return;
+            }
+            std::string command;
+            encode(CommandHeader{}, OutboxDone{name, n, false, {}, {}, 0, Fate::kOvertaken},
+                   command);
+            host.post([set, command = std::move(command)](Lane& later) {
+                if (SetReplica* held = later.find_set(set)) {
+                    held->propose(command);
+                }
+            });
+        });
     });
 }
 

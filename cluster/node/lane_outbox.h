@@ -14,6 +14,9 @@ public:
               Take take) override;
     void done(std::string_view sink, std::uint64_t n, bool delivered, std::string_view reason,
               std::string_view dead_letter) override;
+    void park(std::string_view sink, std::uint64_t n, std::string_view reason,
+              std::string_view dead_letter) override;
+    void let_overtake(std::string_view sink, std::uint64_t n) override;
     void delivered(std::string_view sink, std::uint64_t first, std::uint64_t last) override;
     void on_ready(absl::AnyInvocable<void(std::string_view)> ready) override;
     void on_role(absl::AnyInvocable<void(bool)> changed) override;

@@ -11,6 +11,7 @@
 #include "core/base/seeded_bug.h"
 #include "core/keyed/model.h"
 #include "core/message/command_parts.h"
+#include "core/message/parking.h"
 #include "core/message/queue_command.h"
 #include "core/shadow/model.h"
 #include "core/streaming/command.h"
@@ -447,6 +448,9 @@ std::uint64_t SetReplica::route_event(const state::SelfItem& item) {
     if (keyed::is_recall(item.event)) {
         return view_.router.route_recall(item.event, now(), outputs_);
     }
+    if (is_original(item.event)) {
+        return view_.router.route_again(item.event, item.body, now(), outputs_);
+    }
     Event event;
     if (!decode(item.event, event)) {
         return 0;  // of a newer version: nothing is made of it
@@ -550,12 +554,7 @@ void SetReplica::propose_limits() {
         limits_by_disk(wanted, proposed_limits_.value_or(applied_limits_), view_.disk, on_disk_);
     wanted.wills_skip_rules = wanted.level >= kLevelOfStorms && !router().reads_messages();
     wanted.disk_low = wanted.level >= kLevelOfBackpressure && view_.disk_low;
-    if (wanted.level == 0) {
-        wanted.all_inboxes_bytes_max = StateLimits{}.all_inboxes_bytes_max;
-    }
-    if (wanted.level < kLevelOfCovers) {
-        wanted.cover_bytes_max = StateLimits{}.cover_bytes_max;
-    }
+    reset_later_limits(wanted);
     if (wanted.level < kLevelOfStreaming) {
         wanted.streams_bytes_max = StateLimits{}.streams_bytes_max;
     } else if (view_.disk_low) {

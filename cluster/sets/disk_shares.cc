@@ -65,6 +65,8 @@ StateLimits limits_of_shares(const SetOnDisk& set, const StateLimits& logged) {
                                        used.streams, logged.streams_bytes_max);
     limits.cover_bytes_max =
         std::min(for_one_of_many(allowed.covers, used.covers), limits.cover_bytes_max);
+    limits.parked_bytes_max =
+        std::max(sparing(allowed.parked, used.parked, logged.parked_bytes_max), kOneOfManyBytesMin);
     limits.peer_bytes_max = in_steps(allowed.ways);
     limits.peer_messages_max = kNeverReached;
     return limits;
@@ -82,13 +84,14 @@ DiskBytes shares_of(const DiskPlan& plan) {
             .outboxes = rest / 4,
             .streams = rest / 4,
             .covers = rest / 16,
-            .ways = ways};
+            .ways = ways,
+            .parked = rest / 32};
 }
 
 void divide_disk(const DiskPlan& plan, SetsOnDisk& sets) {
     const DiskBytes shares = shares_of(plan);
     for (const auto kind : {&DiskBytes::inboxes, &DiskBytes::outboxes, &DiskBytes::streams,
-                            &DiskBytes::covers, &DiskBytes::ways}) {
+                            &DiskBytes::covers, &DiskBytes::ways, &DiskBytes::parked}) {
         const std::uint64_t kept = shares.*kind / 4 / std::max<std::uint64_t>(sets.size(), 1);
         const auto taken_by = [&](const SetOnDisk& set) {
             return set.copied ? kept : std::max(set.used.*kind, kept);
@@ -110,10 +113,22 @@ StateLimits limits_by_disk(StateLimits wanted, const StateLimits& logged, const 
     for (const auto limit : {&StateLimits::inbox_bytes_max, &StateLimits::all_inboxes_bytes_max,
                              &StateLimits::outbox_bytes_max, &StateLimits::streams_bytes_max,
                              &StateLimits::cover_bytes_max, &StateLimits::peer_bytes_max,
-                             &StateLimits::peer_messages_max}) {
+                             &StateLimits::peer_messages_max, &StateLimits::parked_bytes_max}) {
         wanted.*limit = wanted.*limit == kByDisk ? derived.*limit : wanted.*limit;
     }
     return wanted;
+}
+
+void reset_later_limits(StateLimits& wanted) {
+    if (wanted.level == 0) {
+        wanted.all_inboxes_bytes_max = StateLimits{}.all_inboxes_bytes_max;
+    }
+    if (wanted.level < kLevelOfParking) {
+        wanted.parked_bytes_max = StateLimits{}.parked_bytes_max;
+    }
+    if (wanted.level < kLevelOfCovers) {
+        wanted.cover_bytes_max = StateLimits{}.cover_bytes_max;
+    }
 }
 
 StateLimits highest_limits(StateLimits configured, const DiskPlan& plan) {

@@ -41,6 +41,9 @@ void divide_disk(const DiskPlan& plan, SetsOnDisk& sets);
 [[nodiscard]] StateLimits limits_by_disk(StateLimits wanted, const StateLimits& logged,
                                          const DiskPlan& plan, const SetOnDisk& set);
 
+// Effect: the limits that `wanted.level` cannot log are as they will be read back.
+void reset_later_limits(StateLimits& wanted);
+
 // The limits of a set that has the disk to itself, at the newest level.
 [[nodiscard]] StateLimits highest_limits(StateLimits configured, const DiskPlan& plan);
 

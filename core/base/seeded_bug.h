@@ -63,8 +63,9 @@ enum class SeededBug : std::uint8_t {
     kRedriveIntoFull,       // A dead letter is removed though its target has no room.
     kRewindForEverybody,    // A rewind for one consumer reaches the others.
     // In the state of rules, for the same simulation.
-    kTimerNotSetAgain,       // A timer that a message has put off is not set for its new time.
-    kObserveWhatIsRepeated,  // A QoS 2 publish that is sent again is observed again.
+    kRedriveForgetsOriginal,  // A redrive takes a parked message out, and no rule gets it.
+    kTimerNotSetAgain,        // A timer that a message has put off is not set for its new time.
+    kObserveWhatIsRepeated,   // A QoS 2 publish that is sent again is observed again.
     // In what makes a cluster one broker, for the same simulation.
     kPublishPassesSubscribe,  // gateway: a publish does not wait for the SUBSCRIBE before it.
     kNoBarrier,               // gateway: a packet passes what is under way between two sets.

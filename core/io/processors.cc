@@ -1,6 +1,7 @@
 #include "core/io/processors.h"
 
 #include <sched.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -117,6 +118,9 @@ CgroupLimits cgroup_limits(const std::string& root) {
         lower_limit(limits.memory_bytes, cgroup_number(folder + "/memory.max"));
         lower_limit(limits.memory_bytes, cgroup_number(folder + "/memory.limit_in_bytes"));
     }
+    for (const std::string& folder : cgroup_folders(root, "pids")) {
+        lower_limit(limits.threads, cgroup_number(folder + "/pids.max"));
+    }
     return limits;
 }
 
@@ -136,6 +140,14 @@ std::uint64_t usable_memory_bytes(const CgroupLimits& limits) {
     const std::uint64_t machine = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES)) *
                                   static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
     return std::min(machine, limits.memory_bytes.value_or(machine));
+}
+
+std::uint64_t usable_threads(const CgroupLimits& limits) {
+    std::optional<std::uint64_t> lowest = limits.threads;
+    if (rlimit own{}; ::getrlimit(RLIMIT_NPROC, &own) == 0 && own.rlim_cur != RLIM_INFINITY) {
+        lower_limit<std::uint64_t>(lowest, own.rlim_cur);
+    }
+    return lowest.value_or(0);
 }
 
 }  // namespace causeway::io

@@ -13,6 +13,7 @@ namespace causeway::io {
 struct CgroupLimits {
     std::optional<double> processors;  // the quota; it may be a part of one
     std::optional<std::uint64_t> memory_bytes;
+    std::optional<std::uint64_t> threads{};
 };
 
 // `root` is put before the paths of /proc and of the mounts. What cannot be read is no limit.
@@ -26,5 +27,8 @@ struct CgroupLimits {
 
 // The machine's memory, or the limit if that is less.
 [[nodiscard]] std::uint64_t usable_memory_bytes(const CgroupLimits& limits);
+
+// The lower of that limit and the user's; 0: there is none.
+[[nodiscard]] std::uint64_t usable_threads(const CgroupLimits& limits = cgroup_limits());
 
 }  // namespace causeway::io

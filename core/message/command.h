@@ -310,6 +310,10 @@ struct OutboxDone {
     // So many numbers behind `n` were delivered too; at most kOutboxFollowingMax count. Only from
     // kLevelOfDestinations on.
     std::uint64_t following = 0;
+    // From kLevelOfParking on. kParked: it is parked unless `dead_letter` takes it. kOvertaken: no
+    // delivery ends, but the children of a split need not wait for those up to `n` any more.
+    enum class Fate : std::uint8_t { kPlain, kParked, kOvertaken };
+    Fate fate = Fate::kPlain;
 };
 inline constexpr std::uint64_t kOutboxFollowingMax = 1'023;
 
@@ -366,6 +370,13 @@ struct SelfPublish {
     std::uint64_t rule_version = 0;
 };
 
+struct RecordLimits {
+    std::uint64_t count_max = 10'000'000;
+    std::uint64_t bytes_max = 8ULL << 30;
+
+    friend bool operator==(const RecordLimits&, const RecordLimits&) = default;
+};
+
 // What apply decides by. Part of the replicated state. The values here are those of a set before
 // its first kSetLimits: logs are replayed by them, so they never change. What a configuration
 // leaves out is in gateway/program/config/config.h.
@@ -386,8 +397,7 @@ struct StateLimits {
     std::uint64_t peer_bytes_max = 256U << 20;  // from kLevelOfBackpressure on, of all together
     std::uint64_t fences_max = 65'536;          // clients of other sets whose epoch is remembered
     std::uint64_t waiting_subscribes_max = 16'384;
-    std::uint64_t records_max = 10'000'000;
-    std::uint64_t records_bytes_max = 8ULL << 30;
+    RecordLimits records{};
     EventMask events = 0;     // no limit, but decided with them: the events that are made
     std::uint32_t level = 0;  // at which the entries behind it are performed (level.h)
     // Of the set's inboxes together. Only in levels from 1.
@@ -399,6 +409,8 @@ struct StateLimits {
     std::uint64_t cover_bytes_max = 1U << 30;
     // The leader's disk is nearly full. Only from kLevelOfBackpressure on.
     bool disk_low = false;
+    // Of its parking queues together, or kNoParking. Only from kLevelOfParking on.
+    std::uint64_t parked_bytes_max = 1U << 30;
 
     friend bool operator==(const StateLimits&, const StateLimits&) = default;
 };
@@ -474,6 +486,11 @@ bool decode(std::string_view in, OpenAnswer& out);
 // A record for a stream has a body and may have a key. A capture has only its stream as the target:
 // it stores the message itself, and never makes the stream.
 // A request for a shadow or about a command (core/shadow) is a body, and its device is the target.
+// What is parked has the rule as its target, the cause as its key and the original as its tags.
+// Without a body it is the publish itself, or the republish whose ordinal is its delay. Without
+// tags it stands for as many as its delay says, for which the entry had no room.
+// From kLevelOfParking on, the tags of a delivery to a sink are its original, and its delay is the
+// age from which the deliveries of that sink give way in a full outbox.
 enum class RouteKind : std::uint8_t {
     kQueue = 1,
     kRepublish,
@@ -482,6 +499,7 @@ enum class RouteKind : std::uint8_t {
     kStream,
     kCapture,
     kShadow,
+    kParked,
 };
 
 struct RouteOutput {

@@ -81,8 +81,8 @@ void fields(auto& a, flat::Is<StateLimits> auto& v) {
     });
     a.appended([&] { a.varint("mask of the events that are made", v.events); });
     a.appended([&] {
-        a.varint("records max", v.records_max);
-        a.varint("records bytes max", v.records_bytes_max);
+        a.varint("records max", v.records.count_max);
+        a.varint("records bytes max", v.records.bytes_max);
     });
     a.since(1, [&] {
         a.varint("level", v.level);
@@ -92,6 +92,7 @@ void fields(auto& a, flat::Is<StateLimits> auto& v) {
     a.since(8, [&] { a.varint("streams bytes max", v.streams_bytes_max); });
     a.since(10, [&] { a.varint("cover bytes max", v.cover_bytes_max); });
     a.since(13, [&] { a.boolean("the leader's disk is nearly full", v.disk_low); });
+    a.since(14, [&] { a.varint("parked bytes max (1: nothing is parked)", v.parked_bytes_max); });
 }
 
 // --- sessions -----------------------------------------------------------------------------------
@@ -300,8 +301,12 @@ void fields(auto& a, flat::Is<OutboxDone> auto& v) {
     a.boolean("delivered", v.delivered);
     a.string("reason", v.reason);
     a.string("dead letter queue", v.dead_letter);
-    a.trailing("more were delivered, from level 12", v.following != 0,
-               [&] { a.varint("numbers behind n", v.following); });
+    const bool fated = v.fate != OutboxDone::Fate::kPlain;
+    a.trailing("more were delivered, from level 12", v.following != 0 || fated, [&] {
+        a.varint("numbers behind n", v.following);
+        a.trailing("it has a fate, from level 14", fated,
+                   [&] { a.fixed("fate (1 parked, 2 overtaken)", v.fate); });
+    });
 }
 
 void fields(auto& a, flat::Is<RecordPut> auto& v) {

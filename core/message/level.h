@@ -55,7 +55,9 @@ inline constexpr std::uint32_t kLevelOfDestinations = 12;
 // From this level on nothing that was acknowledged makes way between sets or at a full target, and
 // publishers are braked or refused instead.
 inline constexpr std::uint32_t kLevelOfBackpressure = 13;
+// From this level on what a sink gives up and what a rule fails on is parked.
+inline constexpr std::uint32_t kLevelOfParking = 14;
 // The highest level of these sources. They perform every level below it, too.
-inline constexpr std::uint32_t kLevel = 13;
+inline constexpr std::uint32_t kLevel = 14;
 
 }  // namespace causeway

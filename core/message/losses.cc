@@ -42,9 +42,13 @@ constexpr std::array<LossWords, kLossCauses> kLossWords{{
      "Use fewer or cheaper rules with memory, and see that the node has disk space."},
     {"sink_gave_up", "message", "for the sink",
      "the sink gave up and had no queue for dead letters",
-     "Give the sink a dead_letter queue. The log says why it gave up."},
+     "Remove the sink's retry.max_age_s, turn limits.park_failures on, or give it a dead_letter "
+     "queue. The log says why it gave up."},
     {"unreadable", "item", "from the set", "the receiving set could not read the bytes",
      "This is damage or a defect of the hub. Keep the logs of all nodes, and report it."},
+    {"parking_full", "parked message", "of the queue", "there was no room to park more",
+     "Mend the sink or rule, and redrive or purge its parking queue. Or raise "
+     "limits.parked_bytes_max."},
 }};
 
 const LossWords& loss_words(Loss cause) { return kLossWords.at(static_cast<std::size_t>(cause)); }

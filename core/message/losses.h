@@ -26,8 +26,9 @@ enum class Loss : std::uint8_t {
     kRuleFull,      // the rule with memory
     kSinkGaveUp,    // the sink
     kUnreadable,    // the sending set
+    kParkingFull,   // the parking queue
 };
-inline constexpr std::size_t kLossCauses = static_cast<std::size_t>(Loss::kUnreadable) + 1;
+inline constexpr std::size_t kLossCauses = static_cast<std::size_t>(Loss::kParkingFull) + 1;
 
 struct LossRow {
     Loss cause{};

@@ -39,6 +39,15 @@ public:
     virtual void done(std::string_view sink, std::uint64_t n, bool delivered,
                       std::string_view reason, std::string_view dead_letter) = 0;
 
+    // Effect: as done() for one that was not delivered, but it is parked where that would drop it.
+    virtual void park(std::string_view sink, std::uint64_t n, std::string_view reason,
+                      std::string_view dead_letter) {
+        done(sink, n, false, reason, dead_letter);
+    }
+
+    // Effect: the children of a split no longer wait for the deliveries up to number `n`.
+    virtual void let_overtake(std::string_view /*sink*/, std::uint64_t /*n*/) {}
+
     // Effect: as done() for the deliveries from `first` to `last`, all of which were delivered.
     virtual void delivered(std::string_view sink, std::uint64_t first, std::uint64_t last) {
         for (std::uint64_t n = first; n <= last; ++n) {

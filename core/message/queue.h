@@ -34,6 +34,8 @@ inline constexpr SetMs kDeduplicationMs = 300'000;
 inline constexpr SetMs kDecisionMs = 86'400'000;  // the end of a transaction is known so long
 // What a sink gave up has this and the sink's name as its source. No queue's name has a colon.
 inline constexpr std::string_view kSinkSource = "sink:";
+// The same for what a rule has failed on.
+inline constexpr std::string_view kRuleSource = "rule:";
 
 // With any of these but kUnknown, nothing was done.
 enum class Fault : std::uint8_t {
@@ -128,11 +130,12 @@ struct Message {
     std::string_view source;    // of a dead letter: where it was
     std::string_view attempts;  // that failed, oldest first: attempts_of()
     bool from_event = false;    // made by a rule of an event: makes no event itself
+    std::string_view original{};  // parking.h; a redrive runs its rule again
 
     // What it counts against Settings::bytes_max.
     [[nodiscard]] std::uint64_t bytes() const {
         return topic.size() + unmarked(body).size() + key.size() + tags.size() + attributes.size() +
-               32;
+               original.size() + 32;
     }
 };
 

@@ -68,9 +68,11 @@ void fields(auto& a, flat::Is<Message> auto& v) {
     bool has_delay = v.delay_s.has_value();
     bool moved = v.uid != 0 || v.first_sent_at != 0 || !v.reason.empty() || !v.source.empty() ||
                  !v.attempts.empty();
+    bool has_original = !v.original.empty();
     a.packed(flat::bits<0x01>("labelled", labelled), flat::bits<0x02>("routed", routed),
              flat::bits<0x04>("has delay", has_delay), flat::bits<0x08>("has a past", moved),
-             flat::bits<0x10>("made by a rule of an event", v.from_event));
+             flat::bits<0x10>("made by a rule of an event", v.from_event),
+             flat::bits<0x20>("has an original, from level 14", has_original));
     a.when("labelled", labelled, [&] {
         a.string("key", v.key);
         a.string("tags", v.tags);
@@ -89,6 +91,7 @@ void fields(auto& a, flat::Is<Message> auto& v) {
         a.string("source", v.source);
         a.string("attempts", v.attempts);
     });
+    a.when("has an original", has_original, [&] { a.string("original", v.original); });
     a.string("body", v.body);
 }
 

@@ -32,6 +32,13 @@ public:
         return 0;
     }
 
+    // The same for a message that a redrive gives to its rule again. `original` is of parking.h,
+    // and `body` is that of the parked message.
+    virtual std::uint64_t route_again(std::string_view /*original*/, std::string_view /*body*/,
+                                      SetMs /*now*/, std::string& /*outputs*/) {
+        return 0;
+    }
+
     // Effect: outputs hold nothing of a level above this one, which is in force in the cluster.
     virtual void keep_to_level(std::uint32_t /*level*/) {}
 

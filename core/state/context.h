@@ -15,6 +15,7 @@
 #include "core/message/command.h"
 #include "core/message/losses.h"
 #include "core/message/output.h"
+#include "core/message/parking.h"
 #include "core/message/topic.h"
 #include "core/message/trace_notes.h"
 #include "core/state/campus_rows.h"
@@ -213,6 +214,8 @@ struct Context {
     [[nodiscard]] bool may_exceed_limits() const {
         return since(kLevelOfBackpressure) && !meta.limits.disk_low;
     }
+
+    [[nodiscard]] bool parks() const { return meta.limits.parked_bytes_max != kNoParking; }
 
     // The stream was one of the other campus, whose clients still have time to come over.
     [[nodiscard]] bool is_in_grace(StreamId stream) const { return stream < grace.streams_end; }

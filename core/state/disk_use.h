@@ -12,6 +12,7 @@ struct DiskBytes {
     std::uint64_t streams = 0;
     std::uint64_t covers = 0;
     std::uint64_t ways = 0;
+    std::uint64_t parked = 0;
 
     friend bool operator==(const DiskBytes&, const DiskBytes&) = default;
 };

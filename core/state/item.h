@@ -43,6 +43,7 @@ struct Item {
     std::string_view group;   // the shared subscription it came by; empty: none
     bool from_event = false;  // made by a rule of an event: makes no event itself
     std::string_view event;   // of the self stream: an event (core/message/event.h)
+                              // Of an outbox: its original (core/message/parking.h), if it is kept.
     bool published = false;   // of the self stream: a will that only the rules have not seen yet
     // Queues only.
     std::string_view key;

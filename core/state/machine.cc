@@ -7,6 +7,7 @@
 #include "core/message/command_parts.h"
 #include "core/state/item.h"
 #include "core/state/machine_parts.h"
+#include "core/state/outboxes.h"
 #include "core/state/standby.h"
 #include "core/state/tables.h"
 
@@ -365,7 +366,7 @@ ResultCode Machine::Parts::perform_queue(const CommandHeader& header, ByteReader
             return with<QueueAck>(in,
                                   [&](const QueueAck& c) { return queues.acknowledge(c, detail); });
         case CommandKind::kOutboxDone:
-            return with<OutboxDone>(in, [&](const OutboxDone& c) { return queues.outbox_done(c); });
+            return with<OutboxDone>(in, [&](const auto& c) { return Outboxes(queues).done(c); });
         default:
             return ResultCode::kInvalid;
     }

@@ -153,8 +153,11 @@ public:
     using OutboxVisitor = absl::FunctionRef<void(std::uint64_t n, const Item& item)>;
     void read_outbox(std::string_view sink, std::uint64_t after, std::uint64_t bytes_max,
                      OutboxVisitor visit);
-    // No delivery up to this number is owed any more. It may lag.
-    [[nodiscard]] std::uint64_t outbox_front(std::string_view sink) const;
+    struct OutboxMarks {
+        std::uint64_t front = 0;  // No delivery up to this number is owed any more. It may lag.
+        std::uint64_t awaited_upto = UINT64_MAX;  // The next child of a split waits for these.
+    };
+    [[nodiscard]] OutboxMarks outbox_marks(std::string_view sink) const;
     [[nodiscard]] std::vector<SelfItem> read_self(std::uint64_t after, std::uint64_t bytes_max);
     // Items of the stream to another set behind `after`; at most 1,024.
     [[nodiscard]] PeerBatch read_peer(GroupId set, std::uint64_t after,

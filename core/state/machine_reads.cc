@@ -84,9 +84,12 @@ void Machine::read_outbox(std::string_view sink, std::uint64_t after, std::uint6
     }
 }
 
-std::uint64_t Machine::outbox_front(std::string_view sink) const {
+Machine::OutboxMarks Machine::outbox_marks(std::string_view sink) const {
     const Queue* queue = parts_->queues.find(QueueKind::kOutbox, sink);
-    return queue == nullptr ? 0 : queue->front;
+    if (queue == nullptr) {
+        return {};
+    }
+    return {queue->front, queue->heirs.empty() ? UINT64_MAX : queue->heirs.front().upto};
 }
 
 std::vector<SelfItem> Machine::read_self(std::uint64_t after, std::uint64_t bytes_max) {
@@ -187,6 +190,7 @@ DiskBytes Machine::disk_use() const {
     for (const QueueStatus& outbox : parts_->queues.status(QueueKind::kOutbox)) {
         used.outboxes += outbox.bytes;
     }
+    used.parked = parts_->queue_service.parked_bytes();
     used.streams = parts_->stream_service.totals().records.bytes;
     for (const auto& [set, peer] : parts_->peers.all()) {
         used.covers += peer.cover.bytes;

@@ -7,6 +7,7 @@
 
 #include "core/base/seeded_bug.h"
 #include "core/state/needs.h"
+#include "core/state/outboxes.h"
 #include "core/state/rows.h"
 #include "core/state/steps.h"
 #include "core/state/tables.h"
@@ -42,7 +43,7 @@ Item Publisher::item_of(const RouteOutput& output, const Origin& origin) {
     item.message.client_id = origin.client_id;
     item.message.body = output.body;
     item.key = output.key;
-    item.tags = output.tags;
+    (output.kind == RouteKind::kSink ? item.event : item.tags) = output.tags;
     return item;
 }
 
@@ -104,7 +105,7 @@ ResultCode Publisher::check(const Publish& command, const Origin& origin) const 
                                observes ? "too much waits for the rules" : "too many ask at once");
                 return ResultCode::kQuotaExceeded;
             }
-        } else {
+        } else if (output.kind != RouteKind::kParked) {
             const std::uint64_t bytes = item_of(output, origin).bytes();
             needs.add_item(output, bytes);
             if (queues_.forwards(queue_kind(output.kind), output.target)) {
@@ -143,8 +144,15 @@ void Publisher::keep(const Outgoing& message) {
 
 void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) {
     ByteReader in(outputs);
-    RouteOutput output;
-    while (next_route_output(in, output)) {
+    bool parked = false;
+    for (RouteOutput output; next_route_output(in, output);) {
+        if (output.kind == RouteKind::kParked) {
+            if (!std::exchange(parked, true)) {  // It takes them all.
+                queues_.operator_queues().park_failures(
+                    outputs, {origin.topic, origin.client_id, origin.body});
+            }
+            continue;
+        }
         if (output.kind == RouteKind::kRepublish) {
             Outgoing message;
             message.topic = output.target;
@@ -194,6 +202,9 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
         // Only queues know a delay: an outbox is read in order.
         const std::uint32_t delay_s = kind == QueueKind::kOperator ? output.delay_s : 0;
         queues_.put(kind, output.target, item, delay_s);
+        if (kind == QueueKind::kOutbox) {
+            Outboxes(queues_).give_way_after(output.target, output.delay_s);
+        }
     }
 }
 
@@ -276,10 +287,7 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     const ResultCode checked = takes_room ? check(command, origin) : ResultCode::kOk;
     if (checked != ResultCode::kOk) {
         ++context_.counters().publishes_refused;
-        ByteReader in(CAUSEWAY_BUG(kRefusedUpdateApplied) ? command.outputs : "");
-        if (RouteOutput first; next_route_output(in, first) && first.kind == RouteKind::kShadow) {
-            shadows_.take(first.target, first.body);
-        }
+        note_refusal(command.outputs);
         return checked;
     }
     if (command.qos == 2 && session != nullptr) {
@@ -313,14 +321,26 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     return ResultCode::kNoSubscribers;
 }
 
+// An outbox that was full before it knew the age for giving way would never learn it.
+void Publisher::note_refusal(std::string_view outputs) {
+    ByteReader in(outputs);
+    for (RouteOutput output; next_route_output(in, output);) {
+        if (output.kind == RouteKind::kSink) {
+            Outboxes(queues_).give_way_after(output.target, output.delay_s);
+        } else if (output.kind == RouteKind::kShadow && CAUSEWAY_BUG(kRefusedUpdateApplied)) {
+            shadows_.take(output.target, output.body);
+        }
+    }
+}
+
 ResultCode Publisher::publish_covered(const Publish& command, const Origin& origin) {
     std::string served;
     std::string left;
     ByteReader in(command.outputs);
     for (RouteOutput output; next_route_output(in, output);) {
-        const bool at_once =
-            output.kind == RouteKind::kSink ||
-            (output.kind == RouteKind::kQueue && !queues_.is_ordered(output.target));
+        const bool at_once = output.kind == RouteKind::kSink ||
+                             (output.kind == RouteKind::kQueue &&
+                              !queues_.operator_queues().is_ordered(output.target));
         append_route_output(output, at_once ? served : left);
     }
     Publish part = command;
@@ -453,8 +473,10 @@ void Publisher::name_unlogged(const Publish& bare, const std::vector<GroupId>& s
 // An event is nobody's message: only what rules made of it is performed, and makes no event again.
 // So it is with a recall that an event has led to.
 void Publisher::perform_event_outputs(std::string_view outputs, const Item& item) {
-    context_.from_event = item.from_event || !keyed::is_recall(item.event);
-    perform_outputs(outputs, Origin{item.message.topic, item.message.client_id, 0});
+    context_.from_event =
+        item.from_event || !(keyed::is_recall(item.event) || is_original(item.event));
+    perform_outputs(
+        outputs, Origin{item.message.topic, item.message.client_id, 0, false, item.message.body});
     context_.from_event = false;
 }
 

@@ -102,6 +102,7 @@ private:
     // publish needs.
     [[nodiscard]] std::string shortage_for(const Publish& command) const;
     ResultCode publish_logged(const Publish& command, StreamId stream, Known& known);
+    void note_refusal(std::string_view outputs);
     // As a partner. Effect: sinks and queues without order get their outputs, and the rest is held.
     ResultCode publish_covered(const Publish& command, const Origin& origin);
     // Nobody was interested in an accepted message.

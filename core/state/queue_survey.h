@@ -18,6 +18,7 @@ struct QueueFigures {
     std::uint64_t age_ms = 0;        // of the oldest message that is not delayed
     std::uint64_t full_percent = 0;  // of the limit that is nearer
     std::uint64_t dead_letters = 0;  // its messages, if dead letters go there
+    std::uint64_t parked = 0;        // its messages, if it is a parking queue
 };
 
 // A way is the stream of numbered items from one set to another.
@@ -33,6 +34,7 @@ struct SetFigures {
     Losses losses{};
     std::map<std::uint64_t, WayFigures> ways{};  // by the receiving set
     std::uint64_t ways_full_percent = 0;
+    std::uint64_t parking_full_percent = 0;
 };
 using FiguresBySet = std::map<std::uint64_t, SetFigures>;
 

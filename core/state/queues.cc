@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/state/outboxes.h"
 #include "core/state/rows.h"
 #include "core/state/steps.h"
 #include "core/state/tables.h"
@@ -14,9 +15,6 @@ constexpr std::uint32_t kReceiveMax = 256;
 constexpr std::uint32_t kVisitMax = 4096;
 // A receive answers at most so much, so that one result stays a fraction of a log entry.
 constexpr std::size_t kReceiveBytesMax = 1U << 20;
-// Every read of the store pays for each dropped range until the next flush, so few are dropped.
-constexpr std::uint64_t kBacklogItems = 16'384;
-constexpr std::uint64_t kDroppedItemsMin = 64;
 
 std::string name_key(QueueKind kind, std::string_view name) {
     std::string key(1, static_cast<char>(kind));
@@ -280,6 +278,7 @@ void Queues::move_to_dead_letter(const Queue& from, std::string_view name, const
     dead.tags = item.tags;
     dead.from_event = item.from_event;
     dead.reason = reason;
+    dead.event = item.event;
     if (!has_room(QueueKind::kOperator, name, 1, dead.bytes())) {
         ++context_.counters().queue_made;
         ++context_.counters().queue_evicted;
@@ -415,88 +414,6 @@ ResultCode Queues::acknowledge(const QueueAck& command, std::string& answer) {
     return ResultCode::kOk;
 }
 
-ResultCode Queues::outbox_done(const OutboxDone& command) {
-    Queue* queue = find(QueueKind::kOutbox, command.sink);
-    if (queue != nullptr && command.delivered && command.following != 0 &&
-        context_.since(kLevelOfDestinations)) {
-        return outbox_delivered(*queue, command.n,
-                                std::min(command.following, kOutboxFollowingMax));
-    }
-    std::string record;
-    Item item;
-    if (queue == nullptr || !items_.get(queue->id, command.n, record, item)) {
-        return ResultCode::kNotFound;
-    }
-    remove(*queue, command.n, item);
-    for (OutboxHeir& heir : queue->heirs) {
-        heir.left -= command.n <= heir.upto ? 1 : 0;
-    }
-    clear_heirs(*queue);
-    if (command.delivered) {
-        ++queue->acknowledged;
-        ++context_.counters().sink_delivered;
-    } else {
-        ++queue->dead_lettered;
-        ++context_.counters().sink_dead_lettered;
-        context_.lose(Loss::kSinkGaveUp, queue->name, command.dead_letter.empty() ? 1 : 0);
-        steps::given_up(context_, item.message.body, steps::sink(queue->name), command.dead_letter,
-                        command.reason);
-        move_to_dead_letter(*queue, command.dead_letter, item, command.reason);
-    }
-    return ResultCode::kOk;
-}
-
-// The leader knows the sizes from its reads, and the others find them in one scan.
-ResultCode Queues::outbox_delivered(Queue& outbox, std::uint64_t first, std::uint64_t following) {
-    if (first > outbox.tail) {
-        return ResultCode::kNotFound;
-    }
-    const std::uint64_t last = std::min(first + following, outbox.tail);
-    const bool backlog = outbox.messages >= kBacklogItems && following >= kDroppedItemsMin;
-    if (backlog && first > outbox.front + 1) {
-        scan(outbox, 0, [](std::uint64_t, std::string_view) { return false; });  // It finds front.
-    }
-    first = std::max(first, outbox.front + 1);
-    std::vector<std::pair<std::uint64_t, std::uint64_t>> found;  // with their bytes
-    std::uint64_t next = first;
-    for (; next <= last && outbox.read.has(next); ++next) {
-        found.emplace_back(next, outbox.read.of(next));
-    }
-    items_.scan(outbox.id, next, last, [&](std::uint64_t n, std::string_view record) {
-        if (Item item; decode(record, item)) {
-            found.emplace_back(n, item.bytes());
-        }
-        return true;
-    });
-    if (found.empty()) {
-        return ResultCode::kNotFound;
-    }
-    // The front of a backlog goes without a tombstone for each row.
-    const bool dropped = backlog && first == outbox.front + 1;
-    if (dropped) {
-        context_.kv.drop(key_of(Table::kItem, outbox.id, first),
-                         key_of(Table::kItem, outbox.id, last + 1));
-        outbox.front = last;
-        outbox.read.forget(last);
-        mark(outbox);
-    }
-    for (const auto& [n, bytes] : found) {
-        if (dropped) {
-            --outbox.messages;
-            outbox.bytes -= std::min(outbox.bytes, bytes);
-        } else {
-            remove(outbox, n, bytes);
-        }
-        for (OutboxHeir& heir : outbox.heirs) {
-            heir.left -= n <= heir.upto ? 1 : 0;
-        }
-    }
-    clear_heirs(outbox);
-    outbox.acknowledged += found.size();
-    context_.counters().sink_delivered += found.size();
-    return ResultCode::kOk;
-}
-
 void Queues::arm_retention(Queue& queue, SetMs sent_at) {
     if (queue.timer_at == 0) {
         set_timer(queue, sent_at + std::uint64_t{queue.retention_s} * 1000);
@@ -513,6 +430,9 @@ void Queues::set_timer(Queue& queue, SetMs at) {
 }
 
 void Queues::expire(Queue& queue, std::uint32_t budget) {
+    if (queue.kind == QueueKind::kOutbox) {
+        return Outboxes(*this).give_way(queue, budget);
+    }
     set_timer(queue, 0);
     if (queue.retention_s == 0) {
         return;

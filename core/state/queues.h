@@ -8,7 +8,8 @@
 // read in order by the leader and taken out when done.
 //
 // At a split an outbox stays with the parent. The child's is held back until the parent has ended
-// what it had then, so that a sink gets the deliveries of one key in order.
+// what it had then, or lets it be overtaken, so that a sink gets the deliveries of one key in
+// order.
 //
 // Not safe for concurrent use: apply thread only.
 #pragma once
@@ -57,7 +58,7 @@ struct Queue {
     std::uint64_t messages_max = 0;
     std::uint64_t bytes_max = 0;
     std::uint32_t visibility_timeout_s = 30;
-    std::uint32_t retention_s = 0;
+    std::uint32_t retention_s = 0;  // of an outbox: Outboxes::give_way_after()
     std::uint32_t receive_count_max = 0;
     std::string dead_letter;
     SetMs timer_at = 0;  // of the retention; 0: not armed
@@ -88,6 +89,10 @@ public:
     // `sink`: the one that has given the item up, if any.
     virtual void put(std::string_view name, const Item& item, std::uint32_t delay_s,
                      std::string_view sink) = 0;
+    // Effect: the delivery is in the parking queue of its sink.
+    virtual void park(std::string_view sink, const Item& item, std::string_view reason) = 0;
+    // Effect: performs those of the outputs that are kParked. `message` is what they were made of.
+    virtual void park_failures(std::string_view outputs, const ItemMessage& message) = 0;
     // Effect: steps erase the items of the queue with this id.
     virtual void discard(std::uint64_t id) = 0;
 };
@@ -122,9 +127,7 @@ public:
 
     // Whether what is put into it travels to the set of its name.
     [[nodiscard]] bool forwards(QueueKind kind, std::string_view name) const;
-    [[nodiscard]] bool is_ordered(std::string_view name) const {
-        return successor_->is_ordered(name);
-    }
+    [[nodiscard]] OperatorQueues& operator_queues() const { return *successor_; }
     // Effect: send() to the queue of that name, which is made if there is none.
     void put(QueueKind kind, std::string_view name, const Item& item, std::uint32_t delay_s);
     // Effect: appends an item and says to the leader that something is ready.
@@ -137,8 +140,6 @@ public:
     // Effect: the event becomes an item of the self stream, if the rules ask for it; too many that
     // wait are dropped and counted.
     void emit(const Event& event);
-    // An outbox item is done with.
-    ResultCode outbox_done(const OutboxDone& command);
 
     // Effect: removes up to `budget` items older than the retention; sets the queue's next timer.
     void expire(Queue& queue, std::uint32_t budget);
@@ -176,8 +177,9 @@ public:
     }
 
 private:
+    friend class Outboxes;
+
     void divide_self(Queue& self);
-    ResultCode outbox_delivered(Queue& outbox, std::uint64_t first, std::uint64_t following);
     void remove(Queue& queue, std::uint64_t n, std::uint64_t bytes);
     void leave_to_parent(Queue& outbox);
     void clear_heirs(Queue& outbox);

@@ -29,6 +29,7 @@ void Queues::divide() {
             leave_to_parent(*queue);
         } else if (queue->messages != 0 || queue->awaits) {
             queue->heirs.push_back({context_.half.other, queue->tail, queue->messages});
+            context_.out->ready_sinks.push_back(queue->name);  // It may let them be overtaken.
             mark(*queue);
         }
     }
@@ -63,9 +64,11 @@ void Queues::leave_to_parent(Queue& outbox) {
     fresh.kind = outbox.kind;
     fresh.name = outbox.name;
     fresh.tail = outbox.tail;
+    fresh.retention_s = outbox.retention_s;
     fresh.awaits = outbox.messages != 0 || outbox.awaits ? context_.half.other : GroupId();
     fresh.dirty = outbox.dirty;
     by_id_.erase(outbox.id);
+    context_.timers.erase(Timer{outbox.timer_at, Timer::Kind::kQueue, outbox.id});
     outbox = std::move(fresh);
     by_id_[outbox.id] = &outbox;
     mark(outbox);

@@ -69,8 +69,8 @@ ResultCode Records::put(const RecordPut& command, std::string& detail) {
     const std::uint64_t freed = fresh ? 0 : record_bytes(command.key, held.value);
     const std::uint64_t bytes = totals_.bytes - freed + record_bytes(command.key, command.value);
     const StateLimits& limits = context_.meta.limits;
-    if ((fresh && totals_.count >= limits.records_max) ||
-        (bytes > totals_.bytes && bytes > limits.records_bytes_max)) {
+    if ((fresh && totals_.count >= limits.records.count_max) ||
+        (bytes > totals_.bytes && bytes > limits.records.bytes_max)) {
         return ResultCode::kQuotaExceeded;
     }
     totals_.bytes = bytes;

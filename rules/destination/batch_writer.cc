@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <set>
+#include <system_error>
 #include <utility>
 
 #include "core/base/check.h"
@@ -33,7 +34,8 @@ std::string plain_reason(std::string_view text) { return first_words(text, kReas
 
 // Null: clients hold the descriptors, as when they came before the sink. It would take those of the
 // store.
-std::unique_ptr<Destination> make_if_room(MakeDestination make, const DestinationOptions& options) {
+std::unique_ptr<Destination> make_if_room(const MakeDestination& make,
+                                          const DestinationOptions& options) {
     static std::mutex one_at_a_time;
     const std::lock_guard lock(one_at_a_time);
     return io::has_spare_descriptors(options.files_max) ? make(options) : nullptr;
@@ -42,7 +44,9 @@ std::unique_ptr<Destination> make_if_room(MakeDestination make, const Destinatio
 }  // namespace
 
 BatchWriter::BatchWriter(DestinationOptions options, MakeDestination make)
-    : options_(std::move(options)), make_(make), pace_(options_.items_max, options_.bytes_max) {}
+    : options_(std::move(options)),
+      make_(std::move(make)),
+      pace_(options_.items_max, options_.bytes_max, options_.per_s_max) {}
 
 BatchWriter::~BatchWriter() {
     if (thread_.joinable()) {
@@ -70,9 +74,21 @@ void BatchWriter::add(const std::shared_ptr<Feed>& feed, std::vector<Delivery> d
         waiting_.push_back({feed, std::move(delivery), now});
     }
     if (!thread_.joinable()) {
-        thread_ = std::thread([this] { run(); });
+        start();
     }
     changed_.notify_one();
+}
+
+// Precondition: the lock is held.
+void BatchWriter::start() {
+    try {
+        thread_ = std::thread([this] { run(); });
+    } catch (const std::system_error&) {
+        const std::vector<Waiting> back(waiting_.begin(), waiting_.end());
+        waiting_.clear();
+        waiting_bytes_ = 0;
+        tell(back, {back.size(), no_thread()});
+    }
 }
 
 void BatchWriter::withdraw(Feed& feed) {

@@ -56,6 +56,7 @@ private:
         Clock::time_point since;
     };
 
+    void start();
     void run();
     [[nodiscard]] Clock::time_point due() const;
     std::vector<Waiting> take_batch();

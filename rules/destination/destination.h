@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -41,8 +42,9 @@ struct DestinationOptions {
     std::uint32_t items_max = 1'000;  // of a batch
     std::uint32_t bytes_max = 1U << 20U;
     std::uint32_t wait_ms = 0;
-    bool has_dead_letter = false;   // else what is refused is lost
+    bool keeps_refused = false;     // else what is refused is lost
     std::uint32_t node_number = 1;  // in the cluster
+    std::uint32_t per_s_max = 0;    // of deliveries; 0: no limit
     std::size_t files_max = 0;      // that a connection has open
 
     friend bool operator==(const DestinationOptions&, const DestinationOptions&) = default;
@@ -95,7 +97,7 @@ public:
 };
 
 // Makes one that is not connected yet, so it cannot fail. Called on the destination's thread.
-using MakeDestination = std::unique_ptr<Destination> (*)(const DestinationOptions& options);
+using MakeDestination = std::function<std::unique_ptr<Destination>(const DestinationOptions&)>;
 
 // `reason` begins with a class, such as "connect: ", "tls: ", "login: ", "timeout: " or "row: ".
 // `remedy` says what an operator can do. The pool makes both printable and hides secrets in them.
@@ -104,6 +106,10 @@ using MakeDestination = std::unique_ptr<Destination> (*)(const DestinationOption
 }
 [[nodiscard]] inline DeliveryOutcome refused(std::string reason, std::string remedy = {}) {
     return {OutcomeKind::kPermanent, 0, std::move(reason), std::move(remedy)};
+}
+[[nodiscard]] inline DeliveryOutcome no_thread() {
+    return to_retry("threads: this node may not have any more",
+                    "raise that limit (ulimit -u, or TasksMax of the service)");
 }
 [[nodiscard]] inline DeliveryOutcome delivered() { return {OutcomeKind::kDelivered, 0, {}}; }
 

@@ -28,7 +28,8 @@ bool Pace::note(const WrittenBatch& batch) {
     }
     if (before > 0) {
         not_before_ =
-            batch.began_at + static_cast<MonoMs>(1'000 * static_cast<double>(batch.items) / before);
+            batch.began_at +
+            static_cast<MonoMs>(std::ceil(1'000 * static_cast<double>(batch.items) / before));
     }
     resize(batch);
     return false;
@@ -66,7 +67,8 @@ void Pace::count(const WrittenBatch& batch) {
 
 double Pace::rate(MonoMs now) const {
     const double rise = static_cast<double>(now - std::min(now, slowed_at_)) / kRiseMs;
-    return rise < 4 ? first_rate_ * std::exp(rise * rise) : 0;
+    const double learnt = rise < 4 ? first_rate_ * std::exp(rise * rise) : 0;
+    return learnt > 0 && (per_s_max_ == 0 || learnt < per_s_max_) ? learnt : per_s_max_;
 }
 
 std::size_t Pace::items(MonoMs now) const {

@@ -6,7 +6,7 @@
 //
 // Rate: there is none until a server that takes deliveries says that they are over its quota. It
 // then begins a little below what the server has taken in a second, and rises ever faster until it
-// meets the quota again or is gone.
+// meets the quota again or is gone. It is never above one that the sink's settings name.
 #pragma once
 
 #include <cstddef>
@@ -28,8 +28,8 @@ struct WrittenBatch {
 
 class Pace {
 public:
-    Pace(std::size_t items_max, std::size_t bytes_max)
-        : items_max_(items_max), bytes_max_(bytes_max), bytes_(bytes_max) {}
+    Pace(std::size_t items_max, std::size_t bytes_max, std::uint32_t per_s_max = 0)
+        : items_max_(items_max), bytes_max_(bytes_max), per_s_max_(per_s_max), bytes_(bytes_max) {}
 
     // Returns true if a lower rate answers its failure, which then counts as none.
     bool note(const WrittenBatch& batch);
@@ -51,6 +51,7 @@ private:
 
     const std::size_t items_max_;
     const std::size_t bytes_max_;
+    const double per_s_max_;
     std::size_t bytes_;
     std::size_t passed_bytes_ = 0;  // of the last batch, if that has passed
     bool failed_ = false;           // the last batch has

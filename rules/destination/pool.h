@@ -9,6 +9,7 @@
 
 #include <memory>
 #include <mutex>
+#include <utility>
 #include <vector>
 
 #include "core/io/loop.h"
@@ -21,7 +22,7 @@ class BatchWriter;
 
 class DestinationPool {
 public:
-    explicit DestinationPool(MakeDestination make) : make_(make) {}
+    explicit DestinationPool(MakeDestination make) : make_(std::move(make)) {}
     // Waits for the threads. Precondition: all its sinks are closed.
     ~DestinationPool();
     DestinationPool(const DestinationPool&) = delete;

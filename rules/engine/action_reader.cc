@@ -125,7 +125,7 @@ private:
 
     void shadow(const JsonNode& object) {
         file_.check_keys(object, {"device", "name", "part", "body", "missing"});
-        file_.novel_in_1_10(object.offset, "the action shadow");
+        file_.novel(object.offset, "the action shadow", kLevelOfShadows);
         action_.kind = ActionKind::kShadow;
         action_.topic = text(object, "device", Place::kKey);
         action_.target = action_.topic.source;

@@ -5,6 +5,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -71,6 +72,8 @@ struct Output {
     std::string method;                // http
     std::string path;                  // http: appended to the sink's url; percent-encoded
     std::string forwarded;             // stream: the message's MQTT properties, encoded
+    std::string original;              // of a delivery whose sink keeps that (original.h)
+    std::uint32_t gives_way_after_s = 0;  // of a delivery: SinkConfig::gives_way_after_s()
 };
 
 // `resource` is what the action names: queue, topic template, sink; empty when the SQL failed.
@@ -90,11 +93,23 @@ struct Remembered {
     std::string observation;  // an encoded keyed::Observation
 };
 
+// A message that a rule has failed on, and that no error action has taken.
+struct Parked {
+    std::uint32_t rule = 0;
+    std::string cause;
+    std::string original;         // original.h
+    std::uint32_t republish = 0;  // It is the one with this ordinal, counted from 1; 0: none.
+    std::optional<std::string> payload{};  // if the log has no body of it
+};
+
 // The outcome of one evaluate(). Reuse one object to keep its memory.
 struct Evaluation {
     std::vector<Output> outputs;  // in the order of evaluation: message, rule, action
     std::vector<Failure> failures;
     std::vector<Remembered> remembered;
+    std::vector<Parked> parked;
+    std::uint32_t unparked = 0;       // So many more had no room,
+    std::uint32_t unparked_rule = 0;  // and this is the rule of the last.
     std::uint32_t messages = 0;   // evaluated: 1, and 1 for every republish and failed rule here
     std::uint32_t loops_cut = 0;  // rules not run again, and republishes not made, to end a loop
 
@@ -105,7 +120,7 @@ struct Evaluation {
 struct ActionCounters {
     std::uint64_t sent = 0;
     std::uint64_t failed = 0;
-    std::uint64_t cut = 0;  // a republish beyond the hop limit
+    std::uint64_t cut = 0;  // a republish beyond the hop limit, or what a redrive need not repeat
 };
 
 // matched + recalled = passed + no_result + failed + cut + suspended + remembered;

@@ -15,6 +15,7 @@
 #include "rules/engine/memory/kept_message.h"
 #include "rules/engine/memory/observer.h"
 #include "rules/engine/outputs.h"
+#include "rules/engine/parker.h"
 #include "rules/engine/rule.h"
 #include "rules/engine/witness.h"
 
@@ -44,6 +45,7 @@ struct Evaluator::Impl {
         std::uint8_t qos = 0;
         bool retain = false;
         std::uint8_t hops = 0;
+        std::uint32_t ordinal = 0;  // among all republishes, from 1
     };
 
     explicit Impl(const EvalLimits& given)
@@ -55,10 +57,11 @@ struct Evaluator::Impl {
                std::span<RuleCounters> counts, Evaluation& evaluation);
     void follow_republishes(const MessageView& first, std::uint64_t at_ms);
     void message(const MessageView& message);
-    void witnessed_rule(std::uint32_t index, const MessageView& message,
-                        const keyed::Recall* recall);
+    // Effect: evaluates one rule alone, and then what it republishes.
+    void resume(const RuleRun& run);
+    void witnessed_rule(const RuleRun& run);
     // Result: the run has ended with an observation. Else `values` has what the rule made.
-    bool run_sql(std::uint32_t index, const keyed::Recall* recall);
+    bool run_sql(const RuleRun& run, const keyed::Recall* recall);
     // Effect: lists the machine's failure, with `where` before its words.
     void fail_sql(std::uint32_t index, const std::string& where);
     // Effect: `observation` joins the evaluation. False: there is no room for it.
@@ -68,14 +71,15 @@ struct Evaluator::Impl {
     // Result: the rule waits for what the birth says about the message.
     bool ask_for_birth(const Rule& rule, const MessageView& message);
     void tell_failures(const MessageView& message);
-    void rule(std::uint32_t index, const MessageView& message, const keyed::Recall* recall);
-    void run_rule(std::uint32_t index, const MessageView& message, const keyed::Recall* recall);
+    void rule(const RuleRun& run);
+    void run_rule(const RuleRun& run);
     void note_spending(RuleCounters& count, const MessageView& message) const;
-    void run_actions(std::uint32_t index, const MessageView& message, const Value& output);
+    void run_actions(const RuleRun& run, const Value& output, std::uint32_t element);
     void emit(const Action& action, Output&& output, const MessageView& message);
     void fail(std::uint32_t index, const RenderError& error, std::string action,
               std::string resource, std::uint32_t at);
-    void run_error_actions(std::uint32_t index, const MessageView& message);
+    // Result: there are some, and none has failed.
+    bool run_error_actions(std::uint32_t index, const MessageView& message);
     Value envelope(const Rule& rule, const MessageView& message);
     bool is_cut(const Action& action, const MessageView& message);
 
@@ -84,6 +88,7 @@ struct Evaluator::Impl {
     std::vector<std::uint32_t> matches;
     std::vector<Pending> pending;
     std::vector<Value> values;  // what the rule that runs made
+    std::vector<std::uint32_t> elements;  // of FOREACH that they were made of, from 1
     std::vector<UserProperty> user_properties;
     keyed::Observation observation;
     // Of the evaluate() that runs.
@@ -92,12 +97,16 @@ struct Evaluator::Impl {
     std::span<RuleCounters> counters;
     Evaluation* out = nullptr;
     OutputBudget budget;
+    Parker parker;
+    std::uint32_t republishes = 0;
     std::size_t first_failure = 0;     // of the rule that runs
     std::size_t message_failures = 0;  // of the message that is evaluated: the first
 };
 
 Evaluator::Evaluator(EvalLimits limits) : impl_(std::make_unique<Impl>(limits)) {}
 Evaluator::~Evaluator() = default;
+
+const EvalLimits& Evaluator::limits() const { return impl_->limits; }
 
 void Evaluator::evaluate(const RuleSet& rules, const MessageView& message,
                          const EvalContext& context, std::span<RuleCounters> counters,
@@ -109,15 +118,26 @@ void Evaluator::evaluate(const RuleSet& rules, const MessageView& message,
 
 void Evaluator::recall(const RuleSet& rules, const Recalled& recalled, const EvalContext& context,
                        std::span<RuleCounters> counters, Evaluation& out) {
-    MessageView message = recalled.message;
-    if (recalled.recall.name.rule == kBirthsId) {
-        message.birth = recalled.recall.results.at(0).summary.last;
+    impl_->begin(rules, recalled.message, context, counters, out);
+    impl_->resume({recalled.rule, recalled.message, &recalled.recall});
+}
+
+void Evaluator::run_again(const RuleSet& rules, const RunAgain& again, const EvalContext& context,
+                          std::span<RuleCounters> counters, Evaluation& out) {
+    impl_->begin(rules, again.message, context, counters, out);
+    impl_->resume({again.rule, again.message, again.recall, &again.owed});
+}
+
+void Evaluator::Impl::resume(const RuleRun& run) {
+    MessageView message = run.message;
+    if (run.recall != nullptr && run.recall->name.rule == kBirthsId) {
+        message.birth = run.recall->results.at(0).summary.last;
     }
-    impl_->begin(rules, message, context, counters, out);
-    impl_->machine.begin_message(message, context);
-    impl_->witnessed_rule(recalled.rule, message, &recalled.recall);
-    impl_->tell_failures(message);
-    impl_->follow_republishes(message, recalled.recall.at);
+    parker.begin(false);
+    machine.begin_message(message, *context);
+    witnessed_rule({run.index, message, run.recall, run.owed});
+    tell_failures(message);
+    follow_republishes(message, run.recall != nullptr ? run.recall->at : message.timestamp_ms);
 }
 
 void Evaluator::Impl::begin(const RuleSet& rules, const MessageView& message,
@@ -130,6 +150,8 @@ void Evaluator::Impl::begin(const RuleSet& rules, const MessageView& message,
     counters = counts;
     out = &evaluation;
     budget.begin(limits, message);
+    parker.begin(true);
+    republishes = 0;
     pending.clear();
     message_failures = 0;
     machine.refill_steps(message.payload.size());
@@ -139,6 +161,7 @@ void Evaluator::Impl::follow_republishes(const MessageView& first, std::uint64_t
     // NOLINTNEXTLINE(modernize-loop-convert): the list grows meanwhile
     for (std::size_t i = 0; i < pending.size(); ++i) {
         const Pending next = std::move(pending[i]);
+        parker.follow(next.ordinal);
         MessageView view = first;
         view.event = nullptr;
         view.topic = next.topic;
@@ -177,20 +200,19 @@ void Evaluator::Impl::message(const MessageView& message) {
     matches.erase(std::unique(matches.begin(), matches.end()), matches.end());
     for (const std::uint32_t index : matches) {
         if (context->only_rule == EvalContext::kAllRules || context->only_rule == index) {
-            witnessed_rule(index, message, nullptr);
+            witnessed_rule({index, message});
         }
     }
     tell_failures(message);
 }
 
-void Evaluator::Impl::witnessed_rule(std::uint32_t index, const MessageView& message,
-                                     const keyed::Recall* recall) {
+void Evaluator::Impl::witnessed_rule(const RuleRun& run) {
     if (context->witness != nullptr) {
-        context->witness->before(counters[index], *out);
+        context->witness->before(counters[run.index], *out);
     }
-    rule(index, message, recall);
+    rule(run);
     if (context->witness != nullptr) {
-        context->witness->after(index, message, counters[index], *out);
+        context->witness->after(run.index, run.message, counters[run.index], *out);
     }
 }
 
@@ -237,10 +259,11 @@ void Evaluator::Impl::fail_sql(std::uint32_t index, const std::string& where) {
     }
 }
 
-bool Evaluator::Impl::run_sql(std::uint32_t index, const keyed::Recall* recall) {
-    const Rule& rule = set->rules[index];
+bool Evaluator::Impl::run_sql(const RuleRun& run, const keyed::Recall* recall) {
+    const Rule& rule = set->rules[run.index];
     machine.begin_rule(rule.program);
     values.clear();
+    elements.clear();
     Observed observed = Observed::kNothing;
     if (!rule.program.keeping) {
         observed = machine.where() ? Observed::kFires : Observed::kNothing;
@@ -250,8 +273,14 @@ bool Evaluator::Impl::run_sql(std::uint32_t index, const keyed::Recall* recall) 
         observed = observe_recall(machine, rule, *recall, observation);
     }
     if (observed == Observed::kFires) {
-        machine.outputs(budget.results_max(), values, [&](std::size_t element) {
-            fail_sql(index, "element " + std::to_string(element + 1) + ": ");
+        machine.outputs(budget.results_max(), values, [&](std::size_t index) {
+            const auto element = static_cast<std::uint32_t>(index + 1);
+            if (!machine.failed()) {
+                elements.push_back(element);
+            } else if (const std::uint32_t owed = run.owed_for(rule, element)) {
+                parker.miss(element, owed);
+                fail_sql(run.index, "element " + std::to_string(element) + ": ");
+            }
         });
     }
     if (observed != Observed::kObservation) {
@@ -314,8 +343,8 @@ bool Evaluator::Impl::ask_for_birth(const Rule& rule, const MessageView& message
     return remember();
 }
 
-void Evaluator::Impl::rule(std::uint32_t index, const MessageView& message,
-                           const keyed::Recall* recall) {
+void Evaluator::Impl::rule(const RuleRun& run) {
+    const auto& [index, message, recall, owed] = run;
     RuleCounters& count = counters[index];
     ++(recall == nullptr ? count.matched : count.recalled);
     if (contains(message.trail, set->rules[index].id_hash)) {
@@ -324,42 +353,50 @@ void Evaluator::Impl::rule(std::uint32_t index, const MessageView& message,
         return;
     }
     first_failure = out->failures.size();
+    parker.begin_rule();
     const std::uint64_t passed = count.passed;
     // One that has asked for its birth was chosen to be tried then.
-    const bool tried = (count.matched + count.recalled) % kTriedOneIn == 0 ||
+    const bool tried = (count.matched + count.recalled) % kTriedOneIn == 0 || owed != nullptr ||
                        (recall != nullptr && recall->name.rule == kBirthsId);
     if (limits.suspend_after != 0 && count.over_budget_in_row >= limits.suspend_after && !tried) {
         ++count.suspended;
         fail(index, {FailReason::kBudget, "it is suspended, because it kept going over its budget"},
              "sql", {}, 0);
     } else {
-        run_rule(index, message, recall);
+        run_rule(run);
     }
     if (out->failures.size() > first_failure) {
-        if (out->failures[first_failure].reason != FailReason::kLate) {
+        const bool late = out->failures[first_failure].reason == FailReason::kLate;
+        if (!late) {
             count.lately.note_failure(context->now_ms);
         }
-        run_error_actions(index, message);
+        // The rule's author has chosen its window and the budget of its memory.
+        const bool chosen =
+            late || (recall != nullptr && recall->occasion == keyed::Occasion::kNoRoom);
+        if (!run_error_actions(index, message) && !chosen && context->parks && limits.parks) {
+            parker.park(set->rules[index], run, out->failures[first_failure], budget, *out);
+        }
     } else if (count.passed != passed) {
         count.lately.note_success();
     }
 }
 
-void Evaluator::Impl::run_rule(std::uint32_t index, const MessageView& message,
-                               const keyed::Recall* recall) {
+void Evaluator::Impl::run_rule(const RuleRun& run) {
+    const auto& [index, message, recall, owed] = run;
     RuleCounters& count = counters[index];
     if (recall == nullptr && ask_for_birth(set->rules[index], message)) {
         ++count.remembered;
         return;
     }
     const bool first_run = recall == nullptr || recall->name.rule == kBirthsId;
-    const bool remembered = run_sql(index, first_run ? nullptr : recall);
+    const bool remembered = run_sql(run, first_run ? nullptr : recall);
     count.not_json += machine.saw_no_json() && first_run ? 1 : 0;
     count.unborn += machine.saw_unborn_metric() && first_run ? 1 : 0;
     count.number_as_text += machine.saw_number_as_text() ? 1 : 0;
     note_spending(count, message);
     if (machine.failed()) {
         out->failures.resize(first_failure);  // Those of single elements would hide it.
+        parker.begin_rule();
         fail_sql(index, {});
     }
     if (out->failures.size() > first_failure) {
@@ -373,8 +410,8 @@ void Evaluator::Impl::run_rule(std::uint32_t index, const MessageView& message,
     }
     if (!machine.failed()) {
         count.outputs += values.size();
-        for (const Value& value : values) {
-            run_actions(index, message, value);
+        for (std::size_t i = 0; i < values.size(); ++i) {
+            run_actions(run, values[i], elements.empty() ? 0 : elements[i]);
         }
     }
 }
@@ -399,9 +436,12 @@ bool Evaluator::Impl::is_cut(const Action& action, const MessageView& message) {
                                                  : has_passed_bridge(action, message);
 }
 
-void Evaluator::Impl::run_actions(std::uint32_t index, const MessageView& message,
-                                  const Value& output) {
+void Evaluator::Impl::run_actions(const RuleRun& run, const Value& output, std::uint32_t element) {
+    const std::uint32_t index = run.index;
+    const MessageView& message = run.message;
     const Rule& rule = set->rules[index];
+    const std::uint32_t owed = run.owed_for(rule, element);
+    std::uint32_t missed = 0;
     const auto part = values.size() > limits.outputs ? OutputBudget::kMany : OutputBudget::kOutputs;
     if (part == OutputBudget::kMany) {
         constexpr std::size_t kEnvelopeBytes = 16U << 10U;  // beside the payload in base64
@@ -411,9 +451,9 @@ void Evaluator::Impl::run_actions(std::uint32_t index, const MessageView& messag
     for (std::uint32_t i = 0; i < rule.actions.size(); ++i) {
         const Action& action = rule.actions[i];
         ActionCounters& count = counters[index].actions[i];
-        if (is_cut(action, message)) {
+        if (const bool had_it = (owed >> i & 1U) == 0; had_it || is_cut(action, message)) {
             ++count.cut;
-            ++out->loops_cut;
+            out->loops_cut += had_it ? 0 : 1;
             continue;
         }
         if (rule.implied) {
@@ -429,10 +469,17 @@ void Evaluator::Impl::run_actions(std::uint32_t index, const MessageView& messag
             ++count.failed;
             fail(index, *error, std::string(name(action.kind)), action.target, i);
             machine.forget_failure();
+            missed |= 1U << i;
             continue;
         }
         ++count.sent;
+        if (action.of_sink.keeps_original && context->parks) {
+            made.original = Parker::original_of(rule, run, {element, element, 1U << i}, budget);
+        }
         emit(action, std::move(made), message);
+    }
+    if (missed != 0) {
+        parker.miss(element, missed);
     }
 }
 
@@ -441,9 +488,10 @@ void Evaluator::Impl::emit(const Action& action, Output&& made, const MessageVie
         made.hops = static_cast<std::uint8_t>(message.hops + 1);
         made.trail.assign(message.trail.begin(), message.trail.end());
         made.trail.push_back(set->rules[made.rule].id_hash);
+        ++republishes;
         if (context->evaluates_here(made.target)) {
             pending.push_back(Pending{made.target, made.body, made.properties, made.trail, made.qos,
-                                      made.retain, made.hops});
+                                      made.retain, made.hops, republishes});
         }
     }
     out->outputs.push_back(std::move(made));
@@ -473,8 +521,12 @@ Value Evaluator::Impl::envelope(const Rule& rule, const MessageView& message) {
     return Value::object({members, 6});
 }
 
-void Evaluator::Impl::run_error_actions(std::uint32_t index, const MessageView& message) {
+bool Evaluator::Impl::run_error_actions(std::uint32_t index, const MessageView& message) {
     const Rule& rule = set->rules[index];
+    if (rule.error_actions.empty()) {
+        return false;
+    }
+    const std::size_t failures = out->failures.size();
     machine.begin_rule(rule.program);
     const Value output = envelope(rule, message);
     for (std::uint32_t i = 0; i < rule.error_actions.size(); ++i) {
@@ -502,6 +554,7 @@ void Evaluator::Impl::run_error_actions(std::uint32_t index, const MessageView& 
         ++count.sent;
         emit(action, std::move(made), message);
     }
+    return out->failures.size() == failures;
 }
 
 }  // namespace causeway::rules

@@ -12,6 +12,7 @@
 #include "rules/engine/evaluation.h"
 #include "rules/engine/limits.h"
 #include "rules/engine/message_view.h"
+#include "rules/engine/original.h"
 #include "rules/engine/rule_set.h"
 
 namespace causeway::rules {
@@ -20,6 +21,13 @@ struct Recalled {
     std::uint32_t rule;  // by RuleSet::rule_for()
     const keyed::Recall& recall;
     const MessageView& message;  // of the recall, by read_kept_message()
+};
+
+struct RunAgain {
+    std::uint32_t rule;
+    const keyed::Recall* recall;  // null: it is a first run
+    const MessageView& message;
+    const OwedOutputs& owed;
 };
 
 class Evaluator {
@@ -40,6 +48,10 @@ public:
     // The same for the rest of one rule with memory, and what that republishes.
     void recall(const RuleSet& rules, const Recalled& recalled, const EvalContext& context,
                 std::span<RuleCounters> counters, Evaluation& out);
+    // The same for what one rule still owes for a message that was parked.
+    void run_again(const RuleSet& rules, const RunAgain& again, const EvalContext& context,
+                   std::span<RuleCounters> counters, Evaluation& out);
+    [[nodiscard]] const EvalLimits& limits() const;
 
 private:
     struct Impl;

@@ -58,33 +58,9 @@ void FileReader::report(std::uint32_t offset, std::string message) const {
     diagnostics_.add(at(offset, std::move(message)));
 }
 
-void FileReader::novel(std::uint32_t offset, std::string what) const {
-    if (!diagnostics_.novelty) {
-        diagnostics_.novelty = at(offset, std::move(what));
-    }
-}
-
-void FileReader::novel_in_1_3(std::uint32_t offset, std::string what) const {
-    if (!diagnostics_.novelty_of_1_3) {
-        diagnostics_.novelty_of_1_3 = at(offset, std::move(what));
-    }
-}
-
-void FileReader::novel_in_1_7(std::uint32_t offset, std::string what) const {
-    if (!diagnostics_.novelty_of_1_7) {
-        diagnostics_.novelty_of_1_7 = at(offset, std::move(what));
-    }
-}
-
-void FileReader::novel_in_1_10(std::uint32_t offset, std::string what) const {
-    if (!diagnostics_.novelty_of_1_10) {
-        diagnostics_.novelty_of_1_10 = at(offset, std::move(what));
-    }
-}
-
-void FileReader::novel_in_1_11(std::uint32_t offset, std::string what) const {
-    if (!diagnostics_.novelty_of_1_11) {
-        diagnostics_.novelty_of_1_11 = at(offset, std::move(what));
+void FileReader::novel(std::uint32_t offset, std::string what, std::uint32_t level) const {
+    if (!diagnostics_.novelties.contains(level)) {
+        diagnostics_.novelties.emplace(level, at(offset, std::move(what)));
     }
 }
 

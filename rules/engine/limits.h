@@ -18,6 +18,7 @@ struct EvalLimits {
     // The most that a large message adds to those bytes. 0: what the smallest log has room for.
     std::size_t grown_output_bytes_max = 0;
     std::uint32_t suspend_after = 100;  // evaluations over budget in a row; 0: never suspended
+    bool parks = true;  // else what a rule fails on, and what a sink gives up, is dropped
     std::size_t payload_bytes_as_json = 4U << 20U;  // a larger payload is bytes
     std::size_t payload_depth = 64;                 // of a value in it
 };

@@ -137,12 +137,12 @@ Value Machine::output() {
     return program_->value ? slot(0) : output_node(0, {});
 }
 
-void Machine::outputs(std::size_t outputs_max, std::vector<Value>& out, BadElement bad_element) {
+void Machine::outputs(std::size_t outputs_max, std::vector<Value>& out, TellElement tell) {
     out.clear();
     if (!program_->loop) {
         out.push_back(output());
     } else {
-        loop(outputs_max, out, bad_element);
+        loop(outputs_max, out, tell);
     }
     if (failed_) {
         out.clear();
@@ -154,7 +154,7 @@ void Machine::begin_element(const Value& element) {
     slots_.assign(program_->slots.size(), Slot{});
 }
 
-void Machine::loop(std::size_t outputs_max, std::vector<Value>& out, BadElement bad_element) {
+void Machine::loop(std::size_t outputs_max, std::vector<Value>& out, TellElement tell) {
     const Value over = evaluate(*program_->loop);
     if (!over.absent() && !over.is(Type::kArray)) {
         current_offset_ = program_->nodes[*program_->loop].offset;
@@ -170,8 +170,8 @@ void Machine::loop(std::size_t outputs_max, std::vector<Value>& out, BadElement 
         if (failed_ && reason_ == FailReason::kBudget) {
             return;
         }
-        if (failed_) {
-            bad_element(static_cast<std::size_t>(&element - over.items().data()));
+        if (failed_ || chosen) {
+            tell(static_cast<std::size_t>(&element - over.items().data()));
         }
         if (std::exchange(failed_, false) || !chosen) {
             continue;

@@ -75,10 +75,10 @@ public:
     Value output();
     // Effect: `out` holds what the rule makes: one output, or for FOREACH one for each element that
     // INCASE lets through. Empty on failure, and when the array is undefined, null or empty. More
-    // than `outputs_max` is a failure. An element that fails within the budget is left out, and
-    // `bad_element` gets its index while error() has the cause.
-    using BadElement = absl::FunctionRef<void(std::size_t index)>;
-    void outputs(std::size_t outputs_max, std::vector<Value>& out, BadElement bad_element);
+    // than `outputs_max` is a failure. An element that fails within the budget is left out. `tell`
+    // gets the index of each that is made or fails, while failed() and error() are about it.
+    using TellElement = absl::FunctionRef<void(std::size_t index)>;
+    void outputs(std::size_t outputs_max, std::vector<Value>& out, TellElement tell);
     Value evaluate(std::uint32_t node);
     // A field of the message, or what lies behind it.
     Value field(Field field, std::span<const sql::Segment> path);
@@ -150,7 +150,7 @@ private:
     }
     bool overspend(std::uint64_t steps);
     Value slot(std::uint32_t index);
-    void loop(std::size_t outputs_max, std::vector<Value>& out, BadElement bad_element);
+    void loop(std::size_t outputs_max, std::vector<Value>& out, TellElement tell);
     Value dispatch(const Node& node);
     Value call(const Node& node);
     Value negate(const Value& value);

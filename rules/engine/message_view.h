@@ -107,6 +107,8 @@ struct EvalContext {
     // No rule republishes to the topics that these reserve. Null: there are none.
     const shadow::FeaturesOf* features_of = nullptr;
 
+    bool parks = false;  // Evaluation::parked is wanted, and so are the originals of deliveries
+
     static constexpr std::uint32_t kAllRules = std::numeric_limits<std::uint32_t>::max();
     static bool everywhere(std::string_view) { return true; }
 };

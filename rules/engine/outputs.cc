@@ -87,6 +87,7 @@ std::optional<RenderError> render_output(const Action& action, const RenderConte
     made.kind = action.kind;
     made.method = action.method;
     made.delay_s = action.delay_s;
+    made.gives_way_after_s = action.of_sink.gives_way_after_s;
     if (action.kind == ActionKind::kRepublish) {
         if (auto error = make_republish(action, render_context, made)) {
             return error;

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -40,6 +41,11 @@ struct Action {
     bool missing_is_error = false;
     bool body_is_json = false;  // certainly
     Diagnostic where;           // message empty
+
+    struct OfSink {
+        bool keeps_original = false;
+        std::uint32_t gives_way_after_s = 0;
+    } of_sink;
 
     std::string bridge;              // mqtt: the name of its sink's bridge
     std::vector<TopicWay> forwards;  // mqtt: the message goes on as it is, by these
@@ -79,7 +85,6 @@ struct Rule {
     std::vector<Diagnostic> suspicions;
 };
 
-// Large because it is plain data: a list and an index for each kind of object in rule files.
 struct RuleSetImpl {
     std::vector<Rule> rules;
     std::vector<RuleInfo> infos;
@@ -88,12 +93,7 @@ struct RuleSetImpl {
     std::vector<QueueConfig> queues;
     std::vector<StreamConfig> streams;
     std::vector<Diagnostic> warnings;
-    std::optional<Diagnostic> novelty;         // the first thing that version 1.1 refuses
-    std::optional<Diagnostic> novelty_of_1_3;  // and 1.2
-    std::optional<Diagnostic> novelty_of_1_5;  // and 1.4
-    std::optional<Diagnostic> novelty_of_1_7;  // and 1.6
-    std::optional<Diagnostic> novelty_of_1_10;                    // and 1.9
-    std::optional<Diagnostic> novelty_of_1_11;                    // and 1.10
+    std::map<std::uint32_t, Diagnostic> novelties;  // the first thing that needs each level
     absl::flat_hash_map<std::string, std::uint32_t> with_memory;  // enabled rules, by id
     // The enabled rules that may ask for a Sparkplug birth, by the hash of their id.
     absl::flat_hash_map<std::uint64_t, std::uint32_t> with_births;

@@ -57,7 +57,7 @@ bool read_sources(const SqlPlace& place, const sql::Query& query, Rule& rule) {
         } else if (source.filter.starts_with("$events/alarm/")) {
             place.file.novel(place.in_file(source.offset), "$events/alarm");
         } else if ((events_matching(source.filter) & kShadowEvents) != 0) {
-            place.file.novel_in_1_10(place.in_file(source.offset), source.filter);
+            place.file.novel(place.in_file(source.offset), source.filter, kLevelOfShadows);
         } else if (names_foreign_events(source.filter)) {
             rule.suspicions.push_back(place.file.at(
                 place.in_file(source.offset),
@@ -108,7 +108,7 @@ bool read_sql(const FileReader& file, const JsonNode& object,
         file.novel(place.in_file(program->novelties[0].offset), program->novelties[0].what);
     }
     if (program->keeping) {
-        file.novel_in_1_3(node->offset, "a rule with memory");
+        file.novel(node->offset, "a rule with memory", kLevelOfRuleState);
     }
     if (query->where) {
         rule.condition_where = file.at(place.in_file(query->nodes[*query->where].offset));
@@ -320,7 +320,7 @@ std::optional<TestCase> read_test(const FileReader& file, const JsonNode& node) 
     test.name = file.string(node, "name", "");
     const JsonNode* steps = node.find("steps");
     if (steps != nullptr) {
-        file.novel_in_1_3(steps->offset, "'steps' in a test");
+        file.novel(steps->offset, "'steps' in a test", kLevelOfRuleState);
         file.check_keys(node, {"name", "steps"});
         if (const std::size_t count = count_items(file, *steps); count == 0 || count > kTestsMax) {
             file.report(steps->offset, "'steps' must be an array of 1 to 1,000 messages and waits");

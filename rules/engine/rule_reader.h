@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdint>
 #include <initializer_list>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -37,12 +38,7 @@ public:
     [[nodiscard]] bool empty() const { return list_.empty(); }
     [[nodiscard]] bool full() const { return list_.size() >= kDiagnosticsMax; }
 
-    // The first thing met that version 1.1 refuses, and the first that 1.2, 1.6, 1.9 and 1.10 do.
-    std::optional<Diagnostic> novelty;
-    std::optional<Diagnostic> novelty_of_1_3;
-    std::optional<Diagnostic> novelty_of_1_7;
-    std::optional<Diagnostic> novelty_of_1_10;
-    std::optional<Diagnostic> novelty_of_1_11;
+    std::map<std::uint32_t, Diagnostic> novelties;  // the first thing met that needs each level
 
 private:
     std::vector<Diagnostic> list_;
@@ -56,11 +52,8 @@ public:
 
     [[nodiscard]] Diagnostic at(std::uint32_t offset, std::string message = {}) const;
     void report(std::uint32_t offset, std::string message) const;
-    void novel(std::uint32_t offset, std::string what) const;
-    void novel_in_1_3(std::uint32_t offset, std::string what) const;
-    void novel_in_1_7(std::uint32_t offset, std::string what) const;
-    void novel_in_1_10(std::uint32_t offset, std::string what) const;
-    void novel_in_1_11(std::uint32_t offset, std::string what) const;
+    // Effect: notes that `what` needs this level.
+    void novel(std::uint32_t offset, std::string what, std::uint32_t level = kLevelOfInsight) const;
     // As JSON: see plain_json().
     [[nodiscard]] std::string_view text() const { return plain_; }
 

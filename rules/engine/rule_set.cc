@@ -102,11 +102,7 @@ public:
             return tl::unexpected<std::vector<Diagnostic>>(sorted(files));
         }
         set_->version = version_of(files);
-        set_->novelty = diagnostics_.novelty;
-        set_->novelty_of_1_3 = diagnostics_.novelty_of_1_3;
-        set_->novelty_of_1_7 = diagnostics_.novelty_of_1_7;
-        set_->novelty_of_1_10 = diagnostics_.novelty_of_1_10;
-        set_->novelty_of_1_11 = diagnostics_.novelty_of_1_11;
+        set_->novelties.merge(diagnostics_.novelties);
         set_->definitions = definitions_;
         return std::move(set_);
     }
@@ -356,8 +352,10 @@ private:
             if (auto& kept = rule.program.keeping) {
                 // A message that is late or refused fails the rule only when it is recalled.
                 kept->needs_payload |= (set_->events & mask_of(EventKind::kRuleFailed)) != 0;
-                if (!kept->new_in_1_5.empty() && !set_->novelty_of_1_5) {
-                    set_->novelty_of_1_5.emplace(rule.sql_where).message = kept->new_in_1_5;
+                if (!kept->new_in_1_5.empty()) {
+                    Diagnostic found = rule.sql_where;
+                    found.message = kept->new_in_1_5;
+                    set_->novelties.emplace(kLevelOfDeviceTime, std::move(found));
                 }
             }
         }
@@ -390,6 +388,10 @@ private:
     }
 
     void take_from_sink(Action& action) {
+        if (action.kind >= ActionKind::kHttp) {
+            const SinkConfig& sink = set_->sinks[set_->sink_index.at(action.target)];
+            action.of_sink = {sink.keep_original, sink.gives_way_after_s()};
+        }
         if (action.kind == ActionKind::kHttp && action.method.empty()) {
             action.method = set_->sinks[set_->sink_index.at(action.target)].method;
         } else if (action.kind == ActionKind::kMqtt) {
@@ -452,6 +454,8 @@ void Evaluation::clear() {
     outputs.clear();
     failures.clear();
     remembered.clear();
+    parked.clear();
+    unparked = 0;
     messages = 0;
     loops_cut = 0;
 }
@@ -477,15 +481,15 @@ std::span<const StreamConfig> RuleSet::streams() const { return impl_->streams; 
 std::span<const Diagnostic> RuleSet::warnings() const { return impl_->warnings; }
 
 std::optional<Diagnostic> RuleSet::novelty(std::uint32_t level) const {
-    for (auto [found, needed, version] :
-         {std::tuple(impl_->novelty_of_1_11, kLevelOfDestinations, "1.11"),
-          std::tuple(impl_->novelty_of_1_10, kLevelOfShadows, "1.10"),
-          std::tuple(impl_->novelty_of_1_7, kLevelOfStreaming, "1.7"),
-          std::tuple(impl_->novelty_of_1_5, kLevelOfDeviceTime, "1.5"),
-          std::tuple(impl_->novelty_of_1_3, kLevelOfRuleState, "1.3"),
-          std::tuple(impl_->novelty, kLevelOfInsight, "1.2")}) {
-        if (found && level < needed) {
-            found->message.append(" can be used once the upgrade to version ")
+    for (const auto& [needed, version] :
+         {std::pair(kLevelOfParking, "1.13"), std::pair(kLevelOfDestinations, "1.11"),
+          std::pair(kLevelOfShadows, "1.10"), std::pair(kLevelOfStreaming, "1.7"),
+          std::pair(kLevelOfDeviceTime, "1.5"), std::pair(kLevelOfRuleState, "1.3"),
+          std::pair(kLevelOfInsight, "1.2")}) {
+        if (const auto at = impl_->novelties.find(needed);
+            at != impl_->novelties.end() && level < needed) {
+            Diagnostic found = at->second;
+            found.message.append(" can be used once the upgrade to version ")
                 .append(version)
                 .append(" is finished: `causeway cluster upgrade finish`");
             return found;
@@ -494,7 +498,7 @@ std::optional<Diagnostic> RuleSet::novelty(std::uint32_t level) const {
     return std::nullopt;
 }
 
-bool RuleSet::has_streams() const { return impl_->novelty_of_1_7.has_value(); }
+bool RuleSet::has_streams() const { return impl_->novelties.contains(kLevelOfStreaming); }
 
 bool RuleSet::has_memory() const {
     return !impl_->with_memory.empty() || !impl_->with_births.empty();

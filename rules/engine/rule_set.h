@@ -70,6 +70,7 @@ struct RetryConfig {
     std::uint32_t max_ms = 60'000;
     std::uint32_t max_attempts = 0;  // 0: as long as max_age_s allows
     std::uint32_t max_age_s = 86'400;
+    bool age_is_written = false;
     // Of HTTP, tried again besides all of 500 to 599.
     std::vector<std::uint16_t> statuses = {408, 425, 429};
     std::uint32_t retry_after_max_ms = 300'000;  // a longer Retry-After is taken for this
@@ -132,6 +133,12 @@ struct SinkConfig {
     SinkSettings settings;
     std::vector<SinkHeader> secrets;  // those of the settings that the file names
     std::uint32_t connections = 1;    // of each node
+    bool keep_original = false;
+
+    // The age at which a delivery gives way in a full outbox. 0: its age ends it in any case.
+    [[nodiscard]] std::uint32_t gives_way_after_s() const {
+        return retry.age_is_written || !dead_letter.empty() ? 0 : retry.max_age_s;
+    }
 };
 
 // Null: it does not write to a destination.

@@ -229,8 +229,8 @@ std::string summary(const Output& output) {
 
 class Runner {
 public:
-    Runner(const RuleSet& set, const KnownDevices& devices)
-        : set_(set), devices_(devices), rehearsal_(set) {}
+    Runner(const RuleSet& set, const KnownDevices& devices, SetMs begin_ms)
+        : set_(set), devices_(devices), begin_ms_(begin_ms), rehearsal_(set) {}
 
     TestReport run() {
         TestReport report;
@@ -255,7 +255,7 @@ private:
         EvalContext context{.random = random, .evaluates_here = nowhere, .only_rule = index};
         const SetMs before = rehearsal_.keys().now();
         const SetMs now = step.has_time ? step.message->timestamp_ms
-                                        : (before == 0 ? kTestTimeMs : before) + step.wait_ms;
+                                        : (before == 0 ? begin_ms_ : before) + step.wait_ms;
         Evaluation all;
         const auto take = [&all](const Evaluation& one) {
             all.outputs.insert(all.outputs.end(), one.outputs.begin(), one.outputs.end());
@@ -335,6 +335,7 @@ private:
 
     const RuleSet& set_;
     const KnownDevices& devices_;
+    SetMs begin_ms_;
     Rehearsal rehearsal_;
     std::vector<Output> samples_;
     static constexpr std::size_t kSamplesMax = 16;
@@ -368,8 +369,8 @@ std::string xml(std::string_view text) {
 
 }  // namespace
 
-TestReport run_tests(const RuleSet& set, const KnownDevices& devices) {
-    return Runner(set, devices).run();
+TestReport run_tests(const RuleSet& set, const KnownDevices& devices, std::uint64_t begin_ms) {
+    return Runner(set, devices, begin_ms == 0 ? kTestTimeMs : begin_ms).run();
 }
 
 std::string to_text(const TestReport& report) {

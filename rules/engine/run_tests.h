@@ -28,7 +28,9 @@ struct TestReport {
     std::vector<Output> sink_samples;  // the first few that each rule's tests made for each sink
 };
 
-[[nodiscard]] TestReport run_tests(const RuleSet& set, const KnownDevices& devices = {});
+// A test that names no time begins at `begin_ms`, or at a fixed time if that is 0.
+[[nodiscard]] TestReport run_tests(const RuleSet& set, const KnownDevices& devices = {},
+                                   std::uint64_t begin_ms = 0);
 
 // Failures with their differences, then one line of sums.
 [[nodiscard]] std::string to_text(const TestReport& report);

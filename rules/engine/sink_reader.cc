@@ -80,6 +80,10 @@ public:
         }
         sink_.ordered_by_key = ordered_by == "key";
         sink_.dead_letter = file_.optional_identifier(object_, "dead_letter");
+        sink_.keep_original = file_.boolean(object_, "keep_original", false);
+        if (const JsonNode* node = object_.find("keep_original")) {
+            file_.novel(node->offset, "'keep_original'", kLevelOfParking);
+        }
         return std::move(sink_);
     }
 
@@ -100,9 +104,10 @@ private:
     }
 
     void http() {
-        file_.check_keys(object_, {"sink", "type", "description", "url", "method", "headers",
-                                   "timeout_ms", "max_in_flight", "ordered_by", "retry",
-                                   "dead_letter", "tls", "gzip", "signature", "batch", "breaker"});
+        file_.check_keys(object_,
+                         {"sink", "type", "description", "url", "method", "headers", "timeout_ms",
+                          "max_in_flight", "ordered_by", "retry", "dead_letter", "tls", "gzip",
+                          "signature", "batch", "breaker", "keep_original"});
         url();
         sink_.method = file_.string(object_, "method", sink_.method);
         if (!known_method(sink_.method)) {
@@ -120,14 +125,15 @@ private:
     }
 
     void destination(const SinkKind& kind) {
-        std::vector<std::string_view> keys{"sink",       "type",       "description", "dead_letter",
-                                           "retry",      "breaker",    "batch",       "tls",
-                                           "timeout_ms", "connections"};
+        std::vector<std::string_view> keys{
+            "sink",  "type", "description", "dead_letter", "retry",        "breaker",
+            "batch", "tls",  "timeout_ms",  "connections", "keep_original"};
         for (const SettingKey& key : kind.settings) {
             keys.push_back(key.name);
         }
         file_.check_keys(object_, keys);
-        file_.novel_in_1_11(object_.offset, "a sink of type " + std::string(kind.name));
+        file_.novel(object_.offset, "a sink of type " + std::string(kind.name),
+                    kLevelOfDestinations);
         sink_.type = type_of(kind);
         read_settings(file_, object_, kind, sink_);
         sink_.timeout_ms = number(object_, "timeout_ms", {1, 600'000, 30'000});
@@ -146,8 +152,9 @@ private:
     }
 
     void file_sink() {
-        file_.check_keys(object_, {"sink", "type", "description", "path", "rotate_bytes", "keep",
-                                   "max_in_flight", "ordered_by", "retry", "dead_letter"});
+        file_.check_keys(object_,
+                         {"sink", "type", "description", "path", "rotate_bytes", "keep",
+                          "max_in_flight", "ordered_by", "retry", "dead_letter", "keep_original"});
         sink_.type = ActionKind::kFile;
         sink_.file.path = file_.string(object_, "path", "");
         if (sink_.file.path.empty() || sink_.file.path.find('\0') != std::string::npos) {
@@ -194,6 +201,7 @@ private:
         retry.max_ms = number(*node, "max_ms", {1, 86'400'000, retry.max_ms});
         retry.max_attempts = number(*node, "max_attempts", {0, 1'000'000, retry.max_attempts});
         retry.max_age_s = number(*node, "max_age_s", {1, kYearS, retry.max_age_s});
+        retry.age_is_written = node->find("max_age_s") != nullptr;
         retry.retry_after_max_ms =
             number(*node, "retry_after_max_ms", {1, 86'400'000, retry.retry_after_max_ms});
         if (retry.max_ms < retry.initial_ms) {

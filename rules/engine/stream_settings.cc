@@ -76,7 +76,7 @@ std::string read_stream_name(const FileReader& file, const JsonNode& object, std
                     "neither \".\" nor \"..\"");
         return {};
     }
-    file.novel_in_1_7(node->offset, "a stream");
+    file.novel(node->offset, "a stream", kLevelOfStreaming);
     return node->text;
 }
 

@@ -12,6 +12,9 @@ std::string bridge_name(const SinkSettings& settings) {
 
 std::string incoming_client_id(const SinkSettings& settings) {
     const std::string& given = settings.text("in_client_id");
+    if (settings.flag("one_connection")) {
+        return settings.text("client_id");
+    }
     return given.empty() ? settings.text("client_id") + "-in" : given;
 }
 

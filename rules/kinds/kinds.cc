@@ -16,6 +16,23 @@ constexpr SettingKey port_key(std::string_view fallback) {
     return {"port", kNumber, "The server's port.", false, fallback, {}, 1, 65'535};
 }
 
+constexpr SettingKey since_1_13(SettingKey key) {
+    key.since_1_13 = true;
+    return key;
+}
+
+constexpr SettingKey kRate = since_1_13({"max_per_s",
+                                         kNumber,
+                                         "The most deliveries a second of each connection; 0: any.",
+                                         false,
+                                         "0",
+                                         {},
+                                         0,
+                                         10'000'000});
+constexpr SettingKey kTimeUnit =
+    since_1_13({"time_unit", kChoice, "The unit of numbers that are times since 1970.", false,
+                "none", "none s ms us ns auto"});
+
 std::string host_and_port(const SinkSettings& settings) {
     const std::string& host = settings.text("host");
     return (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" +
@@ -30,15 +47,42 @@ constexpr SettingKey kTable{"table", kText, "The table, spelt as the server has 
 constexpr SettingKey kIdColumn{"id_column", kText, "The unique column for the delivery's id.",
                                false, "delivery_id"};
 
+constexpr SettingKey kMode = since_1_13(
+    {"mode", kChoice, "Each row once by its id, the latest row of each key, or plain inserts.",
+     false, "once", "once upsert insert"});
+constexpr SettingKey kKey = since_1_13({"key", kTexts, "The columns of an upsert's unique index."});
+constexpr SettingKey kTimeColumn = since_1_13(
+    {"time_column", kText, "The column by which an upsert knows the newer row.", false, "time"});
+constexpr SettingKey kVerifyName = since_1_13(
+    {"verify_name", kFlag, "The server's certificate must have the host's name.", false, "true"});
+
 constexpr std::array kPostgresSettings{
-    kHost,     port_key("5432"),
-    kDatabase, kUser,
-    kPassword, SettingKey{"schema", kText, "The table's schema, if the search path lacks it."},
-    kTable,    kIdColumn,
+    kHost,       port_key("5432"),
+    kDatabase,   kUser,
+    kPassword,   SettingKey{"schema", kText, "The table's schema, if the search path lacks it."},
+    kTable,      kIdColumn,
+    kMode,       kKey,
+    kTimeColumn, kTimeUnit,
+    kVerifyName, kRate,
 };
 constexpr std::array kMysqlSettings{
-    kHost, port_key("3306"), kDatabase, kUser, kPassword, kTable, kIdColumn,
+    kHost, port_key("3306"), kDatabase, kUser,       kPassword, kTable, kIdColumn, kMode,
+    kKey,  kTimeColumn,      kTimeUnit, kVerifyName, kRate,
 };
+
+std::optional<SettingFault> check_table(const SinkSettings& settings) {
+    const std::vector<std::string>& key = settings.list("key");
+    if (key.empty() == (settings.text("mode") == "upsert")) {
+        return SettingFault{key.empty() ? "mode" : "key",
+                            R"("mode": "upsert" and 'key' belong together)"};
+    }
+    for (const char* own : {"time_column", "id_column"}) {
+        if (std::ranges::count(key, settings.text(own)) != 0) {
+            return SettingFault{"key", std::string("'key' cannot have the sink's ") + own};
+        }
+    }
+    return std::nullopt;
+}
 
 std::string table_target(const SinkSettings& settings) {
     return host_and_port(settings) + "/" + settings.text("database") + "/" + settings.text("table");
@@ -55,6 +99,7 @@ constexpr std::array kKafkaSettings{
                "none plain scram-sha-256 scram-sha-512"},
     SettingKey{"user", kText, "The user to log in as."},
     kPassword,
+    kRate,
 };
 constexpr std::array kKafkaActionKeys{ActionKey{"topic"}};
 
@@ -112,12 +157,22 @@ constexpr std::array kMqttSettings{
                false, "604800", "", 1, UINT32_MAX},
     SettingKey{"bridge_flag", kFlag, "In 3.1.1, ask as mosquitto does that RETAIN comes in too.",
                false, "true"},
+    since_1_13({"one_connection", kFlag, "Send and receive by one connection, as client_id.", false,
+                "false"}),
+    kRate,
 };
 constexpr std::array kMqttActionKeys{
     ActionKey{"topic", "${$.topic:levels}", true},
     ActionKey{"qos", "${$.qos}"},
     ActionKey{"retain", "false"},
 };
+
+std::optional<SettingFault> check_mqtt(const SinkSettings& settings) {
+    if (settings.flag("one_connection") && !settings.text("in_client_id").empty()) {
+        return SettingFault{"in_client_id", "with 'one_connection' there is only 'client_id'"};
+    }
+    return std::nullopt;
+}
 
 // --- InfluxDB -----------------------------------------------------------------------------------
 
@@ -132,6 +187,8 @@ constexpr std::array kInfluxSettings{
     SettingKey{"token", kSecret, "The API token, in version 2."},
     SettingKey{"integers", kTexts, "The fields that are integers. Other numbers are floats."},
     SettingKey{"delivery_id", kFlag, "Each point has the delivery's id as a field.", false, "true"},
+    kTimeUnit,
+    kRate,
 };
 constexpr std::array kInfluxActionKeys{ActionKey{"measurement", "${rule_id}"}, ActionKey{"time"}};
 
@@ -169,6 +226,7 @@ constexpr std::array kS3Settings{
     SettingKey{"session_token", kSecret, "The token of temporary credentials."},
     SettingKey{"object_key", kText, "How objects are named. It must have ${unique}.", false,
                "${folder}/${year}/${month}/${day}/${hour}${minute}${second}-${unique}.jsonl.gz"},
+    kRate,
 };
 constexpr std::array kS3ActionKeys{ActionKey{"folder", {}, true}};
 
@@ -205,11 +263,13 @@ constexpr std::array kKinds{
              .title = "PostgreSQL",
              .settings = kPostgresSettings,
              .json_only = true,
+             .check = check_table,
              .target = table_target},
     SinkKind{.name = "mysql",
              .title = "MySQL or MariaDB",
              .settings = kMysqlSettings,
              .json_only = true,
+             .check = check_table,
              .target = table_target},
     SinkKind{.name = "kafka",
              .title = "Kafka",
@@ -225,6 +285,7 @@ constexpr std::array kKinds{
              .action_keys = kMqttActionKeys,
              .action_map = "user_properties",
              .batch = {1'000, 0, 1U << 20U},
+             .check = check_mqtt,
              .target = host_and_port},
     SinkKind{.name = "influxdb",
              .title = "InfluxDB",

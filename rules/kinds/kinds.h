@@ -33,6 +33,7 @@ struct SettingKey {
     std::string_view choices{};  // with blanks between them
     std::uint32_t low = 0;
     std::uint32_t high = 0;
+    bool since_1_13 = false;  // older programs refuse it
 };
 
 // A template of an action. What it makes is the delivery's property ":name".

@@ -31,7 +31,7 @@ SecretSource source_of(const SecretText& text) {
     return {SecretSource::From::kText, text.text};
 }
 
-SinkPolicy policy_of(const SinkConfig& config) {
+SinkPolicy policy_of(const SinkConfig& config, bool parks) {
     SinkPolicy policy;
     // The limit counts requests, and a batch is one.
     policy.max_in_flight =
@@ -49,7 +49,10 @@ SinkPolicy policy_of(const SinkConfig& config) {
     policy.backoff_initial_ms = config.retry.initial_ms;
     policy.backoff_max_ms = config.retry.max_ms;
     policy.attempts_max = config.retry.max_attempts;
-    policy.age_max_ms = std::uint64_t{config.retry.max_age_s} * 1000;
+    policy.parks = parks;
+    policy.age_is_written = config.retry.age_is_written;
+    const bool gives_way = parks && config.gives_way_after_s() != 0;  // Apply sees to that.
+    policy.age_max_ms = gives_way ? 0 : std::uint64_t{config.retry.max_age_s} * 1000;
     policy.dead_letter = config.dead_letter;
     policy.by_evidence = config.dead_letter.empty() && config.retry.max_attempts == 0;
     const BreakerConfig& breaker = config.breaker;
@@ -106,7 +109,8 @@ Result<DestinationOptions> destination_options(const SinkConfig& config, const s
         .items_max = config.batch.items_max,
         .bytes_max = config.batch.bytes_max,
         .wait_ms = config.batch.wait_ms,
-        .has_dead_letter = !config.dead_letter.empty(),
+        .keeps_refused = !config.dead_letter.empty(),
+        .per_s_max = config.settings.number("max_per_s"),
         .files_max = files_of_connection(config.type)};
     for (const auto& [key, named] : config.secrets) {
         auto value = resolve(source_of(named));
@@ -136,6 +140,7 @@ MakeSink all_sinks(io::Loop& loop, HttpSinkDefaults defaults, ConsoleWrite conso
             }
             options->connection = static_cast<std::uint32_t>(to.set.value() % config.connections);
             options->node_number = to.node_number;
+            options->keeps_refused = options->keeps_refused || to.parks;
             return to.pool->sink_for(loop, *options);
         }
         if (config.type == ActionKind::kConsole) {

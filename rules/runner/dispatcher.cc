@@ -10,6 +10,7 @@
 namespace causeway::rules {
 namespace {
 
+constexpr std::uint32_t kServerError = 500;
 // A delivery speaks for the receiver only for so long.
 constexpr MonoMs kEvidenceLastsMs = 10'000;
 
@@ -30,6 +31,7 @@ void RecentAttempts::note(const DeliveryOutcome& outcome, MonoMs now) {
     ++failed;
     last_error = outcome.reason + (outcome.detail.empty() ? "" : "; " + outcome.detail);
     last_error_at = now;
+    server_error = outcome.status == kServerError;
     failing_since = failing_since.value_or(now);
 }
 
@@ -105,6 +107,15 @@ DispatchActions Dispatcher::poll(MonoMs now) {
         }
         actions.read = plan_read(now);
         actions.wake_at = wake_at(now);
+        const auto first = held_.after(0);
+        if (!policy_->in_order && !policy_->ordered_by_key) {
+            if (suspects_.any() || held_.delayed_until() || recent_.failing_since) {
+                actions.may_overtake = std::numeric_limits<std::int64_t>::max();
+            }
+        } else if (suspects_.any() && suspects_.recall() == nullptr &&
+                   (first == held_.end() || first->first > suspects_.upto())) {
+            actions.may_overtake = first == held_.end() ? high_ : std::min(high_, first->first - 1);
+        }
     }
     actions.ended = std::exchange(ends_, {});
     return actions;
@@ -127,11 +138,13 @@ void Dispatcher::start(MonoMs now, std::vector<StartDelivery>& out) {
     for (held_.promote(now);
          held_.has_startable() && settled_beyond_batches() < limits_.settled_hard;
          held_.promote(now)) {
-        const auto at = held_.first_startable();
+        const bool probes = breaker_.state() == BreakerState::kOpen && recent_.server_error &&
+                            !policy_->in_order && held_.last_startable()->second.attempts == 0;
+        const auto at = probes ? held_.last_startable() : held_.first_startable();
         auto& [n, item] = *at;
         if (policy_->too_old(static_cast<std::int64_t>(now) - item.born)) {
             ++counters_.too_old;
-            end(at, false,
+            end(at, Ending::kTooOld,
                 item.attempts == 0 ? "too old"
                                    : "too old after " + std::to_string(item.attempts) +
                                          " attempts: " + item.last_reason,
@@ -174,6 +187,7 @@ void Dispatcher::ended(std::uint64_t n, const DeliveryOutcome& outcome, MonoMs n
         outcome.doubtful || (policy_ ? policy_->by_evidence : dead_letter_.empty());
     if (delivered) {
         suspects_.delivered(attempt);
+        recent_.highest_delivered = std::max(recent_.highest_delivered, n);
     } else if (by_evidence && !outcome.certain && !suspects_.blames(attempt)) {
         ++counters_.retried;
         if (active() && n <= high_) {  // as in retry()
@@ -184,7 +198,7 @@ void Dispatcher::ended(std::uint64_t n, const DeliveryOutcome& outcome, MonoMs n
         return;
     }
     ++(delivered ? counters_.delivered : counters_.refused);
-    end(at, delivered, outcome.reason, now, outcome.detail);
+    end(at, delivered ? Ending::kDelivered : Ending::kGivenUp, outcome.reason, now, outcome.detail);
 }
 
 // It says nothing of the receiver, and is no attempt.
@@ -204,8 +218,14 @@ void Dispatcher::give_back(At at, MonoMs now) {
 void Dispatcher::retry(At at, const DeliveryOutcome& outcome, MonoMs now) {
     auto& [n, item] = *at;
     const bool in_order = policy_ && policy_->in_order;
-    // What fails together is one failure, and waits together.
-    if (!in_order || drain_ != Drain::kAfterFailure) {
+    const bool server_error = !in_order && outcome.status == kServerError;
+    const bool overtaken =
+        n < recent_.highest_delivered &&
+        (item.strikes.count != 0 || now - recent_.last_delivery_at <= kEvidenceLastsMs);
+    if (server_error && overtaken) {
+        breaker_.untried(n, now);
+    } else if (!in_order || drain_ != Drain::kAfterFailure) {
+        // What fails together is one failure, and waits together.
         breaker_.failed(n, policy_ ? policy_->breaker : BreakerPolicy{}, now);
         if (in_order) {
             paused_until_ =
@@ -221,9 +241,11 @@ void Dispatcher::retry(At at, const DeliveryOutcome& outcome, MonoMs now) {
         held_.release(at);
         return;
     }
-    if (policy_->attempts_max != 0 && item.attempts >= policy_->attempts_max) {
+    const bool at_fault = server_error && item.strikes.note(counters_.delivered, now) &&
+                          policy_->by_evidence && policy_->parks && !policy_->age_is_written;
+    if (at_fault || (policy_->attempts_max != 0 && item.attempts >= policy_->attempts_max)) {
         ++counters_.attempts_exceeded;
-        end(at, false,
+        end(at, Ending::kGivenUp,
             "given up after " + std::to_string(item.attempts) + " attempts: " + outcome.reason, now,
             outcome.detail);
         return;
@@ -246,11 +268,13 @@ void Dispatcher::retry(At at, const DeliveryOutcome& outcome, MonoMs now) {
     held_.wait(at);
 }
 
-void Dispatcher::end(At at, bool delivered, std::string reason, MonoMs now,
-                     const std::string& detail) {
+void Dispatcher::end(At at, Ending how, std::string reason, MonoMs now, const std::string& detail) {
     const std::uint64_t n = at->first;
+    const bool delivered = how == Ending::kDelivered;
     delivered ? recent_.given_up.note_success() : recent_.given_up.note_failure(now);
     EndDelivery end{n, delivered, std::move(reason), delivered ? std::string() : dead_letter_};
+    end.parked = !delivered && (!policy_ || policy_->parks) &&
+                 (how != Ending::kTooOld || !dead_letter_.empty());
     if (leading_) {
         settled_.insert_or_assign(
             settled_.end(), n,

@@ -16,6 +16,10 @@
 // ends only when it is shown to be at fault, and those behind it overtake it meanwhile. Without
 // by_evidence that holds for a doubtful refusal, unless attempts are limited: it is then retried.
 //
+// An answer of 500 is retried, but it may be about the delivery too. It does not count for the
+// breaker while later deliveries go in, and an open breaker probes with one that is untried. With
+// by_evidence, a delivery is given up after Strikes.
+//
 // Order: with ordered_by_key, deliveries of one key are a line; only its head may be tried, and the
 // next becomes the head when the head has ended. Deliveries with an empty key are in no line.
 //
@@ -62,6 +66,8 @@ struct SinkPolicy {
     std::uint64_t age_max_ms = 86'400'000;  // 0: no limit
     std::string dead_letter;                // a queue; empty: none
     bool by_evidence = false;               // else what is refused is given up at once
+    bool parks = false;                     // what is given up, unless a written age has ended it
+    bool age_is_written = false;
     BreakerPolicy breaker;
 
     [[nodiscard]] bool too_old(std::int64_t age_ms) const {
@@ -96,6 +102,7 @@ struct EndDelivery {
     std::string dead_letter;
     std::string detail{};   // for the log: DeliveryOutcome::detail of the last attempt
     bool repeated = false;  // the log lost it the first time
+    bool parked = false;    // unless dead_letter takes it
 };
 struct ReadOutbox {
     std::uint64_t id = 0;  // to be given back to taken()
@@ -107,6 +114,8 @@ struct DispatchActions {
     std::vector<StartDelivery> started;
     std::optional<ReadOutbox> read;
     std::optional<MonoMs> wake_at;  // poll again then, if no event comes before
+    // Some deliveries fail, and the children of a split need not wait for those up to this number.
+    std::optional<std::uint64_t> may_overtake;
 };
 
 // sent = delivered + retried + refused + attempts_exceeded + in flight.
@@ -131,6 +140,8 @@ struct RecentAttempts {
     MonoMs last_delivery_at = 0;
     std::optional<MonoMs> failing_since;  // nothing was delivered after that failure
     RecentFailures given_up{};            // of the deliveries that have ended
+    std::uint64_t highest_delivered = 0;  // its number
+    bool server_error = false;            // The last failure was answered with 500.
 
     void note(const DeliveryOutcome& outcome, MonoMs now);
 };
@@ -191,7 +202,8 @@ private:
     [[nodiscard]] bool may_start(MonoMs now) const;
     void give_back(At at, MonoMs now);
     void retry(At at, const DeliveryOutcome& outcome, MonoMs now);
-    void end(At at, bool delivered, std::string reason, MonoMs now, const std::string& detail = {});
+    enum class Ending : std::uint8_t { kDelivered, kGivenUp, kTooOld };
+    void end(At at, Ending how, std::string reason, MonoMs now, const std::string& detail = {});
     [[nodiscard]] std::optional<MonoMs> wake_at(MonoMs now) const;
     [[nodiscard]] bool active() const { return leading_ && policy_.has_value(); }
 

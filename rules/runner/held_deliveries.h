@@ -21,12 +21,33 @@
 
 namespace causeway::rules {
 
+// A strike is an answer of 500 that came when others had gone in since the attempt before. It takes
+// so many, and so long, that a receiver which fails at random gets hardly any delivery blamed.
+struct Strikes {
+    static constexpr std::uint32_t kMax = 8;
+    static constexpr MonoMs kLastingMs = 60'000;
+
+    std::uint32_t count = 0;
+    MonoMs first_at = 0;
+    std::optional<std::uint64_t> delivered_before{};  // how many were at its last such answer
+
+    // Returns whether the delivery is at fault.
+    bool note(std::uint64_t delivered, MonoMs now) {
+        if (std::exchange(delivered_before, delivered).value_or(delivered) != delivered) {
+            first_at = count++ == 0 ? now : first_at;
+            return count >= kMax && now - first_at >= kLastingMs;
+        }
+        return false;
+    }
+};
+
 struct HeldDelivery {
     std::string key;
     SharedBytes request;
     std::int64_t born = 0;  // by our monotonic clock; may lie before its zero
     std::uint32_t attempts = 0;
     Attempt attempt;  // the last, or the next
+    Strikes strikes;
     bool in_flight = false;
     bool lined = false;
     MonoMs not_before = 0;  // others may set it only between land() and wait()
@@ -69,6 +90,7 @@ public:
     [[nodiscard]] bool has_startable() const { return !startable_.empty(); }
     // Precondition: has_startable().
     [[nodiscard]] At first_startable() { return items_.find(*startable_.begin()); }
+    [[nodiscard]] At last_startable() { return items_.find(*startable_.rbegin()); }
     // When promote() will next have an effect.
     [[nodiscard]] std::optional<MonoMs> delayed_until() const {
         return delayed_.empty() ? std::nullopt : std::optional(delayed_.begin()->first);

@@ -29,9 +29,10 @@ struct SinkReach {
     std::string secrets_dir;
     std::string output_dir;
     std::string beside{};  // where relative paths lead from (rules/sink/real_path.h)
-    // These two are for SinkBudget.
+    // These three are for SinkBudget.
     std::size_t open_files_max = 0;  // 0: there is no limit
     std::size_t sets = 1;
+    std::size_t threads_max = 0;  // 0: there is no limit
 };
 
 struct OutOfReach {

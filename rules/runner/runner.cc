@@ -17,6 +17,7 @@ namespace {
 // A name that no rule set has comes from an outbox of the replicated state; this bounds what a
 // mistake there costs here.
 constexpr std::size_t kSinksMax = 10'000;
+constexpr MonoMs kOvertakingEveryMs = 250;
 
 void note_attempt(const trace::Mark& mark, std::string_view sink, std::uint32_t attempt,
                   const DeliveryOutcome& outcome, trace::Notes& steps) {
@@ -47,6 +48,7 @@ struct Runner::Impl : std::enable_shared_from_this<Runner::Impl> {
         SinkSettings settings;
         bool marked = false;
         std::optional<MonoMs> wake_at;
+        MonoMs next_overtaking_at = 0;
     };
     using Sinks = std::map<std::string, One, std::less<>>;
 
@@ -133,6 +135,10 @@ void Runner::Impl::step(Sinks::value_type& entry) {
         read(name, *actions.read);
     }
     one.wake_at = actions.wake_at;
+    if (actions.may_overtake && loop.now_ms() >= one.next_overtaking_at) {
+        outbox.let_overtake(name, *actions.may_overtake);
+        one.next_overtaking_at = loop.now_ms() + kOvertakingEveryMs;
+    }
 }
 
 void Runner::Impl::log_ends(const std::string& name, std::span<const EndDelivery> ends) {
@@ -145,7 +151,11 @@ void Runner::Impl::log_ends(const std::string& name, std::span<const EndDelivery
             outbox.delivered(name, end.n, ends[i].n);
             continue;
         }
-        outbox.done(name, end.n, false, end.reason, end.dead_letter);
+        if (end.parked) {
+            outbox.park(name, end.n, end.reason, end.dead_letter);
+        } else {
+            outbox.done(name, end.n, false, end.reason, end.dead_letter);
+        }
         if (options.log != nullptr && !end.repeated) {
             options.log->gave_up(name, end);
         }
@@ -308,7 +318,7 @@ std::vector<SinkProblem> Runner::apply(std::span<const SinkConfig> sinks, const 
         }
         if (Impl::One* one = impl_->find_or_add(config.id)) {
             impl_->replace(*one, std::move(*sink));
-            one->dispatcher.configure(policy_of(config), now,
+            one->dispatcher.configure(policy_of(config, impl_->options.parks), now,
                                       one->url != config.url || one->settings != config.settings);
             one->to_destination = kind_of(config.type) != nullptr;
             one->settings = config.settings;

@@ -48,6 +48,7 @@ struct Destinations {
     std::string node{};
     GroupId set{};
     std::uint32_t node_number = 1;
+    bool parks = false;  // as in RunnerOptions
 };
 // MakeSink for every type of sink. `loop` is the sink loop.
 [[nodiscard]] MakeSink all_sinks(io::Loop& loop, HttpSinkDefaults defaults, ConsoleWrite console,
@@ -59,7 +60,7 @@ struct Destinations {
                                                              const std::string& node);
 
 [[nodiscard]] SecretSource source_of(const SecretText& text);
-[[nodiscard]] SinkPolicy policy_of(const SinkConfig& config);
+[[nodiscard]] SinkPolicy policy_of(const SinkConfig& config, bool parks = true);
 
 struct RunnerOptions {
     GroupId set;             // stands in the ids of deliveries: set/sink/n
@@ -67,6 +68,7 @@ struct RunnerOptions {
     DispatchLimits limits;
     SinkLog* log = nullptr;               // outlives the runner; null: nothing is logged
     trace::Recorder* recorder = nullptr;  // the same for the attempts of traced messages
+    bool parks = true;                    // else what is given up is dropped
 };
 
 // One sink whose configuration cannot be used. If it names what it may not, or has other settings

@@ -1,4 +1,4 @@
-// Which sinks of a rule set fit into a node's limit of open files. Pure.
+// Which sinks of a rule set fit into a node's limits of open files and of threads. Pure.
 // Source: docs/limits.md, "Open files".
 #pragma once
 
@@ -25,7 +25,9 @@ namespace causeway::rules {
 class SinkBudget {
 public:
     explicit SinkBudget(const SinkReach& reach)
-        : open_files_max_(reach.open_files_max), sets_(std::max<std::size_t>(reach.sets, 1)) {}
+        : open_files_max_(reach.open_files_max),
+          threads_max_(reach.threads_max),
+          sets_(std::max<std::size_t>(reach.sets, 1)) {}
 
     // Effect: counts the sink, unless it does not fit behind those that were counted.
     Result<> admit(const SinkConfig& sink) {
@@ -39,6 +41,16 @@ public:
                         " open files; raise that limit (ulimit -n, or LimitNOFILE of the service) "
                         "and restart the node, or use fewer sinks");
         }
+        // One writes, and one looks up a name.
+        const std::size_t threads =
+            later == 0 ? 0 : 2 * std::min<std::size_t>(sink.connections, sets_);
+        if (threads_max_ != 0 && threads_ + threads > threads_max_ / 2) {
+            return fail("the sinks would take more than half of this node's " +
+                        std::to_string(threads_max_) +
+                        " threads; raise that limit (ulimit -u, or TasksMax of the service) and "
+                        "restart the node, or use fewer sinks");
+        }
+        threads_ += threads;
         taken_ += wanted;
         kept_from_clients_ += later;
         return {};
@@ -48,7 +60,9 @@ public:
 
 private:
     std::size_t open_files_max_;
+    std::size_t threads_max_;
     std::size_t sets_;
+    std::size_t threads_ = 0;
     std::size_t taken_ = 0;
     std::size_t kept_from_clients_ = 0;
 };

@@ -2,16 +2,21 @@
 
 #include <utility>
 
+#include "core/message/parking.h"
+
 namespace causeway::rules {
 namespace {
 
-std::string text_of(const EndDelivery& end) {
+std::string text_of(std::string_view sink, const EndDelivery& end) {
     std::string text = end.reason;
     if (!end.detail.empty()) {
         text.append("; ").append(end.detail);
     }
-    return end.dead_letter.empty() ? text + "; lost, because the sink has no \"dead_letter\" queue"
-                                   : text + "; now in the queue " + end.dead_letter;
+    if (!end.dead_letter.empty()) {
+        return text + "; now in the queue " + end.dead_letter;
+    }
+    return end.parked ? text + "; now in the queue " + parking_queue("sink", sink)
+                      : text + "; lost, because the sink has no \"dead_letter\" queue";
 }
 
 }  // namespace
@@ -24,11 +29,11 @@ void SinkLog::gave_up(std::string_view sink, const EndDelivery& end) {
     const auto at = sinks_.find(sink);
     if (at != sinks_.end()) {
         ++at->second.unsaid;
-        at->second.newest = text_of(end);
+        at->second.newest = text_of(sink, end);
         return;
     }
     sinks_.emplace(std::string(sink), One{loop_.now_ms(), 0, {}});
-    write_("sink " + std::string(sink) + ": gave up a delivery: " + text_of(end));
+    write_("sink " + std::string(sink) + ": gave up a delivery: " + text_of(sink, end));
     loop_.post([this] {
         if (!timer_.active()) {
             timer_.start(every_ms_, every_ms_);
@@ -48,7 +53,7 @@ void SinkLog::fails(std::string_view sink, const DeliveryOutcome& outcome) {
     write_("sink " + std::string(sink) + ": nothing gets through, deliveries wait: " +
            outcome.reason + (outcome.detail.empty() ? "" : "; " + outcome.detail) +
            (outcome.kind == OutcomeKind::kPermanent
-                ? "; without \"dead_letter\", what is still refused when others go in is lost"
+                ? "; what is still refused when others go in is given up"
                 : ""));
 }
 

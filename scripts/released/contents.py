@@ -1,8 +1,8 @@
 """All that a hub is given to store. A part's `fill` returns what its checks are later given as expected."""
 from typing import Callable
 
-from released import (access, device_time, exchanges, insight, load, pages, queue_service, queues, registry, retained,
-                      rule_state, rules, runs, sessions, shadows, sinks, splits, streams, users)
+from released import (access, device_time, exchanges, insight, load, pages, parking, queue_service, queues, registry,
+                      retained, rule_state, rules, runs, sessions, shadows, sinks, splits, streams, users)
 from released.deployment import Deployment
 from released.mqtt import DAY_S
 from released.report import Json, Report
@@ -15,17 +15,19 @@ FILLS = {"rules": rules.fill, "users": users.fill, "shadows": shadows.fill,
          "exchanges": exchanges.fill, "retained": retained.fill, "queues": queues.fill,
          "queue_service": queue_service.fill, "insight": insight.fill, "rule_state": rule_state.fill,
          "device_time": device_time.fill, "runs": runs.fill, "pages": pages.fill, "streams": streams.fill,
-         "sinks": sinks.fill, "splits": splits.fill, "access": access.fill}
+         "sinks": sinks.fill, "parking": parking.fill, "splits": splits.fill, "access": access.fill}
 CHECKS: dict[str, Check] = {
     "rules": rules.check, "registry": registry.check, "sessions": sessions.check, "shared": sessions.check_shared,
     "exchanges": exchanges.check, "retained": retained.check, "queues": queues.check, "access": access.check,
     "load": load.check, "queue_service": queue_service.check, "insight": insight.check,
     "rule_state": rule_state.check, "device_time": device_time.check, "runs": runs.check,
     "users": users.check, "pages": pages.check, "streams": streams.check, "splits": splits.check,
-    "shadows": shadows.check, "sinks": sinks.check}
-LATER_CHECKS: dict[str, Check] = {"retained": retained.check_later, "queues": queues.check_later,
-                                  "rule_state": rule_state.check_later, "device_time": device_time.check_later,
-                                  "shadows": shadows.check_later, "sinks": sinks.check_later}
+    "shadows": shadows.check, "sinks": sinks.check, "parking": parking.check}
+# The last two replace the rules.
+LATER_CHECKS: dict[str, Check] = {"device_time": device_time.check_later, "queues": queues.check_later,
+                                  "retained": retained.check_later, "rule_state": rule_state.check_later,
+                                  "shadows": shadows.check_later, "sinks": sinks.check_later,
+                                  "parking": parking.check_later}
 
 
 def fill(hub: Deployment) -> Json:
@@ -48,6 +50,7 @@ def check(hub: Deployment, contents: Json, report: Report) -> None:
     hub.stop()
     hub.set_clock(hub.now_s() + 16 * DAY_S)
     hub.start()
-    for name in sorted(contents.keys() & LATER_CHECKS):
-        run(name, LATER_CHECKS[name])
+    for name, later in LATER_CHECKS.items():
+        if name in contents:
+            run(name, later)
     hub.stop()

@@ -2,7 +2,7 @@
 import json
 
 from hub import wait_until
-from released import device_time, rule_state, sinks, streams
+from released import device_time, parking, rule_state, sinks, streams
 from released.deployment import Deployment
 from released.mqtt import DAY_S, YEAR_S
 from released.report import Json, Report, shown
@@ -28,7 +28,7 @@ RULES: list[Json] = [
     {"id": "unused", "enabled": False, "sql": "SELECT * FROM '#'", "actions": []},
     {"sink": "service", "url": {"env": "CAUSEWAY_SINK_RELEASED"}, "breaker": {"failures": 0},
      "retry": {"initial_ms": 500, "max_ms": 500, "max_age_s": YEAR_S}},
-    *rule_state.RULES, *device_time.RULES, *streams.RULES, *sinks.RULES]
+    *rule_state.RULES, *device_time.RULES, *streams.RULES, *sinks.RULES, *parking.RULES]
 
 
 def _all_evaluate(hub: Deployment, version: int) -> bool:

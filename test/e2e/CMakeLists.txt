@@ -143,7 +143,8 @@ causeway_e2e(bridge_sink sinks 90 2 THREADS test_a_ring_of_hubs test_version_3_1
              test_tls_and_a_changed_certificate test_one_of_three_nodes_holds_the_connection
              test_a_second_campus_takes_nothing_in test_another_hub_that_is_full_and_refuses_a_filter
              test_a_broker_that_falls_silent test_a_broker_with_a_quota test_a_lost_session_is_reported
-             test_maps_that_overlap_bring_each_message_once
+             test_maps_that_overlap_bring_each_message_once test_one_connection_goes_both_ways
+             test_a_written_rate_keeps_qos_0_below_a_quota
              test_a_message_that_travels_for_longer_than_the_keep_alive)
 causeway_e2e(bridge_sink_kills sinks 100 6 SCRIPT bridge_sink test_outgoing_through_kills test_incoming_through_kills)
 causeway_e2e(bridge_backlog heavy 240 8 5000000)
@@ -169,6 +170,7 @@ causeway_e2e(canary rules 20 5)
 causeway_e2e(rule_watch rules 30 4)
 causeway_e2e(sink_pause rules 25 4)
 causeway_e2e(rule_mistakes quick 20 3 THREADS)
+causeway_e2e(parking quick 25 3 THREADS)
 causeway_e2e(sink_trial quick 3 3)
 
 causeway_e2e(alarms operating 35 2)
@@ -244,6 +246,9 @@ causeway_e2e(sink_postgres_first quick 15 3 THREADS SCRIPT sql_sinks postgres te
              test_text_stays_text test_a_bad_row_is_given_up_alone_and_comes_back test_fields_that_come_and_go)
 causeway_e2e(sink_postgres sinks 140 6 SCRIPT sql_sinks postgres)
 causeway_e2e(sink_mysql sinks 100 4 SCRIPT sql_sinks mysql)
+foreach(kind http push file postgres mysql mqtt kafka influxdb s3)
+  causeway_e2e(sink_contract_${kind} sinks 80 2 SCRIPT sink_contract ${kind})
+endforeach()
 causeway_e2e(sink_influxdb sinks 90 4)
 causeway_e2e(sink_s3 sinks 80 3 test_the_example_and_its_trial test_text_stays_text test_objects_are_closed_by_size
   test_faults_of_the_operator_lose_nothing test_tls_and_a_frozen_server test_each_folder_has_the_whole_timeout

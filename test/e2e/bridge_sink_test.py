@@ -245,6 +245,41 @@ def test_a_broker_with_a_quota():
                 assert 0 < broker.discarded < 1200, broker.discarded
 
 
+def test_a_written_rate_keeps_qos_0_below_a_quota():
+    with QuotaBroker() as broker, Hub(PROGRAM, [bridge(broker.port, max_per_s=90, out=[{"filter": "up", "qos_max": 0}])
+                                                ]) as hub:
+        publish_numbers(hub, lambda n: "up", range(400))
+        await_sink(hub, "up", lambda said: said["backlog"] == 0)
+        assert (broker.taken, broker.discarded) == (list(range(400)), 0)
+
+
+def test_one_connection_goes_both_ways():
+    for protocol in "5.0", "3.1.1":
+        with Mosquitto(reserved_port(), "max_queued_messages 0", "max_packet_size 10000") as broker:
+            sink = bridge(broker.tcp, one_connection=True, protocol=protocol, out=[{"filter": "up/#"}], **DOWN)
+            with Hub(PROGRAM, [sink, KEEP], {"cluster": {"sets": 2}}) as hub:
+                await_sink(hub, "up", lambda said: said.get("incoming", {}).get("state") == "connected")
+                there = listen(broker, "up/#")
+                publish_numbers(broker, lambda n: "down/1", range(2000))
+                Client().connect(hub).publish("up/0", "x" * 20_000, qos=2)
+                publish_numbers(hub, lambda n: f"up/{n % 8}", range(2000))
+                said = await_sink(hub, "up", lambda said: said["backlog"] == 0 and said["incoming"]["taken"] >= 2000)
+                assert (said["delivered"], said["dead_lettered"]) == (2000, 1), said
+                wait_until("all", lambda: set(map(int, there.payloads())) == set(range(2000)))
+
+                code, output = sink_test(PROGRAM, [sink])
+                assert code == 0 and "as edge" in output, output
+                broker.save()
+                broker.kill()
+                publish_numbers(hub, lambda n: "up/1", range(10))
+                broker.start()
+                publish_numbers(broker, lambda n: "down/1", range(2000, 2010))
+                await_sink(hub, "up", lambda said: said["delivered"] == 2010)
+                kept = set()
+                wait_until("all", lambda: kept.update(map(int, hub.drain_queue("kept"))) or kept == set(range(2010)))
+            assert set(re.findall(r" as (edge\S*) ", broker.log_text())) == {"edge"}
+
+
 def test_a_message_that_travels_for_longer_than_the_keep_alive():
     with Mosquitto(reserved_port()) as broker, SlowLine(broker.tcp, 100_000) as line, Hub(PROGRAM, [
             bridge(line.port, protocol="3.1.1", keep_alive_s=5, timeout_ms=3000, out=[{"filter": "up"}])]) as hub:

@@ -14,7 +14,7 @@ QUOTA = 100
 class QuotaBroker:
     """Beyond its quota it answers 0x97 in MQTT 5.0, and nothing in 3.1.1. A new connection gives no new quota.
 
-    Publishes must have QoS 1 and a number as their payload.
+    Publishes must have QoS 0 or 1, and a number as their payload.
     """
 
     def __init__(self):
@@ -39,9 +39,10 @@ class QuotaBroker:
                     buffer = bytearray()
                     while received := client.recv(1 << 16):
                         buffer += received
-                        client.sendall(b"".join(self._answer(first >> 4, body) for first, body in take_packets(buffer)))
+                        client.sendall(b"".join(self._answer(first, body) for first, body in take_packets(buffer)))
 
-    def _answer(self, kind, body):
+    def _answer(self, first, body):
+        kind, answered = first >> 4, bool(first & 6)
         if kind == CONNECT:
             self.version = body[6]
             receive_maximum = b"\3\x21" + struct.pack(">H", QUOTA)
@@ -51,10 +52,10 @@ class QuotaBroker:
         now = time.monotonic()
         self.tokens, self.filled_at = min(QUOTA, self.tokens + QUOTA * (now - self.filled_at)), now
         at = 2 + struct.unpack(">H", body[:2])[0]
-        packet_id, rest = body[at:at + 2], body[at + 2:]
+        packet_id, rest = body[at:at + 2], body[at + 2 * answered:]
         if self.tokens < 1:
             self.discarded += 1
-            return packet(PUBACK << 4, packet_id + b"\x97") if self.version == 5 else b""
+            return packet(PUBACK << 4, packet_id + b"\x97") if self.version == 5 and answered else b""
         self.tokens -= 1
         self.taken.append(int(rest[1 + rest[0]:] if self.version == 5 else rest))
-        return packet(PUBACK << 4, packet_id)
+        return packet(PUBACK << 4, packet_id) if answered else b""

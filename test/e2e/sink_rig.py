@@ -14,6 +14,7 @@ import unittest.mock
 from hub import Hub, wait_until
 from local_cluster import ROOT, LocalCluster
 from raw_client import PUBLISH, RawPublisher, packet, text
+from wire import Wire
 
 DEVICES = 8
 KILLS = 6  # of the server and of a node in turns
@@ -152,3 +153,41 @@ def assert_arrived(published, arrivals, once, in_order=True):
         assert n == following[device], f"{device}: {n} came before {following[device]}"
         following[device] += 1
     print(f"        {len(published)} arrived, {len(arrivals) - len(published)} of them again", flush=True)
+
+
+def publish_all(hub, messages, window=200):
+    """Each is a topic and what its JSON is to hold. Returns for each whether its PUBACK said yes."""
+    wire = Wire(hub, "device", clean=True, expiry=0, limit_s=120).accepted()
+    answers = []
+    for first in range(0, len(messages), window):
+        some = messages[first:first + window]
+        wire.socket.sendall(b"".join(
+            packet(PUBLISH << 4 | 2, text(topic) + struct.pack(">H", i) + b"\0" + json.dumps(payload).encode())
+            for i, (topic, payload) in enumerate(some, 1)))
+        answers += [body[2:3] < b"\x80" for _, body in (wire.read(120) for _ in some)]
+    wire.close()
+    return answers
+
+
+def held(hub, queue):
+    status, said = hub.get(f"/v1/queues/{queue}")
+    return 0 if status == 404 else said["counts"]["messages"]
+
+
+def alarms(hub):
+    return {one["id"] for one in hub.read("/v1/alarms")["alarms"]}
+
+
+def losses(hub):
+    """The count for each cause."""
+    counts = collections.Counter()
+    for one in hub.read("/v1/losses")["losses"]:
+        counts[one["cause"]] += one["count"]
+    return dict(counts)
+
+
+def redrive(hub, queue):
+    """Returns when the job has ended."""
+    status, said = hub.post(f"/v1/queues/{queue}/redrive", {})
+    assert status in (200, 202), said
+    wait_until("the redrive", lambda: hub.read(f"/v1/queues/{queue}/jobs/{said['id']}")["state"] == "done", 120)

@@ -19,7 +19,8 @@ from ports import reserved_port
 from rig.mariadb import Mariadb
 from rig.postgres import Postgres
 from runner import run_tests, skip
-from sink_rig import assert_arrived, await_sink, dead_letters, manual_example, publish_through_kills, sink_test
+from sink_rig import (assert_arrived, await_sink, dead_letters, manual_example, publish_through_kills, redrive,
+                      sink_test)
 from slow_line import SlowLine
 from splits_test import grow
 
@@ -255,6 +256,73 @@ def test_a_batch_that_travels_for_longer_than_the_timeout():
     assert sql("SELECT count(*) FROM far") == [["1000"]]
 
 
+def test_an_upsert_keeps_the_newest_row_of_each_key():
+    items = "payload.device, payload.n, payload.note, payload.at AS time"
+    rules = into("latest", items, mode="upsert", key=["device"], time_unit="s")
+    rules[1]["tests"] = [{"topic": "plant/7/up", "payload": {"device": "7", "n": 1, "note": "", "at": 1790000000},
+                          "expect": [{"action": KIND}]}]
+    sql(f"CREATE TABLE latest ({ID}, device varchar(9) UNIQUE, n integer, note text, "
+        f"time {'timestamptz' if POSTGRES else 'datetime'}, CONSTRAINT even CHECK (n <> 13))")
+    grant = "GRANT UPDATE ON latest TO causeway"
+    sql(grant)
+    trial([into("latest", items, time_unit="s")[0], rules[1]], 1, "not a second", '"upsert"')
+    trial([rules[0] | {"key": ["n"]}, rules[1]], 1, "FAILED table", "unique index")
+    trial([rules[0] | {"time_column": "note"}, rules[1]], 1, "time_column")
+    trial(rules, 0, "ok row")
+
+    def report(device, *readings):
+        publish(hub, [("plant/7/up", {"device": device, "n": n, "at": 1790000000 + at, **dict(*more)})
+                      for n, at, *more in readings])
+        drained(hub, "latest")
+    with hub_for(rules) as hub:
+        report("a", *((n, n // 10) for n in range(100, 1000)), (5, 3))
+        report("b", (1, 1, {"note": "first"}))
+        report("b", (13, 2))
+        report("b", (14, 2))
+        sql("ALTER TABLE latest DROP CONSTRAINT even")
+        redrive(hub, "bad")
+        assert drained(hub, "latest")["delivered"] == 904
+    rows = sql("SELECT device, n, COALESCE(note, '-'), time FROM latest ORDER BY device")
+    assert [[*row[:3], row[3][:19]] for row in rows] == [["a", "999", "-", "2026-09-21 14:14:59"],
+                                                         ["b", "14", "-", "2026-09-21 14:13:22"]], rows
+
+    sql("DROP TABLE latest")
+    del rules[0]["time_unit"]
+    rules[1]["sql"] = "SELECT payload.device, payload.n FROM 'plant/+/up'"
+    sql(schema_of(rules, "latest") + grant)
+    with hub_for(rules) as hub:
+        count_up(hub, range(500), ["a", "A"])
+        drained(hub, "latest")
+    assert sorted(sql("SELECT device, n FROM latest")) == [["A", "499"], ["a", "499"]]
+
+
+def test_plain_inserts_and_times_in_seconds():
+    sql(f"CREATE TABLE theirs (n integer, at {'timestamptz' if POSTGRES else 'datetime'})")
+    rules = into("theirs", "payload.n, payload.at", mode="insert")
+    del rules[0]["dead_letter"]
+    with hub_for(rules) as hub:
+        publish(hub, [("plant/7/up", {"n": n, "at": 1790000000 * 1000 ** n}) for n in range(4)])
+        assert drained(hub, "theirs")["delivered"] == 1
+        assert ['"time_unit"' in one["reason"] for one in dead_letters(hub, "parked.sink.theirs")] == [True] * 3
+        rules[0]["time_unit"] = "auto"
+        hub.stop()
+        (hub.rules / "rules.json").write_text(json.dumps(rules))
+        hub.start()
+        wait_until("the leases' end", lambda: hub.read("/v1/queues/parked.sink.theirs")["counts"]["ready"] == 3)
+        redrive(hub, "parked.sink.theirs")
+        drained(hub, "theirs")
+    assert [at[:19] for [at] in sql("SELECT at FROM theirs")] == ["2026-09-21 14:13:20"] * 4
+
+
+def test_a_trial_has_the_real_clock():
+    year = time.gmtime().tm_year
+    sql(f"CREATE TABLE today ({ID}, time {'timestamptz' if POSTGRES else 'datetime'} "
+        f"CHECK (time > '{datetime.date.today() - datetime.timedelta(2)}' AND time < '{year + 2}-01-01'))")
+    rules = into("today", "timestamp AS time")
+    rules[1]["tests"] = [{"topic": "plant/7/up", "payload": {}, "expect": [{"action": KIND}]}]
+    trial(rules, 0, "ok row")
+
+
 def test_fields_that_come_and_go():
     sql(f"CREATE TABLE mixed ({NUMBERED}, {ID}, n integer, unit varchar(5) DEFAULT 'C', note text)")
     rules = into("mixed", "payload.n AS N, payload.unit, payload.later", batch={"wait_ms": 200})
@@ -336,6 +404,9 @@ def test_tls_and_another_certificate():
             "CREATE USER dev7 REQUIRE X509; GRANT INSERT, SELECT ON plant.* TO dev7")
         serve(first)
         trial(secure(trusted, host="127.0.0.1"), 1, "FAILED TLS")
+        trial(secure(trusted, host="127.0.0.1", verify_name=False), 0, "ok TLS")
+        trial(secure({"ca_file": second.ca}, verify_name=False), 1, "FAILED TLS")
+        trial(secure({}, verify_name=False), 1, "FAILED TLS", "own CA")
         trial(secure({}), 1, "FAILED TLS")
         trial(secure({"verify": False}), 0, "not verified")
         for tls, code, words in ((trusted, 1, "FAILED login"),
@@ -510,13 +581,14 @@ def test_postgres_behind_a_pooler():
     assert sql("SELECT sync, count(*) FROM pooled GROUP BY 1") == [["on", "20"]]
 
 
-def test_postgres_chooses_the_address_that_can_write():
+def test_the_address_that_can_write_is_chosen():
     """The hub sees a file of hosts in which a name leads to both servers."""
     plain_table("chosen")
-    with Postgres() as other, tempfile.NamedTemporaryFile("w") as hosts:
+    read_only = "default_transaction_read_only" if POSTGRES else "read_only"
+    with type(SERVER)() as other, tempfile.NamedTemporaryFile("w") as hosts:
         other.sql(f"CREATE TABLE chosen ({NUMBERED}, {ID}, device text, n integer)")
         other.port = SERVER.port
-        other.restart(listen_addresses="127.0.0.2")
+        other.restart(**{"listen_addresses" if POSTGRES else "bind_address": "127.0.0.2"})
         print("127.0.0.1 both.test\n127.0.0.2 both.test", file=hosts, flush=True)
         launcher = SERVER.folder / "with-hosts"
         launcher.write_text(f"#!/bin/sh\nexec unshare --mount sh -c 'mount --bind {hosts.name} /etc/hosts && "
@@ -528,18 +600,18 @@ def test_postgres_chooses_the_address_that_can_write():
             rules = into("chosen", host="both.test", timeout_ms=5000)
             with Hub(str(launcher), rules, {}, SERVER.environment()) as hub:
                 for primary, standby in ((other, SERVER), (SERVER, other)):
-                    standby.restart(default_transaction_read_only="on")
-                    primary.restart(default_transaction_read_only="off")
+                    standby.restart(**{read_only: "on"})
+                    primary.restart(**{read_only: "off"})
                     count_up(hub, range(10))
                     drained(hub, "chosen")
                     assert primary.sql("SELECT count(*) FROM chosen") == [["10"]]
-                other.restart(default_transaction_read_only="off")
+                other.restart(**{read_only: "off"})
                 with frozen():
                     count_up(hub, range(10))
                     drained(hub, "chosen")
                 assert other.sql("SELECT count(*) FROM chosen") == [["20"]]
         finally:
-            SERVER.options.pop("default_transaction_read_only", None)
+            SERVER.options.pop(read_only, None)
             SERVER.restart()
 
 

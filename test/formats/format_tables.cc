@@ -22,6 +22,7 @@
 #include "core/streaming/cursor_fields.h"
 #include "core/wal/record_fields.h"
 #include "rules/engine/memory/kept_message_fields.h"
+#include "rules/engine/original_fields.h"
 #include "test/formats/describer.h"
 
 namespace causeway::formats {
@@ -205,7 +206,7 @@ std::vector<Table> tables() {
                   row<state::TopicRow>("topic"), row<state::TopicCounts>("topic counts")})},
         {"rule-state.md", "messages",
          records({row<keyed::Observation>("observation"), row<keyed::Recall>("recall"),
-                  row<rules::KeptMessage>("kept message")})},
+                  row<rules::KeptMessage>("kept message"), row<rules::Original>("original")})},
         {"rule-state.md", "rows",
          records({row<state::KeptRuleRow>("kept rule"), row<state::KeptKeyRow>("kept key"),
                   row<keyed::Row>("row")})},

@@ -123,6 +123,8 @@ void add_commands(Samples& all) {
     command(all, "command/queue_ack", QueueAck{"q", {{1, 2}, {300, 400}}});
     command(all, "command/outbox_done", OutboxDone{"sink", 300, true, "why", "dead"});
     command(all, "command/outbox_done_range", OutboxDone{"sink", 300, true, "", "", 1'023});
+    command(all, "command/outbox_done_parked",
+            OutboxDone{"sink", 300, false, "why", "", 0, OutboxDone::Fate::kParked});
     command(all, "command/refused", Refused{ResultCode::kStale});
     command(all, "command/refused_publish", Refused{ResultCode::kQuotaExceeded, 300, 513, kNonce});
     command(all, "command/refused_marked",
@@ -131,7 +133,7 @@ void add_commands(Samples& all) {
             Publish{300, "c", "t", "b", 0, 513, 1, false, false, "", 0, "", "u", "h", true});
     command(all, "command/limits_level_0", StateLimits{});
     command(all, "command/limits_level_1",
-            StateLimits{2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 1, 20});
+            StateLimits{2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, {17, 18}, 19, 1, 20});
     command(all, "command/limits_level_7", StateLimits{.level = 7, .wills_skip_rules = true});
     SetLayout layout{GroupId(2), SlotMap::even(GroupId(1), 1)};
     layout.slots.assign(Slot(500), GroupId(2));

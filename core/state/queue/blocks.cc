@@ -72,6 +72,7 @@ mq::Message message_of(const Item& item) {
     message.tags = item.tags;
     message.reason = item.reason;
     message.from_event = item.from_event;
+    message.original = item.event;
     return message;
 }
 

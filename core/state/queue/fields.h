@@ -16,7 +16,7 @@ void fields(auto& a, flat::Is<PartRow> auto& v) {
     a.varint("adopt upto", v.adopt_upto);
     a.boolean("crowded", v.crowded);
     fields(a, v.counts);
-    const bool timed = v.sent_at != 0;
+    const bool timed = v.sent_at != 0 || v.parking;
     a.trailing("any of it is set, from level 9", v.divided || timed, [&] {
         a.boolean("divided", v.divided);
         a.varint("origin", v.origin);
@@ -26,6 +26,8 @@ void fields(auto& a, flat::Is<PartRow> auto& v) {
             a.varint("last send came at", v.sent_at);
             a.varint("taken by which set", v.sent_by);
             a.varint("last one by another set came at", v.sent_otherwise_at);
+            a.trailing("it is set, from level 14", v.parking,
+                       [&] { a.boolean("parking", v.parking); });
         });
     });
 }

@@ -14,6 +14,9 @@ using JobKind = mq::JobOrder::Kind;
 // leader.
 constexpr SetMs kJobCatchUpMs = 250;
 constexpr SetMs kJobWaitMs = 1'000;  // for room
+// Publishes wait behind what the rules have yet to see, so a redrive adds only so much to that.
+constexpr std::uint64_t kOriginalsMax = 8'192;
+constexpr std::uint64_t kOriginalBytesMax = 16U << 20;
 
 }  // namespace
 
@@ -154,6 +157,23 @@ Jobs::Handled Jobs::handle(const Place& place, const mq::JobOrder& order) {
     return Handled::kDone;
 }
 
+bool Jobs::give_to_rule(const mq::Message& message) {
+    Queue& self = outboxes_.open(QueueKind::kSelf, "self");
+    if (self.messages >= kOriginalsMax || self.bytes >= kOriginalBytesMax ||
+        context_.meta.limits.disk_low) {
+        return false;
+    }
+    Item item;
+    item.message = {message.topic, message.client_id, message.body};
+    item.event = message.original;
+    item.from_event = message.from_event;
+    const std::uint64_t n = outboxes_.send(self, item, 0);
+    context_.out->self_items.push_back({n, std::string(message.topic), std::string(message.body),
+                                        std::string(message.client_id), 0, false,
+                                        std::string(message.original), context_.now()});
+    return true;
+}
+
 Jobs::Handled Jobs::redrive(const Place& place, const mq::JobOrder& order) {
     mq::Message message = messages_.read(place).message;
     const std::string_view target = order.target.empty() ? message.source : order.target;
@@ -162,7 +182,12 @@ Jobs::Handled Jobs::redrive(const Place& place, const mq::JobOrder& order) {
     }
     message.reason = message.source = {};
     message.delay_s = 0;
-    if (target.starts_with(mq::kSinkSource)) {
+    if (!message.original.empty() &&
+        (target.starts_with(mq::kRuleSource) || target.starts_with(mq::kSinkSource))) {
+        if (!CAUSEWAY_BUG(kRedriveForgetsOriginal) && !give_to_rule(message)) {
+            return Handled::kNoRoom;
+        }
+    } else if (target.starts_with(mq::kSinkSource)) {
         const std::string_view sink = target.substr(mq::kSinkSource.size());
         Item item;
         item.message = {message.topic, message.client_id, message.body};

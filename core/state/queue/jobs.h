@@ -33,6 +33,8 @@ private:
     bool go_through(Part& part, Block& block, mq::Job& job);
     Handled handle(const Place& place, const mq::JobOrder& order);
     Handled redrive(const Place& place, const mq::JobOrder& order);
+    // Effect: the message waits for the leader to run its rule again. False: there is no room.
+    bool give_to_rule(const mq::Message& message);
 
     Context& context_;
     Lanes& lanes_;

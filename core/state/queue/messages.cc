@@ -69,6 +69,14 @@ std::uint64_t QueueMessages::stage(Part& part, Stored stored) {
     return part.tail;
 }
 
+void QueueMessages::park(std::string_view queue, Stored stored) {
+    Part& part = parts_.open(queue);
+    part.parking = true;
+    stored.message.delay_s = 0;
+    parked_bytes_ += stored.bytes() + kParkedOverheadBytes;
+    stage(part, stored);
+}
+
 void QueueMessages::seal(Part& part) {
     if (part.staged_count == 0) {
         return;
@@ -318,11 +326,28 @@ void QueueMessages::pass_time(Part& part, std::int64_t& budget) {
             if (lane == Lane::kDue) {
                 pass_time(Place{part, block, i});
             } else if (block.marks[i].live()) {
-                end(Place{part, block, i}, End::kExpired);
+                expire(Place{part, block, i});
             }
         }
         blocks_.write();
     }
+}
+
+// Nobody has chosen the retention that the queue of a topic's endpoint is made with.
+void QueueMessages::expire(const Place& place) {
+    const Part& part = place.part;
+    if (!context_.since(kLevelOfParking) || !context_.parks() || !part.settings().called ||
+        part.settings().retention_s != kEndpointRetentionS ||
+        !part.name.starts_with(kEndpointPrefix)) {
+        return end(place, End::kExpired);
+    }
+    mq::Message message = read(place).message;
+    message.reason = "the endpoint has not taken it for a day";
+    message.source = part.name;
+    const std::string queue = parking_queue("queue", part.name);
+    steps::given_up(context_, message.body, steps::queue(part.name), queue, message.reason);
+    park(queue, Stored{message});
+    end(place, End::kDeadLetter);
 }
 
 void QueueMessages::pass_time(const Place& place) {

@@ -6,11 +6,15 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/state/queue/blocks.h"
 
 namespace causeway::state {
+
+// What the share of parking counts for a message's client id, cause and source.
+inline constexpr std::uint64_t kParkedOverheadBytes = 256;
 
 class QueueMessages {
 public:
@@ -21,6 +25,10 @@ public:
 
     // Effect: the message counts at once, and can be found once it is sealed. Returns its number.
     std::uint64_t stage(Part& part, Stored stored);
+    // Effect: stage() in this set's part of that parking queue, whatever its limits are.
+    void park(std::string_view queue, Stored stored);
+    // What was parked since the last call.
+    [[nodiscard]] std::uint64_t take_parked_bytes() { return std::exchange(parked_bytes_, 0); }
     // Effect: what is staged becomes a block.
     void seal(Part& part);
     // The same for all parts, with Blocks::write().
@@ -67,6 +75,7 @@ private:
     void enter(const Place& place);
     void bring_out(const Place& place);
     void pass_time(const Place& place);
+    void expire(const Place& place);
     [[nodiscard]] SetMs next_expiry(const Part& part);
     Line line_of(const Place& place);
     Place first_behind(Part& part, const Line& line);
@@ -81,6 +90,7 @@ private:
     Lanes& lanes_;
     Blocks& blocks_;
     std::vector<Part*> staging_;
+    std::uint64_t parked_bytes_ = 0;
     std::string body_;
     std::string attempts_;
 };

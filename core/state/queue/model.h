@@ -36,6 +36,7 @@ struct PartRow {
     SetMs sent_at = 0;
     GroupId sent_by{};
     SetMs sent_otherwise_at = 0;
+    bool parking = false;  // the hub has parked a message here
 };
 
 // Only the last job can be active, and the rest of the row is about it.

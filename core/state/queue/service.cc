@@ -11,6 +11,7 @@
 #include "core/state/queue/consuming.h"
 #include "core/state/queue/definitions.h"
 #include "core/state/queue/jobs.h"
+#include "core/state/queue/parking.h"
 #include "core/state/queue/reads.h"
 #include "core/state/queue/steps.h"
 #include "core/state/queue/survey.h"
@@ -62,6 +63,7 @@ struct QueueService::Wiring {
     Blocks blocks{context, items, parts, lanes};
     Trash trash{context, blocks};
     QueueMessages messages{context, parts, lanes, blocks};
+    Parking parking{context, parts, lanes, blocks, messages};
     Sending sending{context, parts, messages, ids, peers};
     Consuming consuming{context, lanes, blocks, messages, sending, older};
     Transactions transactions{context, parts, lanes, sending, decisions};
@@ -331,6 +333,16 @@ bool QueueService::erase_ghosts(std::string& cursor) {
     return done;
 }
 
+void QueueService::park(std::string_view sink, const Item& item, std::string_view reason) {
+    wiring_->parking.park(sink, item, reason);
+}
+
+void QueueService::park_failures(std::string_view outputs, const ItemMessage& message) {
+    wiring_->parking.park_failures(outputs, message);
+}
+
+std::uint64_t QueueService::parked_bytes() const { return parking_use(wiring_->parts).bytes; }
+
 void QueueService::discard(std::uint64_t id) { wiring_->trash.add(id); }
 
 ResultCode QueueService::perform(CommandKind kind, ByteReader& in, std::string& detail) {
@@ -396,6 +408,7 @@ void QueueService::step() {
 
 void QueueService::end_entry() {
     wiring_->messages.seal_all();
+    wiring_->parking.end_entry();
     wiring_->sending.end_entry();
     wiring_->consuming.end_entry();
 }

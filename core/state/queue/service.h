@@ -50,6 +50,7 @@ public:
     // Sorted by name.
     [[nodiscard]] std::vector<QueueStatus> status() const;
     void survey(QueueSurvey& survey) const;
+    [[nodiscard]] std::uint64_t parked_bytes() const;
 
 private:
     [[nodiscard]] bool has_room(std::string_view name, std::uint64_t messages,
@@ -58,6 +59,8 @@ private:
     [[nodiscard]] bool is_ordered(std::string_view name) const override;
     void put(std::string_view name, const Item& item, std::uint32_t delay_s,
              std::string_view sink) override;
+    void park(std::string_view sink, const Item& item, std::string_view reason) override;
+    void park_failures(std::string_view outputs, const ItemMessage& message) override;
     void discard(std::uint64_t id) override;
 
     struct Wiring;

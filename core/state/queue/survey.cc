@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/state/queue/parking.h"
+
 namespace causeway::state {
 namespace {
 
@@ -60,6 +62,9 @@ struct SurveySlice {
         const mq::Settings& settings = part.settings();
         const mq::Counts& counts = part.counts;
         note_dead_letters(settings.dead_letter);
+        if (part.parking) {  // It has no limit of its own, and its messages are meant to wait.
+            return note(part, &QueueFigures::parked, counts.messages);
+        }
         const std::uint64_t bytes = counts.bytes + counts.kept_bytes + counts.prepared_bytes;
         if (bytes == 0) {
             return;
@@ -83,6 +88,10 @@ void survey_slice(QueueParts& parts, Lanes& lanes, Blocks& blocks, const StateLi
                   QueueSurvey& survey) {
     SurveySlice slice{parts, lanes, blocks, limits, survey};
     if (survey.after.empty()) {
+        survey.sets[survey.set].parking_full_percent =
+            limits.parked_bytes_max == kNoParking
+                ? 0
+                : percent_full(parking_use(parts).bytes, limits.parked_bytes_max);
         for (const std::string& queue : survey.sink_dead_letters) {
             slice.note_dead_letters(queue);
         }

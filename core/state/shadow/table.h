@@ -59,7 +59,7 @@ public:
 
     // They may take as many bytes as the set's records.
     [[nodiscard]] bool has_room(std::uint64_t more_bytes) const {
-        return totals_.bytes + more_bytes <= context_.meta.limits.records_bytes_max;
+        return totals_.bytes + more_bytes <= context_.meta.limits.records.bytes_max;
     }
     [[nodiscard]] bool has_device(std::string_view key) const;
     [[nodiscard]] const shadow::Totals& totals() const { return totals_; }

@@ -36,7 +36,7 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "`causeway client refused` shows who was refused and why. Mend the cause, or ban the "
      "source."},
     {"rule_suspended",
-     "Messages are acknowledged without this rule being run, so its outputs are missing.",
+     "This rule's messages are parked, or go to its error actions, so its outputs are missing.",
      "See its failures in `causeway rules status`, make it cheaper, and apply the rules again."},
     {"node_away", "Its clients must use other nodes, and its replicas fall behind.",
      "Start the node or mend the network; `causeway cluster status` says where it is looked for. "
@@ -120,6 +120,13 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
     {"rule_failing",
      "These messages are acknowledged, and the rule's outputs for them are missing.",
      "`causeway rules status` shows the failures. Mend the rule, or what the devices send."},
+    {"parked", "A sink has given these messages up, or a rule has failed on them. They are kept.",
+     "`causeway queue browse NAME` shows why. Mend that, and run `causeway queue redrive NAME "
+     "--all`. `causeway queue purge NAME` deletes them."},
+    {"parking_full",
+     "When this share is full, the largest parking queue loses its oldest messages.",
+     "Redrive or purge the queues that the alarm `parked` names, or raise "
+     "limits.parked_bytes_max."},
 }};
 
 const Meaning& meaning_of(Kind kind) { return kMeanings.at(static_cast<std::size_t>(kind)); }

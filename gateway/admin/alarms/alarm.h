@@ -47,8 +47,10 @@ enum class Kind : std::uint8_t {
     kWayOld,
     kOutboxFull,
     kRuleFailing,
+    kParked,
+    kParkingFull,
 };
-inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kRuleFailing) + 1;
+inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kParkingFull) + 1;
 
 enum class Severity : std::uint8_t { kNone, kWarning, kCritical };
 

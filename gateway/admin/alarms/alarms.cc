@@ -111,7 +111,7 @@ void Alarms::Keeper::look() {
     for (const Book* book : {&stored_, &own_}) {
         for (const auto& [id, alarm] : book->raised) {
             if (alarm.kind == Kind::kQueueOld || alarm.kind == Kind::kQueueFull ||
-                alarm.kind == Kind::kDeadLetters) {
+                alarm.kind == Kind::kDeadLetters || alarm.kind == Kind::kParked) {
                 watched.push_back(alarm.subject);
             }
         }

@@ -151,6 +151,9 @@ struct Examination {
         add(grade(figures.dead_letters, options.dead_letters), Kind::kDeadLetters, {}, name,
             StrCat("The queue ", name, " holds at least ", figures.dead_letters,
                    figures.dead_letters == 1 ? " dead letter." : " dead letters."));
+        add(grade(figures.parked, options.dead_letters), Kind::kParked, {}, name,
+            StrCat("The queue ", name, " holds at least ", figures.parked,
+                   figures.parked == 1 ? " parked message." : " parked messages."));
         if (figures.dead_letters == 0) {  // those are meant to wait
             add(grade(figures.age_ms, options.backlog_age_ms), Kind::kQueueOld, {}, name,
                 StrCat("A message has waited in the queue ", name, " for ",
@@ -185,6 +188,16 @@ struct Examination {
                                " for ", span_text(way.age_ms), "."));
                 }
             }
+        }
+    }
+
+    void parking() {
+        for (const auto& [set, figures] : facts.sets) {
+            const std::uint64_t percent = figures.parking_full_percent;
+            add(grade(percent, options.queue_full_percent, percent >= kAsGoodAsFullPercent),
+                Kind::kParkingFull, {}, StrCat(set),
+                StrCat("The parking queues in set ", set, " are at ", percent,
+                       " % of their share."));
         }
     }
 
@@ -373,6 +386,7 @@ std::vector<Finding> findings_of(const Facts& facts, const Options& options) {
     }
     examine.inboxes();
     examine.ways();
+    examine.parking();
     examine.streams();
     examine.limits();
     examine.growth();

@@ -16,7 +16,8 @@ bool is_out_of_sight(const Finding& alarm, const Round& round) {
                             alarm.kind == Kind::kSetLimit || alarm.kind == Kind::kOutboxFull ||
                             alarm.kind == Kind::kMessagesLost || alarm.kind == Kind::kInboxFull ||
                             alarm.kind == Kind::kWaysFull || alarm.kind == Kind::kWayOld ||
-                            alarm.kind == Kind::kRuleFailing;
+                            alarm.kind == Kind::kRuleFailing || alarm.kind == Kind::kParked ||
+                            alarm.kind == Kind::kParkingFull;
     return round.silent.contains(alarm.node) || (of_leaders && !round.all_sets);
 }
 

@@ -58,7 +58,7 @@ void Lookout::ask_gateway() {
 
 void Lookout::ask_queues(const std::vector<std::string>& watched) {
     state::QueueSurvey wanted;
-    wanted.from = {options_.backlog_age_ms, options_.queue_full_percent, 1};
+    wanted.from = {options_.backlog_age_ms, options_.queue_full_percent, 1, 1};
     // An alarm stays raised down to three quarters of its threshold.
     wanted.inboxes_from_percent = options_.inbox_full_percent - options_.inbox_full_percent / 4;
     wanted.sink_dead_letters = sources_.sink_dead_letters();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/message/parking.h"
 #include "core/message/queue_name.h"
 #include "gateway/clients/apps/queue_settings.h"
 #include "gateway/clients/apps/topic_request.h"
@@ -13,11 +14,10 @@ namespace {
 using TopicRequestPtr = std::shared_ptr<TopicRequest>;
 
 constexpr int kTopicChangeTries = 16;
-constexpr std::uint32_t kOwnQueueRetentionS = 86'400;
 
 // No two subscriptions share it, because their names have no dots.
 std::string own_queue(const TopicRequest& request) {
-    return "push." + request.queue + "." + request.id;
+    return std::string(kEndpointPrefix) + request.queue + "." + request.id;
 }
 
 bool has_own_queue(const TopicRequest& request) {
@@ -216,7 +216,7 @@ void subscribe_endpoint(const TopicRequestPtr& request, mq::Subscription wanted,
                 queue.fault == mq::Fault::kNotFound || (named && queue.revision.number == 0);
             if (!ours) {
                 queue.document.topic = request->queue;
-                queue.settings.retention_s = kOwnQueueRetentionS;
+                queue.settings.retention_s = kEndpointRetentionS;
             }
             queue.document.push = push;
             return ours || vacant;

@@ -191,9 +191,10 @@ void Flight::answered(const mqtt::Ack<kType>& ack, Wire& wire) {
     if (one.qos == 2 && !std::exchange(one.received, true)) {
         unreleased_.erase(unreleased_.find(topic));
     }
+    refused_ = mqtt::is_error(ack.reason_code) && blames_message(ack.reason_code);
     if (mqtt::is_error(ack.reason_code)) {
         const std::string said = reason_text(ack.reason_code, kType, ack.properties.reason_string);
-        if (blames_message(ack.reason_code)) {
+        if (refused_) {
             settled_[one.index] = rules::refused("message: " + said, naming(topic));
         } else if (!halt_) {
             halt_ = rules::to_retry("broker: " + said, "look at its log; " + naming(topic));
@@ -219,7 +220,8 @@ void Flight::take(const mqtt::Packet& packet, Wire& wire) {
 }
 
 void Flight::closed(const std::string& reason) {
-    if (alone_ && in_flight() != 0) {
+    const bool was_quiet = !std::exchange(hurried_, refused_);
+    if (!std::exchange(refused_, false) && was_quiet && alone_ && in_flight() != 0) {
         const std::size_t index =
             flying_.empty() ? unconfirmed_.front().index : flying_.begin()->second.index;
         strikes_ = std::exchange(suspect_, index) == index ? strikes_ + 1 : 1;

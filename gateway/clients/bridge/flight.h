@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/time.h"
 #include "gateway/clients/bridge/wire.h"
 #include "rules/destination/destination.h"
 #include "rules/kinds/bridge.h"
@@ -22,6 +23,10 @@
 namespace causeway::bridge {
 
 inline constexpr std::string_view kDeliveryIdProperty = "causeway-delivery-id";
+
+// A connection that a message is blamed for closing must first have lasted this long without one.
+// So two clients with one id, who close each other's connections, lose nothing.
+inline constexpr MonoMs kQuietMs = 250;
 
 struct Terms {
     mqtt::Version version = mqtt::Version::k5;
@@ -49,6 +54,9 @@ public:
     [[nodiscard]] bool over() const;
     // The next message goes alone.
     [[nodiscard]] bool careful() const { return next_ < careful_until_; }
+    // The next connection must first last for kQuietMs. It need not after a broker has refused a
+    // message and then closed, as mosquitto 2.0.11 does.
+    [[nodiscard]] bool needs_quiet() const { return careful() && !hurried_; }
     // It grows with every answer that counts.
     [[nodiscard]] std::uint64_t progress() const { return progress_; }
     // Those that are not settled get what the broker has said of the first, or else `rest`.
@@ -88,6 +96,8 @@ private:
     std::optional<rules::DeliveryOutcome> halt_;  // the broker wants a message again later
     std::size_t careful_until_ = 0;
     bool alone_ = false;  // the last message was sent so
+    bool refused_ = false;  // The last answer was a refusal,
+    bool hurried_ = false;  // and so was that of the connection before this one.
     std::size_t suspect_ = 0;
     int strikes_ = 0;
     std::uint64_t progress_ = 0;

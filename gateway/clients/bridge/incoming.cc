@@ -24,16 +24,39 @@ Incoming::Incoming(Parts parts, std::uint32_t number, IncomingOptions options,
       former_(std::move(former)),
       intake_(parts_.here, number, options_.destination.settings, parts_.status.counts) {}
 
+Incoming::~Incoming() { share(false); }
+
+void Incoming::share(bool held) {
+    if (!parts_.shared || std::exchange(sharing_, held) == held) {
+        return;
+    }
+    if (held) {
+        parts_.shared->hold([&loop = parts_.loop] { loop.post([&loop] { loop.again(); }); });
+    } else {
+        parts_.shared->hold(nullptr);
+        parts_.shared->lost(nullptr);
+    }
+}
+
+void Incoming::disconnect() {
+    if (parts_.shared && connection_ && parts_.shared->lost(connection_.get())) {
+        retry_at_ = failures_ = 0;
+        parts_.loop.again();
+    }
+    connection_.reset();
+    subscriptions_.reset();
+}
+
 void Incoming::step(bool wanted) {
     const MonoMs now = parts_.loop.now_ms();
     IncomingStatus& status = parts_.status;
     status.wanted = wanted;
+    share(wanted);
     if (wanted) {
         intake_.step(connection_.get(), now);
         keep_connected(now);
     } else {
-        connection_.reset();
-        subscriptions_.reset();
+        disconnect();
         intake_.clear();
         retry_at_ = failures_ = 0;
         status.failing_since.reset();
@@ -70,10 +93,14 @@ void Incoming::keep_connected(MonoMs now) {
         const bool asked = subscriptions_ && subscriptions_->asked();
         failures_ = asked && now - connected_at_ >= kLastingMs ? 0 : failures_;
         back_off(now);
-        connection_.reset();
-        subscriptions_.reset();
+        disconnect();
     } else if (connection_->works()) {
         keep_subscribed(now);
+        // Packet ids are the subscriptions' until those are answered.
+        if (parts_.shared && subscriptions_ && subscriptions_->answered() &&
+            !parts_.shared->step(*connection_, connected_at_, now)) {
+            disconnect();
+        }
     }
 }
 
@@ -87,7 +114,8 @@ void Incoming::keep_subscribed(MonoMs now) {
         subscriptions_->ask(*connection_, connection_->offer(), former_);
         connected_at_ = now;
         retry_at_ = now + options_.retry_initial_ms;
-    } else if (now >= retry_at_ && subscriptions_->answered() && subscriptions_->refusal()) {
+    } else if (now >= retry_at_ && subscriptions_->answered() && subscriptions_->refusal() &&
+               !(parts_.shared && parts_.shared->busy())) {
         subscriptions_->ask(*connection_, connection_->offer(), {});
         back_off(now);
     }
@@ -161,7 +189,7 @@ void Incoming::on_packet(const mqtt::Packet& packet) {
         }
     } else if (const auto* pubrel = std::get_if<mqtt::Pubrel>(&packet)) {
         connection_->send(mqtt::Pubcomp{.packet_id = pubrel->packet_id});
-    } else if (subscriptions_) {
+    } else if (subscriptions_ && !(parts_.shared && parts_.shared->take(packet, *connection_))) {
         subscriptions_->take(packet, *connection_);
     }
     connection_->hold(intake_.full());

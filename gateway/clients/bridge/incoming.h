@@ -13,6 +13,7 @@
 #include "core/io/loop.h"
 #include "gateway/clients/bridge/connection.h"
 #include "gateway/clients/bridge/intake.h"
+#include "gateway/clients/bridge/shared_connection.h"
 #include "gateway/clients/bridge/subscriptions.h"
 
 namespace causeway::bridge {
@@ -44,12 +45,17 @@ public:
         Here& here;
         IncomingStatus& status;
         std::function<void(const std::string& line)> log;
+        std::shared_ptr<SharedConnection> shared{};  // null: the other half has its own
     };
 
     // `former` are filters that the session at the other broker may still have. Its commands have
     // `number` as the generation of their tags.
     Incoming(Parts parts, std::uint32_t number, IncomingOptions options,
              std::vector<std::string> former);
+
+    ~Incoming() override;
+    Incoming(const Incoming&) = delete;
+    Incoming& operator=(const Incoming&) = delete;
 
     // Call it at the end of every turn, and at least ten times a second.
     void step(bool wanted);
@@ -68,6 +74,8 @@ private:
 
     void keep_connected(MonoMs now);
     void keep_subscribed(MonoMs now);
+    void disconnect();
+    void share(bool held);
     void note_session(MonoMs now);
     void back_off(MonoMs now);
     // Nothing: all is well.
@@ -87,6 +95,7 @@ private:
     MonoMs failures_quiet_until_ = 0;
     MonoMs drops_quiet_until_ = 0;
     bool said_failing_ = false;
+    bool sharing_ = false;
 };
 
 }  // namespace causeway::bridge

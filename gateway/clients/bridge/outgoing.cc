@@ -18,10 +18,6 @@ namespace {
 using rules::Deadline;
 using rules::DeliveryOutcome;
 
-// A connection that a message is blamed for closing must first have lasted this long without one.
-// So two clients with one id, who close each other's connections, lose nothing.
-constexpr MonoMs kQuietMs = 250;
-
 std::string outgoing_client_id(const rules::DestinationOptions& options) {
     return options.settings.text("client_id") +
            (options.node_number > 1 ? "-node" + std::to_string(options.node_number) : "") +
@@ -50,8 +46,8 @@ public:
     std::vector<DeliveryOutcome> write(std::span<const rules::Record> records,
                                        Deadline& deadline) override {
         Flight& flight = flight_.emplace(records, terms_);
-        while (!flight.over() && connect(deadline, flight.careful()) && !fly(flight, deadline) &&
-               connection_->may_blame_message()) {
+        while (!flight.over() && connect(deadline, flight.needs_quiet()) &&
+               !fly(flight, deadline) && connection_->may_blame_message()) {
             flight.closed(trouble().reason);
             connection_.reset();
         }
@@ -70,9 +66,11 @@ public:
     }
 
     // It has a client id of its own, so that the running bridge keeps its connections and session.
+    // With one_connection there is no other id, so it leaves the session as it finds it.
     std::vector<rules::TrialStep> examine(const rules::Record* sample,
                                           Deadline& deadline) override {
-        login_.client_id = options_.settings.text("client_id") + "-test";
+        login_.persistent = options_.settings.flag("one_connection");
+        login_.client_id = options_.settings.text("client_id") + (login_.persistent ? "" : "-test");
         std::vector<rules::TrialStep> steps;
         const bool connected = connect(deadline, false);
         if (options_.tls.on) {
@@ -83,7 +81,7 @@ public:
         }
         steps.push_back(connected ? rules::TrialStep{"login", true, "as " + login_.client_id}
                                   : failed_step("login", trouble()));
-        if (steps.back().passed && !terms_.ways_in.empty()) {
+        if (steps.back().passed && !terms_.ways_in.empty() && !login_.persistent) {
             steps.push_back(try_subscriptions(deadline));
         }
         if (steps.back().passed && sample != nullptr) {

@@ -6,6 +6,7 @@ namespace causeway::push {
 namespace {
 
 constexpr std::uint64_t kFailuresBeforePause = 5;
+constexpr std::uint64_t kRefusalsBetweenPauses = 64;
 constexpr MonoMs kPauseMs = 100;
 constexpr MonoMs kPauseMaxMs = 10'000;
 constexpr std::uint64_t kDoublingsMax = 16;
@@ -23,8 +24,11 @@ MonoMs Pace::failed(bool outage) {
         return 0;
     }
     window_ = 1;
-    const std::uint64_t doublings = outage ? failures_ - kFailuresBeforePause : 0;
-    return std::min(kPauseMs << std::min(doublings, kDoublingsMax), kPauseMaxMs);
+    const std::uint64_t beyond = failures_ - kFailuresBeforePause;
+    if (!outage) {
+        return beyond % kRefusalsBetweenPauses == 0 ? kPauseMs : 0;
+    }
+    return std::min(kPauseMs << std::min(beyond, kDoublingsMax), kPauseMaxMs);
 }
 
 }  // namespace causeway::push

@@ -10,8 +10,8 @@ namespace causeway::push {
 class Pace {
 public:
     void succeeded(std::uint32_t window_max);
-    // Returns the pause before the next request. Without an `outage` it is short, because it may be
-    // only some messages that the endpoint refuses, and the others wait behind them.
+    // Returns the pause before the next request. Without an `outage` it is short and rare, because
+    // it may be only some messages that the endpoint refuses, and the others wait behind them.
     [[nodiscard]] MonoMs failed(bool outage);
 
     [[nodiscard]] std::uint32_t window() const { return window_; }

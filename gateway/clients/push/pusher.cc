@@ -317,6 +317,10 @@ void Pusher::on_reply(const FlightPtr& flight, const curl::Reply& reply) {
 }
 
 void Pusher::judge(const ErrandPtr& errand, const std::string& failure, bool outage) {
+    if (outage &&
+        errand->pause.first != 0) {  // It was under way with the one that began the pause.
+        return;
+    }
     calls_.cancel(std::exchange(errand->pause, {}));
     if (failure.empty()) {
         errand->pace.succeeded(errand->endpoint.max_in_flight);

@@ -126,7 +126,8 @@ std::string failure_of(const curl::Reply& reply) {
 }
 
 bool is_outage(const curl::Reply& reply) {
-    return reply.status == 0 || reply.status == 429 || (reply.status >= 502 && reply.status <= 504);
+    return reply.status == 0 || reply.status == 401 || reply.status == 429 ||
+           (reply.status >= 502 && reply.status <= 504);
 }
 
 std::optional<mq::Decision> decision_of(const curl::Reply& reply) {

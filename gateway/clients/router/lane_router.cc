@@ -14,6 +14,7 @@
 #include "core/streaming/command.h"
 #include "gateway/clients/mqtt/property.h"
 #include "rules/engine/codecs/births.h"
+#include "rules/engine/fingerprint.h"
 #include "rules/engine/memory/kept_message.h"
 #include "rules/sink/http_request.h"
 
@@ -49,6 +50,30 @@ std::array<char, 32> hex_id(std::uint64_t a, std::uint64_t b) {
 std::uint64_t new_incarnation() {
     std::random_device system;
     return std::uint64_t{system()} << 32U | system();
+}
+
+void append_parked(const rules::RuleSet& set, const rules::Evaluation& evaluation,
+                   std::string_view mark, std::string& outputs) {
+    for (const rules::Parked& one : evaluation.parked) {
+        std::string body;
+        if (one.payload) {
+            append_body({}, *one.payload, body = mark);
+        }
+        append_route_output({RouteKind::kParked, set.rules()[one.rule].id, one.cause, body,
+                             one.republish, 0, false, one.original},
+                            outputs);
+    }
+    if (evaluation.unparked != 0) {
+        append_route_output({RouteKind::kParked,
+                             set.rules()[evaluation.unparked_rule].id,
+                             {},
+                             {},
+                             evaluation.unparked,
+                             0,
+                             false,
+                             {}},
+                            outputs);
+    }
 }
 
 // `counters`: empty until the first message under a new set.
@@ -361,6 +386,42 @@ std::uint64_t LaneRouter::route_recall(std::string_view bytes, SetMs /*now*/,
     return run(*chosen, message.view, &recall, {recall.at, random_}, outputs);
 }
 
+std::uint64_t LaneRouter::route_again(std::string_view bytes, std::string_view body, SetMs now,
+                                      std::string& outputs) {
+    adopt();
+    rules::Original original;
+    rules::KeptMessage message;
+    keyed::Recall recall;
+    if (!decode(bytes, original) || !rules::read_kept_message(original.message, message) ||
+        (!original.recall.empty() && !decode(original.recall, recall))) {
+        return 0;
+    }
+    if (!original.has_payload) {
+        message.view.payload = parse_body(body).payload;
+    }
+    InUse& rules = in_charge_of(message.view);
+    const auto found = rules::find_enabled(rules.set.get(), original.rule);
+    // A rule that asks for no birth any more simply runs.
+    const bool recalled = found && !original.recall.empty() && rules.set->rule_for(recall);
+    if (!found || (!recalled && !original.recall.empty() && recall.name.rule != rules::kBirthsId)) {
+        append_route_output(
+            {.kind = RouteKind::kParked,
+             .target = original.rule,
+             .key = found ? "the rule has another key or other functions with memory by now"
+                          : "the active rules have no such rule, or it is disabled",
+             .body = {},
+             .tags = bytes},
+            outputs);
+        return 0;
+    }
+    if (recalled) {
+        recall.message = rules::keep_message(message.view, true);
+    }
+    const rules::RunAgain again{found->index, recalled ? &recall : nullptr, message.view,
+                                original.owed};
+    return run(rules, message.view, again.recall, {now, random_}, outputs, &again);
+}
+
 void LaneRouter::count(InUse& rules, const rules::MessageView& message, const keyed::Recall* recall,
                        const rules::EvalContext& context) {
     if (recall == nullptr) {
@@ -373,22 +434,28 @@ void LaneRouter::count(InUse& rules, const rules::MessageView& message, const ke
 
 std::uint64_t LaneRouter::run(InUse& rules, const rules::MessageView& message,
                               const keyed::Recall* recall, rules::EvalContext context,
-                              std::string& outputs) {
+                              std::string& outputs, const rules::RunAgain* again) {
     context.only_rule = only_rule_;
     context.features_of = &features_of_;
     // A birth of the past must not replace today's.
     context.knows_births = only_rule_ == rules::EvalContext::kAllRules;
     context.level = recall == nullptr ? level_ : std::max(level_, kLevelOfRuleState);
+    // A backfill leaves its records where they are.
+    context.parks = level_ >= kLevelOfParking && only_rule_ == rules::EvalContext::kAllRules;
     {
         const std::lock_guard lock(mutex_);
-        if (&rules == &trying_) {
+        if (&rules == &trying_ && again == nullptr) {
             Random same = random_;
             tried_ += recall == nullptr ? 1 : 0;
             count(compared_, message, recall,
                   {.now_ms = context.now_ms, .random = same, .level = context.level});
         }
-        steps_.begin(*rules.set, message, context, recall != nullptr);
-        count(rules, message, recall, context);
+        steps_.begin(*rules.set, message, context, recall != nullptr || again != nullptr);
+        if (again != nullptr) {
+            evaluator_.run_again(*rules.set, *again, context, rules.counters, evaluation_);
+        } else {
+            count(rules, message, recall, context);
+        }
     }
     for (const rules::Output& output : evaluation_.outputs) {
         append(output, context.now_ms, outputs);
@@ -400,6 +467,7 @@ std::uint64_t LaneRouter::run(InUse& rules, const rules::MessageView& message,
         route.body = one.observation;
         append_route_output(route, outputs);
     }
+    append_parked(*rules.set, evaluation_, steps_.mark(), outputs);
     steps_.end();
     if (!evaluation_.failures.empty() && tell_) {
         tell_failures(rules, message);
@@ -475,6 +543,8 @@ void LaneRouter::append(const rules::Output& output, SetMs now, std::string& out
         }
         default:
             route.kind = RouteKind::kSink;
+            route.tags = output.original;
+            route.delay_s = evaluator_.limits().parks ? output.gives_way_after_s : 0;
             append_request(output, now);
             break;
     }

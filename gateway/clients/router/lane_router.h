@@ -71,6 +71,8 @@ public:
     std::uint64_t route(const Publish& publish, SetMs now, std::string& outputs) override;
     std::uint64_t route_event(const Event& event, SetMs now, std::string& outputs) override;
     std::uint64_t route_recall(std::string_view recall, SetMs now, std::string& outputs) override;
+    std::uint64_t route_again(std::string_view bytes, std::string_view body, SetMs now,
+                              std::string& outputs) override;
     void keep_to_level(std::uint32_t level) override { level_ = level; }
     [[nodiscard]] std::vector<std::string> declarations() const override;
     [[nodiscard]] std::uint64_t generation() const override;
@@ -95,9 +97,10 @@ private:
     // Effect: fills in what the body and the surroundings say, and evaluates.
     std::uint64_t evaluate(rules::MessageView& message, std::string_view wire_body, SetMs now,
                            std::string& outputs);
-    // `recall`: null for a message or an event.
+    // `recall`: null for a message or an event. `again`: null unless it is for a redrive.
     std::uint64_t run(InUse& rules, const rules::MessageView& message, const keyed::Recall* recall,
-                      rules::EvalContext context, std::string& outputs);
+                      rules::EvalContext context, std::string& outputs,
+                      const rules::RunAgain* again = nullptr);
     void count(InUse& rules, const rules::MessageView& message, const keyed::Recall* recall,
                const rules::EvalContext& context);
     void tell_failures(InUse& rules, const rules::MessageView& message);

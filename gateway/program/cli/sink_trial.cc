@@ -227,7 +227,8 @@ int try_sinks(const SinkTrialArguments& arguments) {
         return 2;
     }
     std::signal(SIGPIPE, SIG_IGN);  // A server may close at any time.
-    const std::vector<rules::Output> samples = rules::run_tests(*set).sink_samples;
+    const std::vector<rules::Output> samples =
+        rules::run_tests(*set, {}, io::SystemClock().wall_ms()).sink_samples;
     nlohmann::json all = nlohmann::json::array();
     for (const rules::SinkConfig& config : set->sinks()) {
         if (!arguments.sink.empty() && config.id != arguments.sink) {

@@ -8,6 +8,7 @@
 
 #include "core/curl/url.h"
 #include "core/io/loopback.h"
+#include "core/message/parking.h"
 #include "gateway/clients/access/sign_in.h"
 #include "gateway/program/config/bindings.h"
 #include "gateway/program/config/config_cluster.h"
@@ -115,9 +116,12 @@ std::string read_limits(const Json& json, Config& out) {
     section.number("queue_bytes_max", state.queue_bytes_max, 1024, 1024 * kTiB);
     section.number("outbox_messages_max", state.outbox_messages_max, 1, 1'000'000'000'000);
     section.number("outbox_bytes_max", state.outbox_bytes_max, 0, 1024 * kTiB);
-    section.number("records_max", state.records_max, 0, 1'000'000'000);
-    section.number("records_bytes_max", state.records_bytes_max, 0, 1024 * kTiB);
+    section.number("records_max", state.records.count_max, 0, 1'000'000'000);
+    section.number("records_bytes_max", state.records.bytes_max, 0, 1024 * kTiB);
+    section.number("parked_bytes_max", state.parked_bytes_max, 0, 1024 * kTiB);
     rules::EvalLimits& budget = out.rules.limits;
+    section.flag("park_failures", budget.parks);
+    state.parked_bytes_max = budget.parks ? state.parked_bytes_max : kNoParking;
     section.number("rule_steps_max", budget.steps_per_rule, 1'000, 10'000'000);
     section.number("rule_memory_bytes_max", budget.scratch_bytes, 64 << 10, 256 * kMiB);
     section.number("rule_output_bytes_max", budget.grown_output_bytes_max, 0, 16 * kMiB);
@@ -466,6 +470,7 @@ Config::Config() {
     node.limits.outbox_bytes_max = node::kByDisk;
     node.limits.streams_bytes_max = node::kByDisk;
     node.limits.cover_bytes_max = node::kByDisk;
+    node.limits.parked_bytes_max = node::kByDisk;
     node.limits.peer_bytes_max = node::kByDisk;
     node.limits.peer_messages_max = node::kByDisk;
     node.lanes = 0;

@@ -52,8 +52,9 @@ WantedBridges wanted_bridges(const rules::RuleSet& set, const rules::SinkReach& 
 
 class Bridges::Worker final : public SubmitterEvents {
 public:
-    explicit Worker(const Bridges& of)
-        : self_(of.node_->self()),
+    explicit Worker(Bridges& of)
+        : bridges_(of),
+          self_(of.node_->self()),
           link_(of.node_->link(loop_, *this)),
           here_{*link_,
                 of.config_->gateway.shard.limits.packet_bytes_max,
@@ -112,6 +113,7 @@ private:
         std::unique_ptr<bridge::Incoming> incoming;
         std::vector<rules::TopicWay> ways;
         bool has_former = false;
+        bool sends = false;  // it has one_connection
     };
 
     void tell(const CommandTag& tag, std::optional<ResultCode> code) {
@@ -134,9 +136,11 @@ private:
             one.ways = rules::ways_in(options->destination.settings);
             std::vector<std::string> former = filters_.note(sink, one.ways);
             one.has_former = !former.empty();
+            one.sends = options->destination.settings.flag("one_connection");
             one.incoming = std::make_unique<bridge::Incoming>(
                 bridge::Incoming::Parts{loop_, here_, one.status,
-                                        [](const std::string& line) { spdlog::warn("{}", line); }},
+                                        [](const std::string& line) { spdlog::warn("{}", line); },
+                                        one.sends ? bridges_.shared_connection(sink) : nullptr},
                 ++made_, *options, std::move(former));
         }
     }
@@ -150,7 +154,7 @@ private:
     // A sink whose last `in` map is gone connects once more, to unsubscribe.
     void end_turn() {
         for (auto& [sink, one] : all_) {
-            one.incoming->step((!one.ways.empty() || one.has_former) && holds(sink));
+            one.incoming->step((!one.ways.empty() || one.has_former || one.sends) && holds(sink));
         }
         link_->flush();
     }
@@ -172,6 +176,7 @@ private:
         shown_ = std::move(statuses);
     }
 
+    Bridges& bridges_;
     NodeId self_;
     io::Loop loop_;
     std::unique_ptr<Submitter> link_;
@@ -211,7 +216,8 @@ void Bridges::refresh() {
     WantedBridges wanted = wanted_bridges(*set_, reach_);
     const auto takes_in = [&](const auto& one) {
         std::error_code unknown;
-        return !set_->find_sink(one.first)->settings.topic_maps("in").empty() ||
+        const rules::SinkSettings& settings = set_->find_sink(one.first)->settings;
+        return !settings.topic_maps("in").empty() || settings.flag("one_connection") ||
                std::filesystem::exists(config_->node.data_dir + BridgeFilters::kFile, unknown);
     };
     if (!worker_ && std::ranges::any_of(wanted, takes_in)) {
@@ -231,6 +237,20 @@ void Bridges::retry_now(const std::string& sink) {
     if (worker_) {
         worker_->retry_now(sink);
     }
+}
+
+std::shared_ptr<bridge::SharedConnection> Bridges::shared_connection(const std::string& sink) {
+    const std::lock_guard lock(mutex_);
+    std::erase_if(shared_, [](const auto& one) { return one.second.expired(); });
+    auto shared = shared_[sink].lock();
+    if (shared == nullptr) {
+        shared_[sink] = shared = std::make_shared<bridge::SharedConnection>();
+    }
+    return shared;
+}
+
+std::unique_ptr<rules::Destination> Bridges::sender_for(const rules::DestinationOptions& options) {
+    return bridge::make_sharing(options, shared_connection(options.sink));
 }
 
 void Bridges::add_health(std::vector<rules::SinkHealth>& sinks, MonoMs now) const {

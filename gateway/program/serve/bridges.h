@@ -2,7 +2,9 @@
 // rules first need it. Admin loop's thread.
 #pragma once
 
+#include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -12,6 +14,10 @@
 #include "core/shadow/topics.h"
 #include "gateway/program/config/config.h"
 #include "rules/runner/sink_health.h"
+
+namespace causeway::bridge {
+class SharedConnection;
+}
 
 namespace causeway::root {
 
@@ -32,6 +38,9 @@ public:
     // Effect: these sinks take nothing in, and all others do. None does before the first call.
     void pause(std::set<std::string> sinks);
     void retry_now(const std::string& sink);
+    // The sending half of a bridge with one_connection. Any thread.
+    [[nodiscard]] std::unique_ptr<rules::Destination> sender_for(
+        const rules::DestinationOptions& options);
 
     // Effect: each of `sinks` that has `in` maps gets what there is to say about them.
     void add_health(std::vector<rules::SinkHealth>& sinks, MonoMs now) const;
@@ -46,6 +55,9 @@ public:
 private:
     class Worker;
 
+    // Any thread.
+    std::shared_ptr<bridge::SharedConnection> shared_connection(const std::string& sink);
+
     node::Node* node_ = nullptr;
     const Config* config_ = nullptr;
     shadow::FeaturesOf features_of_;
@@ -54,6 +66,8 @@ private:
     rules::SinkReach reach_;
     std::optional<std::set<std::string>> paused_;  // nothing: not known yet
     bool running_ = false;
+    std::mutex mutex_;                                                       // for shared_
+    std::map<std::string, std::weak_ptr<bridge::SharedConnection>> shared_;  // by sink
     std::unique_ptr<Worker> worker_;
 };
 

@@ -9,13 +9,13 @@
 namespace causeway::root {
 
 std::unique_ptr<rules::Destination> make_destination(const rules::DestinationOptions& options) {
-    const rules::MakeDestination make = options.kind == "postgres"   ? rules::make_postgres
-                                        : options.kind == "mysql"    ? rules::make_mysql
-                                        : options.kind == "kafka"    ? rules::make_kafka
-                                        : options.kind == "mqtt"     ? bridge::make_outgoing
-                                        : options.kind == "influxdb" ? rules::make_influxdb
-                                        : options.kind == "s3"       ? rules::make_s3
-                                                                     : nullptr;
+    const auto make = options.kind == "postgres"   ? rules::make_postgres
+                      : options.kind == "mysql"    ? rules::make_mysql
+                      : options.kind == "kafka"    ? rules::make_kafka
+                      : options.kind == "mqtt"     ? bridge::make_outgoing
+                      : options.kind == "influxdb" ? rules::make_influxdb
+                      : options.kind == "s3"       ? rules::make_s3
+                                                   : nullptr;
     CW_CHECK(make != nullptr, "no such kind of sink: " + options.kind);
     return make(options);
 }

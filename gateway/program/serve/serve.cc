@@ -159,7 +159,7 @@ private:
     KeptFiles kept_;
     OwnRules own_rules_;
     io::Loop admin_;  // the main thread: API, signals, rule files
-    Sinks sinks_{admin_, config_.node.name};
+    Sinks sinks_{admin_, config_.node.name, config_.rules.limits.parks};
     rulewatch::RuleWatch rule_watch_{admin_, router_,
                                      [](const auto& line) { spdlog::warn("{}", line); }};
     std::unique_ptr<node::Node> node_;

@@ -1,8 +1,11 @@
 #include "gateway/program/serve/sinks.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdio>
+#include <filesystem>
 #include <iterator>
 #include <set>
 #include <utility>
@@ -12,9 +15,11 @@
 #include "certs/watch.h"
 #include "cluster/control/paused_sinks.h"
 #include "core/io/descriptors.h"
+#include "core/io/processors.h"
 #include "core/io/thread_name.h"
 #include "gateway/program/serve/destinations.h"
 #include "rules/runner/sink_budget.h"
+#include "rules/sink/real_path.h"
 
 namespace causeway::root {
 namespace {
@@ -25,24 +30,38 @@ void print_line(std::string_view line) {
     std::fflush(stdout);
 }
 
+bool can_be_written(const std::filesystem::path& file) {
+    std::error_code unknown;
+    const bool there = std::filesystem::exists(file, unknown);
+    return !std::filesystem::is_directory(file, unknown) &&
+           ::access((there ? file : file.parent_path() / ".").c_str(), W_OK) == 0;
+}
+
 }  // namespace
 
 rules::SinkReach sink_reach(const Config& config, bool own_files, std::size_t open_files_max,
                             std::size_t sets) {
+    static const std::uint64_t threads_max = io::usable_threads();
     return {own_files,
             config.node.data_dir,
             config.rules.secrets_dir,
             config.rules.output_dir,
             config.folder,
             open_files_max,
-            sets};
+            sets,
+            threads_max};
 }
 
-Sinks::Sinks(io::Loop& admin, std::string node_name)
+Sinks::Sinks(io::Loop& admin, std::string node_name, bool parks)
     : admin_(admin),
       log_(admin, [](std::string_view line) { spdlog::warn("{}", line); }),
-      pool_(make_destination),
-      node_name_(std::move(node_name)) {}
+      pool_([this](const rules::DestinationOptions& options) {
+          const bool shares = options.kind == "mqtt" && options.settings.flag("one_connection");
+          return shares ? bridges_.sender_for(options) : make_destination(options);
+      }),
+      node_name_(std::move(node_name)) {
+    options_.parks = parks;
+}
 
 void Sinks::attach(node::Node& node, std::uint64_t seed, trace::Recorder* recorder) {
     node_ = &node;
@@ -66,7 +85,7 @@ void Sinks::add_sets(const std::vector<GroupId>& sets) {
         options_.set = set;
         const auto number = static_cast<std::uint32_t>(node_->self().value());
         lane.loop.post([&lane, outbox = node_->outbox(lane.loop, set), options = options_,
-                        to = rules::Destinations{&pool_, node_name_, set, number},
+                        to = rules::Destinations{&pool_, node_name_, set, number, options_.parks},
                         configs = configs_, reach = reach_, paused = paused_]() mutable {
             lane.outboxes.push_back(std::move(outbox));
             lane.runners.push_back(std::make_unique<rules::Runner>(
@@ -130,8 +149,21 @@ void Sinks::use(const std::shared_ptr<const rules::RuleSet>& set, rules::SinkRea
     make();
 }
 
+// They also change when a file that a sink could not open can be written.
+std::string Sinks::stamps() const {
+    std::string text = certs::stamps_of(files_);
+    for (const rules::SinkProblem& problem : problems_) {
+        const auto sink = std::ranges::find(*configs_, problem.sink, &rules::SinkConfig::id);
+        if (sink != configs_->end() && sink->type == rules::ActionKind::kFile &&
+            can_be_written(rules::path_from(reach_.beside, sink->file.path, true))) {
+            text += sink->id;
+        }
+    }
+    return text;
+}
+
 void Sinks::refresh(bool always) {
-    if (configs_ && (always || certs::stamps_of(files_) != stamps_)) {
+    if (configs_ && (always || stamps() != stamps_)) {
         make();
         bridges_.refresh();
     }
@@ -168,7 +200,7 @@ void Sinks::make() {
     if (!paused_) {
         return;
     }
-    stamps_ = certs::stamps_of(files_);
+    stamps_ = stamps();
     gather<rules::SinkProblem>(
         [configs = *configs_, reach = reach_](Lane& lane, Take<rules::SinkProblem> answer) {
             std::vector<rules::SinkProblem> problems;

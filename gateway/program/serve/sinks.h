@@ -30,7 +30,7 @@ namespace causeway::root {
 class Sinks {
 public:
     // `admin` outlives it.
-    Sinks(io::Loop& admin, std::string node_name);
+    Sinks(io::Loop& admin, std::string node_name, bool parks);
 
     // Effect: drains what each set of the node owes, from start() on. The
     // node outlives close().
@@ -83,12 +83,14 @@ private:
     void add_sets(const std::vector<GroupId>& sets);
     void pause(std::set<std::string> sinks);
     void make();
+    // Precondition: there are rules.
+    [[nodiscard]] std::string stamps() const;
     void note(std::vector<rules::SinkProblem> problems);
 
     io::Loop& admin_;
     rules::SinkLog log_;
-    rules::DestinationPool pool_;
     Bridges bridges_;
+    rules::DestinationPool pool_;
     std::string node_name_;
     node::Node* node_ = nullptr;  // from attach() to stop()
     rules::RunnerOptions options_;

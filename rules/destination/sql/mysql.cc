@@ -23,7 +23,7 @@ constexpr const char* kMysqlSession =
     "NO_ZERO_IN_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_AUTO_VALUE_ON_ZERO'";
 
 constexpr const char* kMysqlServer =
-    "SELECT VERSION(), @@max_allowed_packet, @@innodb_flush_log_at_trx_commit";
+    "SELECT VERSION(), @@max_allowed_packet, @@innodb_flush_log_at_trx_commit, @@read_only + 0";
 
 // MariaDB's JSON is a longtext with a check, which is named after its column.
 constexpr const char* kMysqlColumns = R"(
@@ -83,26 +83,18 @@ public:
     explicit Mysql(const DestinationOptions& options)
         : options_(options), table_(quoted_table(SqlDialect::kMysql, options.settings)) {}
 
-    tl::expected<Greeting, SqlFault> connect(const std::vector<std::string>& /*addresses*/,
+    // The library checks a certificate against what it connects to, so an address can be chosen
+    // only where the name does not count. If no server can write, the insert says so.
+    tl::expected<Greeting, SqlFault> connect(const std::vector<std::string>& addresses,
                                              Deadline& deadline) override {
-        // The server gives up waiting when the hub does, or sessions would pile up behind a lock.
-        const std::string seconds = std::to_string(options_.timeout_ms / 1'000 + 1);
-        std::optional<SqlFault> fault = log_in(deadline);
-        if (fault || (fault = execute(kMysqlSession + (", lock_wait_timeout = " + seconds) +
-                                          ", innodb_lock_wait_timeout = " + seconds,
-                                      deadline))) {
-            return tl::unexpected(std::move(*fault));
+        for (std::size_t i = 0; addresses.size() > 1 && i < addresses.size() && !verifies_name();
+             ++i) {
+            if (auto greeting = connect_to(addresses[i], deadline); greeting && !read_only_) {
+                return greeting;
+            }
+            deadline.renew();
         }
-        return ask(kMysqlServer, {}, deadline).map([&](const SqlAnswer& answer) {
-            std::vector<std::string> row = answer.empty() ? std::vector<std::string>() : answer[0];
-            row.resize(3);
-            std::from_chars(row[1].data(), row[1].data() + row[1].size(), packet_bytes_max_);
-            const char* cipher = mysql_get_ssl_cipher(connection_.get());
-            return Greeting{cipher != nullptr ? cipher : "", row[0],
-                            row[2] == "1" || row[2] == "3"
-                                ? ""
-                                : "innodb_flush_log_at_trx_commit is not 1, so a crash loses rows"};
-        });
+        return connect_to(options_.settings.text("host"), deadline);
     }
 
     tl::expected<SqlTable, SqlFault> describe(Deadline& deadline) override {
@@ -122,7 +114,7 @@ public:
         std::vector<std::size_t> left(chosen.begin(), chosen.end());
         while (!left.empty()) {
             std::optional<SqlFault> fault = insert_all(rows, left, deadline);
-            if (!fault || last_error_ != kDuplicateEntry) {
+            if (!fault || last_error_ != kDuplicateEntry || rows.mode() != TableUse::Mode::kOnce) {
                 return fault;
             }
             const auto id_of = [&](std::size_t row) { return rows.value(rows.cell(row, 0)); };
@@ -164,7 +156,40 @@ public:
     }
 
 private:
-    std::optional<SqlFault> log_in(Deadline& deadline) {
+    [[nodiscard]] bool verifies_name() const {
+        return options_.tls.on && options_.tls.verify && options_.settings.flag("verify_name");
+    }
+
+    tl::expected<Greeting, SqlFault> connect_to(const std::string& host, Deadline& deadline) {
+        // The server gives up waiting when the hub does, or sessions would pile up behind a lock.
+        const std::string seconds = std::to_string(options_.timeout_ms / 1'000 + 1);
+        std::optional<SqlFault> fault = log_in(host, deadline);
+        if (fault || (fault = execute(kMysqlSession + (", lock_wait_timeout = " + seconds) +
+                                          ", innodb_lock_wait_timeout = " + seconds,
+                                      deadline))) {
+            return tl::unexpected(std::move(*fault));
+        }
+        return ask(kMysqlServer, {}, deadline).map([&](const SqlAnswer& answer) {
+            std::vector<std::string> row = answer.empty() ? std::vector<std::string>() : answer[0];
+            row.resize(4);
+            read_only_ = row[3] == "1";
+            std::from_chars(row[1].data(), row[1].data() + row[1].size(), packet_bytes_max_);
+            const char* cipher = mysql_get_ssl_cipher(connection_.get());
+            return Greeting{cipher != nullptr ? cipher : "", row[0],
+                            row[2] == "1" || row[2] == "3"
+                                ? ""
+                                : "innodb_flush_log_at_trx_commit is not 1, so a crash loses rows"};
+        });
+    }
+
+    std::optional<SqlFault> log_in(const std::string& host, Deadline& deadline) {
+        // From version 3.4 on, the library checks either the chain and the name or nothing.
+        if (MARIADB_PACKAGE_VERSION_ID >= 30'400 && options_.tls.on && options_.tls.verify &&
+            !verifies_name()) {
+            return SqlFault{"login: this libmariadb cannot verify a certificate without its name"};
+        }
+        statement_.reset();
+        prepared_.clear();
         static const bool started = mysql_library_init(0, nullptr, nullptr) == 0;
         connection_.reset(started ? mysql_init(nullptr) : nullptr);
         MYSQL* connection = connection_.get();
@@ -174,10 +199,9 @@ private:
         set_options();
         const SinkSettings& settings = options_.settings;
         const WaitsUntil waits(deadline);
-        if (mysql_real_connect(connection, settings.text("host").c_str(),
-                               settings.text("user").c_str(), settings.text("password").c_str(),
-                               settings.text("database").c_str(), settings.number("port"), nullptr,
-                               0) == nullptr) {
+        if (mysql_real_connect(connection, host.c_str(), settings.text("user").c_str(),
+                               settings.text("password").c_str(), settings.text("database").c_str(),
+                               settings.number("port"), nullptr, 0) == nullptr) {
             return fault_of_connection(deadline);
         }
         never_block(socket());
@@ -212,7 +236,8 @@ private:
         set(MYSQL_OPT_SSL_ENFORCE, &yes);
         set(MARIADB_OPT_TLS_VERSION, "TLSv1.2,TLSv1.3");
         if (tls.verify) {
-            set(MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &yes);
+            const my_bool name = verifies_name() ? 1 : 0;  // A CA alone has the chain checked.
+            set(MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &name);
             set(MYSQL_OPT_SSL_CA,
                 (tls.ca_file.empty() ? curl::system_ca_file() : tls.ca_file).c_str());
         }
@@ -315,6 +340,7 @@ private:
     std::unique_ptr<MYSQL_STMT, decltype(&mysql_stmt_close)> statement_{nullptr, mysql_stmt_close};
     std::string prepared_;
     unsigned last_error_ = 0;
+    bool read_only_ = false;
     std::size_t packet_bytes_max_ = std::size_t{1} << 20U;
 };
 

@@ -36,12 +36,32 @@ struct SqlRows::Parser {
     std::string padded;
 };
 
-SqlRows::SqlRows(const SqlTable& table, SqlDialect dialect, std::string_view id_column)
+SqlRows::SqlRows(const SqlTable& table, SqlDialect dialect, const TableUse& use)
     : table_(table),
       dialect_(dialect),
-      columns_(table.key(id_column)),
-      key_size_(columns_.size()),
-      parser_(std::make_unique<Parser>()) {}
+      mode_(use.mode),
+      time_unit_(use.time_unit),
+      parser_(std::make_unique<Parser>()) {
+    if (mode_ == TableUse::Mode::kOnce) {
+        columns_ = table.key(use.id_column);
+        key_size_ = columns_.size();
+        id_at_ = 0;
+    } else if (mode_ == TableUse::Mode::kUpsert) {
+        for (const std::string& name : use.key) {
+            columns_.push_back(table.find(name));
+        }
+        key_size_ = columns_.size();
+        columns_.push_back(table.find(use.time_column));
+        if (const SqlColumn* id = table.find(use.id_column)) {
+            id_at_ = columns_.size();
+            columns_.push_back(id);
+        }
+        // So what a row replaces does not depend on the others of its batch.
+        for (const std::string& field : use.fields) {
+            column_for(field);
+        }
+    }
+}
 
 SqlRows::~SqlRows() = default;
 
@@ -98,7 +118,8 @@ std::optional<SqlFault> SqlRows::read_fields(std::string_view body) {
             return no_column_for(name);
         }
         const auto value = field_value(json);
-        if (auto fault = value ? put(*column, *value) : no_object()) {
+        if (auto fault =
+                value ? put(*column, {value->json, value->text, time_unit_}) : no_object()) {
             return fault;
         }
     }
@@ -136,6 +157,12 @@ std::optional<SqlFault> SqlRows::put(std::size_t column, SqlValue value) {
     const std::size_t offset = values_.size();
     if (const auto wrong = append_sql_value(to, dialect_, value, values_); !wrong.empty()) {
         const std::string limit = to.limit ? " (" + std::to_string(*to.limit) + ")" : "";
+        if (wrong == kNeedsTimeUnit) {
+            return SqlFault{"row: the value for " + quoted_name(dialect_, to.name) + " " +
+                                std::string(wrong) + ": " +
+                                std::string(value.json.substr(0, kShownBytesMax)),
+                            "set it to s, ms, us, ns or auto, and redrive", true, false, true};
+        }
         return fault_of_row(
             "the value for " + quoted_name(dialect_, to.name) + " " + std::string(wrong) + ": " +
                 std::string(value.json.substr(0, kShownBytesMax)),
@@ -149,22 +176,29 @@ std::optional<SqlFault> SqlRows::put(std::size_t column, SqlValue value) {
 // A second attempt is only found out if all of the key is as it was in the first. A default such as
 // now() is not, and NULL equals nothing.
 std::optional<SqlFault> SqlRows::complete_key(const Record& record) {
-    if (row_[0].state != SqlCell::State::kMissing) {
-        return fault_of_row("the field " + quoted_name(dialect_, columns_[0]->name) +
+    if (row_.empty()) {
+        return fault_of_row("it has no field", "let the rule select one");
+    }
+    const auto id = id_at_;
+    if (id && row_[*id].state != SqlCell::State::kMissing) {
+        return fault_of_row("the field " + quoted_name(dialect_, columns_[*id]->name) +
                                 " has the name of the sink's id_column",
                             "rename one of them");
     }
-    std::optional<SqlFault> fault = put(0, {record.id, record.id});
-    for (std::size_t i = 1; i < key_size_ && !fault; ++i) {
+    std::optional<SqlFault> fault = id ? put(*id, {record.id, record.id}) : std::nullopt;
+    const bool upsert = mode_ == TableUse::Mode::kUpsert;
+    for (std::size_t i = 0; i < key_size_ + (upsert ? 1 : 0) && !fault; ++i) {
         const SqlColumn& column = *columns_[i];
-        if (row_[i].state == SqlCell::State::kMissing && column.kind == ColumnKind::kTime) {
+        if (row_[i].state == SqlCell::State::kMissing &&
+            (column.kind == ColumnKind::kTime || i == key_size_)) {
             const std::uint64_t below =
                 column.limit.value_or(3) < 3 ? record.made_at_ms % 1'000 : 0;
             const std::string ms = std::to_string(record.made_at_ms - below);
-            fault = put(i, {ms, ms});
+            fault = put(i, {ms, ms, TimeUnit::kMilliseconds});
         } else if (row_[i].state != SqlCell::State::kValue) {
             fault = fault_of_row("it has no value for " + quoted_name(dialect_, column.name) +
-                                     ", which is in the unique index with the id",
+                                     (upsert ? ", which the upsert goes by"
+                                             : ", which is in the unique index with the id"),
                                  "give it one in the rule");
         }
     }

@@ -27,7 +27,7 @@ struct SqlCell {
 class SqlRows {
 public:
     // `table` outlives it, and is not unfit().
-    SqlRows(const SqlTable& table, SqlDialect dialect, std::string_view id_column);
+    SqlRows(const SqlTable& table, SqlDialect dialect, const TableUse& use);
     ~SqlRows();
     SqlRows(const SqlRows&) = delete;
     SqlRows& operator=(const SqlRows&) = delete;
@@ -43,10 +43,13 @@ public:
     }
 
     [[nodiscard]] std::size_t size() const { return starts_.size() - 1; }
-    // Those that some record has named. The first key_size() are SqlTable::key(), so the id is
-    // first.
+    // Those that some record has named. The first key_size() are those of the unique index, which
+    // for kOnce begins with the id. For kUpsert the time follows them, and then the id if it has
+    // one.
     [[nodiscard]] std::span<const SqlColumn* const> columns() const { return columns_; }
     [[nodiscard]] std::size_t key_size() const { return key_size_; }
+    [[nodiscard]] TableUse::Mode mode() const { return mode_; }
+    [[nodiscard]] bool has_id() const { return id_at_.has_value(); }
     [[nodiscard]] SqlCell cell(std::size_t row, std::size_t column) const {
         return starts_[row] + column < starts_[row + 1] ? cells_[starts_[row] + column] : SqlCell{};
     }
@@ -66,7 +69,10 @@ private:
     const SqlTable& table_;
     SqlDialect dialect_;
     std::vector<const SqlColumn*> columns_;
-    std::size_t key_size_;
+    TableUse::Mode mode_;
+    TimeUnit time_unit_;
+    std::size_t key_size_ = 0;
+    std::optional<std::size_t> id_at_;
     std::vector<std::pair<std::string, std::size_t>> fields_;  // with their columns
     std::size_t last_field_ = 0;
     std::vector<SqlCell> row_;  // that is being made

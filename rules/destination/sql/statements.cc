@@ -106,6 +106,70 @@ SqlFault unclear_fault(const std::string& message) {
     return {"server: " + message, "see the server's log", true, true};
 }
 
+// The condition on which an upsert replaces a row. `was` and `comes` name a column of that row and
+// of the new one. Ids ascend, so they tell the newer of two that have the same time.
+template <typename Was, typename Comes>
+std::string is_newer(const SqlRows& rows, Was was, Comes comes) {
+    const std::size_t time = rows.key_size();
+    const std::string later = was(time) + " IS NULL OR " + was(time) + " < " + comes(time) + " OR ";
+    const std::string same = was(time) + " = " + comes(time);
+    return "(" + later +
+           (rows.has_id() ? "(" + same + " AND COALESCE(" + was(time + 1) +
+                                ", '') <= " + comes(time + 1) + ")"
+                          : same) +
+           ")";
+}
+
+// One statement may touch a row only once, so the newest of each key is chosen first.
+std::string postgres_upsert(const std::string& table, const SqlRows& rows,
+                            const std::string& values, const std::string& sources) {
+    const auto name = [&](std::size_t i) {
+        return quoted_name(SqlDialect::kPostgres, rows.columns()[i]->name);
+    };
+    std::string key;
+    std::string columns;
+    std::string changes;
+    for (std::size_t i = 0; i < rows.columns().size(); ++i) {
+        const std::string column = "c" + std::to_string(i);
+        columns.append(i == 0 ? "" : ", ").append(column);
+        if (i < rows.key_size()) {
+            key = columns;
+        } else {
+            changes.append(changes.empty() ? "" : ", ")
+                .append(name(i))
+                .append(" = excluded.")
+                .append(name(i));
+        }
+    }
+    return "INSERT INTO " + table + " AS old " +
+           column_list(SqlDialect::kPostgres, rows.columns()) + " SELECT DISTINCT ON (" + key +
+           ") " + columns + " FROM (SELECT " + values + ", row_number() OVER () FROM (SELECT " +
+           sources + ") AS batch) AS typed (" + columns + ", n) ORDER BY " + key + ", c" +
+           std::to_string(rows.key_size()) + " DESC, " +
+           (rows.has_id() ? "c" + std::to_string(rows.key_size() + 1) : "n") +
+           " DESC ON CONFLICT " +
+           column_list(SqlDialect::kPostgres, rows.columns().first(rows.key_size())) +
+           " DO UPDATE SET " + changes + " WHERE " +
+           is_newer(
+               rows, [&](std::size_t i) { return "old." + name(i); },
+               [&](std::size_t i) { return "excluded." + name(i); });
+}
+
+// Each assignment sees those before it, so the id and then the time come last.
+std::string mysql_changes(const SqlRows& rows) {
+    const auto name = [&](std::size_t i) {
+        return quoted_name(SqlDialect::kMysql, rows.columns()[i]->name);
+    };
+    const auto comes = [&](std::size_t i) { return "VALUES(" + name(i) + ")"; };
+    const std::string newer = is_newer(rows, name, comes);
+    std::string changes = " ON DUPLICATE KEY UPDATE ";
+    for (std::size_t i = rows.columns().size(); i-- > rows.key_size();) {
+        changes.append(name(i)).append(" = IF(").append(newer).append(", ").append(comes(i));
+        changes.append(", ").append(name(i)).append(i == rows.key_size() ? ")" : "), ");
+    }
+    return changes;
+}
+
 }  // namespace
 
 PostgresInsert postgres_insert(const std::string& table, const SqlRows& rows, RowIndexes chosen) {
@@ -147,10 +211,17 @@ PostgresInsert postgres_insert(const std::string& table, const SqlRows& rows, Ro
             .append(column.fallback);
         values.append(")::").append(column.type).append(" ELSE ").append(value).append(" END");
     }
+    if (rows.mode() == TableUse::Mode::kUpsert) {
+        insert.sql = postgres_upsert(table, rows, values, sources);
+        return insert;
+    }
     insert.sql = "INSERT INTO " + table + " " + column_list(SqlDialect::kPostgres, rows.columns()) +
-                 " SELECT " + values + " FROM (SELECT " + sources + ") AS batch ON CONFLICT " +
-                 column_list(SqlDialect::kPostgres, rows.columns().first(rows.key_size())) +
-                 " DO NOTHING";
+                 " SELECT " + values + " FROM (SELECT " + sources + ") AS batch";
+    if (rows.mode() == TableUse::Mode::kOnce) {
+        insert.sql += " ON CONFLICT " +
+                      column_list(SqlDialect::kPostgres, rows.columns().first(rows.key_size())) +
+                      " DO NOTHING";
+    }
     return insert;
 }
 
@@ -169,7 +240,7 @@ std::string mysql_insert(const std::string& table, const SqlRows& rows, RowIndex
         }
         sql.back() = ')';
     }
-    return sql;
+    return rows.mode() == TableUse::Mode::kUpsert ? sql + mysql_changes(rows) : sql;
 }
 
 SqlTable described_table(SqlDialect dialect, SqlAnswer columns, SqlAnswer indexes) {
@@ -205,7 +276,7 @@ SqlFault postgres_fault(std::string_view state, std::string_view function,
         return refusal_of_row(said);
     }
     if (state == "42501") {
-        return {"table: " + said, "grant the user INSERT, and SELECT on the id's unique index"};
+        return {"table: " + said, "grant the user INSERT and SELECT, and UPDATE for an upsert"};
     }
     // The line, a read-only server, the login, conflicts, the table, resources, operators and
     // files.
@@ -237,7 +308,7 @@ SqlFault mysql_fault(unsigned code, std::string_view state, const std::string& m
         return {"login: " + said, "check the sink's user, password, database and tls"};
     }
     if (listed_in(",1142,1143,", number)) {
-        return {"table: " + said, "grant the user INSERT, and SELECT on the id's column"};
+        return {"table: " + said, "grant the user INSERT and SELECT, and UPDATE for an upsert"};
     }
     // Files, memory, a full table, locks, a read-only server, a used-up counter, logs and
     // time-outs.

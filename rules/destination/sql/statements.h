@@ -23,7 +23,8 @@ struct PostgresInsert {
     std::string sql;
     std::vector<std::string> arrays;  // its parameters, in the binary format
 };
-// One statement, whatever fields the rows have. It passes over those whose key the table has.
+// One statement, whatever fields the rows have. Their mode says what becomes of those whose key the
+// table has.
 [[nodiscard]] PostgresInsert postgres_insert(const std::string& table, const SqlRows& rows,
                                              RowIndexes chosen);
 

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "rules/destination/times.h"
 #include "rules/kinds/settings.h"
 
 namespace causeway::rules {
@@ -20,6 +21,7 @@ struct SqlFault {
     std::string remedy{};
     bool of_rows = false;   // one of the rows is at fault, or they are too many; none was written
     bool doubtful = false;  // with of_rows: it may as well be the server
+    bool certain = false;   // with of_rows: no change at the server can help
 };
 
 enum class ColumnKind : std::uint8_t {
@@ -45,6 +47,19 @@ struct SqlColumn {
     friend bool operator==(const SqlColumn&, const SqlColumn&) = default;
 };
 
+// How a sink writes to its table.
+struct TableUse {
+    enum class Mode : std::uint8_t { kOnce, kUpsert, kInsert };
+
+    std::string id_column;
+    Mode mode = Mode::kOnce;
+    std::vector<std::string> key{};     // of an upsert
+    std::string time_column{};          // the same
+    std::vector<std::string> fields{};  // that the rules send
+    TimeUnit time_unit = TimeUnit::kNone;
+};
+[[nodiscard]] TableUse table_use(const SinkSettings& settings);
+
 struct SqlTable {
     std::vector<SqlColumn> columns;
     // The columns of each unique index that always holds, and is over whole values.
@@ -62,7 +77,7 @@ struct SqlTable {
 
 // Why rows could be lost or doubled in this table. `name` is the table's, as SQL.
 [[nodiscard]] std::optional<SqlFault> unfit(const SqlTable& table, SqlDialect dialect,
-                                            const std::string& name, const std::string& id_column);
+                                            const std::string& name, const TableUse& use);
 
 // A name as SQL.
 [[nodiscard]] std::string quoted_name(SqlDialect dialect, std::string_view name);

@@ -8,6 +8,7 @@
 #include <chrono>
 #include <future>
 #include <numeric>
+#include <system_error>
 #include <thread>
 #include <utility>
 
@@ -42,7 +43,12 @@ Addresses look_up_now(const std::string& host) {
 Addresses look_up_host(const std::string& host, const Deadline& deadline) {
     std::packaged_task<Addresses()> task([host] { return look_up_now(host); });
     std::future<Addresses> addresses = task.get_future();
-    std::thread thread(std::move(task));
+    std::thread thread;
+    try {
+        thread = std::thread(std::move(task));
+    } catch (const std::system_error&) {
+        return tl::unexpected(SqlFault{no_thread().reason, no_thread().detail});
+    }
     while (addresses.wait_for(std::chrono::milliseconds(Deadline::kSliceMs)) !=
            std::future_status::ready) {
         if (deadline.over()) {
@@ -57,6 +63,7 @@ Addresses look_up_host(const std::string& host, const Deadline& deadline) {
 DeliveryOutcome outcome_of(const SqlFault& fault) {
     DeliveryOutcome outcome = (fault.of_rows ? refused : to_retry)(fault.reason, fault.remedy);
     outcome.doubtful = fault.doubtful;
+    outcome.certain = fault.certain;
     return outcome;
 }
 
@@ -69,7 +76,10 @@ TrialStep failed_step(std::string name, const SqlFault& fault) {
 class TableWriter final : public Destination {
 public:
     TableWriter(DestinationOptions options, SqlDialect dialect, MakeDatabase make)
-        : options_(std::move(options)), dialect_(dialect), make_(make) {}
+        : options_(std::move(options)),
+          use_(table_use(options_.settings)),
+          dialect_(dialect),
+          make_(make) {}
 
     std::vector<DeliveryOutcome> write(std::span<const Record> records,
                                        Deadline& deadline) override {
@@ -90,9 +100,15 @@ public:
         }
         // Nothing is given up because of what the table was a moment ago.
         if (const SqlTable before = table_; !describe(deadline) && table_ != before) {
-            std::vector<DeliveryOutcome> again = attempt(records, deadline);
+            std::vector<Record> left;
             for (std::size_t i = 0; i < outcomes.size(); ++i) {
-                outcomes[i] = done(outcomes[i]) ? delivered() : std::move(again[i]);
+                if (!done(outcomes[i])) {
+                    left.push_back(records[i]);
+                }
+            }
+            std::vector<DeliveryOutcome> again = attempt(left, deadline);
+            for (auto next = again.begin(); DeliveryOutcome & outcome : outcomes) {
+                outcome = done(outcome) ? delivered() : std::move(*next++);
             }
         }
         return outcomes;
@@ -118,20 +134,18 @@ public:
                              (greeting_.warning.empty() ? "" : "; warning: " + greeting_.warning)});
         auto unfitting = describe(deadline);
         if (!unfitting) {
-            unfitting = SqlRows(table_, dialect_, id_column())
-                            .check_fields(options_.settings.list(kFieldsSetting));
+            unfitting = SqlRows(table_, dialect_, use_).check_fields(use_.fields);
         }
         if (unfitting) {
             steps.push_back(failed_step("table", *unfitting));
             return steps;
         }
         std::string key;
-        for (const SqlColumn* column : table_.key(id_column())) {
-            key += (key.empty() ? "" : ", ") + column->name;
+        const SqlRows none(table_, dialect_, use_);
+        for (const SqlColumn* column : none.columns().first(none.key_size())) {
+            key += (key.empty() ? ", and a unique index of " : ", ") + column->name;
         }
-        steps.push_back(
-            {"table", true,
-             std::to_string(table_.columns.size()) + " columns, and a unique index of " + key});
+        steps.push_back({"table", true, std::to_string(table_.columns.size()) + " columns" + key});
         if (sample != nullptr) {
             const auto fault = rehearse(*sample, deadline);
             steps.push_back(fault ? failed_step("row", *fault)
@@ -143,18 +157,19 @@ public:
 private:
     using Clock = std::chrono::steady_clock;
 
-    [[nodiscard]] const std::string& id_column() const {
-        return options_.settings.text("id_column");
-    }
-
     // Rows with a field that was mistyped must not hold up those of the mended rule.
     [[nodiscard]] bool is_outdated(const std::optional<std::string>& field) const {
-        return field && std::ranges::count(options_.settings.list(kFieldsSetting), *field) == 0;
+        return field && std::ranges::count(use_.fields, *field) == 0;
     }
 
     std::optional<SqlFault> connect(Deadline& deadline) {
         described_at_ = Clock::now() - kDescriptionLasts;
         database_ = make_(options_);
+        if (const DestinationTls& tls = options_.tls;
+            tls.on && tls.verify && tls.ca_file.empty() && !options_.settings.flag("verify_name")) {
+            return SqlFault{"tls: any certificate of a public CA would do without \"verify_name\"",
+                            R"(name the server's own CA as "ca_file" in "tls")"};
+        }
         auto greeting = look_up_host(options_.settings.text("host"), deadline)
                             .and_then([&](const auto& addresses) {
                                 return database_->connect(addresses, deadline);
@@ -162,7 +177,8 @@ private:
         if (!greeting) {
             SqlFault& fault = greeting.error();
             if (fault.reason.starts_with("tls: ")) {
-                fault.remedy = R"(check that the server has TLS, and "ca_file" in "tls" its CA)";
+                fault.remedy =
+                    R"(check that the server has TLS, "ca_file" in "tls" its CA, and "verify_name")";
             } else if (fault.remedy.empty()) {
                 fault.remedy = R"(check "host" and "port", and that the server runs)";
             }
@@ -175,9 +191,9 @@ private:
 
     std::optional<SqlFault> describe(Deadline& deadline) {
         auto table = database_->describe(deadline);
-        if (auto fault = table ? unfit(*table, dialect_, quoted_table(dialect_, options_.settings),
-                                       id_column())
-                               : table.error()) {
+        if (auto fault =
+                table ? unfit(*table, dialect_, quoted_table(dialect_, options_.settings), use_)
+                      : table.error()) {
             return fault;
         }
         table_ = std::move(*table);
@@ -192,7 +208,7 @@ private:
             outcomes.resize(first);
             outcomes.resize(records.size(), outcome_of(fault));
         };
-        SqlRows rows(table_, dialect_, id_column());
+        SqlRows rows(table_, dialect_, use_);
         std::vector<std::size_t> record_of;  // each row
         while (outcomes.size() < records.size()) {
             if (const auto fault = rows.add(records[outcomes.size()]); !fault) {
@@ -202,7 +218,7 @@ private:
                 outcomes.push_back(outcome_of(*fault));
             } else if (!is_outdated(rows.take_unplaced())) {
                 retry_from(outcomes.size(), *fault);
-            } else if (options_.has_dead_letter) {
+            } else if (options_.keeps_refused) {
                 outcomes.push_back(refused(fault->reason, "no rule sends this field any more"));
             } else {
                 retry_from(outcomes.size(),
@@ -236,18 +252,43 @@ private:
         return outcomes;
     }
 
+    // Two rows of one sample would clash in such an index, and those of a device need not.
+    [[nodiscard]] bool is_unique_by_time() const {
+        const auto is_time = [this](const std::string& name) {
+            const SqlColumn* column = table_.find(name);
+            return column != nullptr && column->kind == ColumnKind::kTime;
+        };
+        return std::ranges::any_of(table_.unique_indexes, [&](const auto& index) {
+            return std::ranges::count(index, use_.id_column) == 0 &&
+                   std::ranges::any_of(index, is_time);
+        });
+    }
+
     std::optional<SqlFault> rehearse(const Record& sample, Deadline& deadline) {
-        SqlRows rows(table_, dialect_, id_column());
+        std::string id(sample.id);
+        id.back() = 'f';
+        Record second = sample;
+        second.id = id;
+        ++second.made_at_ms;
+        SqlRows rows(table_, dialect_, use_);
         std::optional<SqlFault> fault = rows.add(sample);
-        if (fault || (fault = database_->execute("START TRANSACTION", deadline))) {
+        if (fault || (fault = rows.add(second)) ||
+            (fault = database_->execute("START TRANSACTION", deadline))) {
             return fault;
         }
         fault = database_->insert(rows, std::array<std::size_t, 1>{0}, deadline);
+        if (!fault && !is_unique_by_time() &&
+            (fault = database_->insert(rows, std::array<std::size_t, 1>{1}, deadline))) {
+            fault->reason = "row: the first went in, but not a second: " +
+                            fault->reason.substr(fault->reason.find(": ") + 2);
+            fault->remedy = R"(for a table of latest values, use "mode": "upsert" with its "key")";
+        }
         const auto undone = database_->execute("ROLLBACK", deadline);
         return fault ? fault : undone;
     }
 
     const DestinationOptions options_;
+    const TableUse use_;
     const SqlDialect dialect_;
     const MakeDatabase make_;
     std::unique_ptr<Database> database_;

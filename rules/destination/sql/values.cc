@@ -86,11 +86,18 @@ std::string_view append_number(SqlValue value, std::string& out) {
     return {};
 }
 
+// No device counts seconds before 1970.
+std::optional<int> power_of(const ExactNumber& number, TimeUnit unit) {
+    return number.negative && unit == TimeUnit::kNone
+               ? 0
+               : power_to_ms(std::ssize(number.digits) + number.exponent, unit);
+}
+
 // Since the Unix epoch.
 std::optional<std::int64_t> microseconds_of(SqlValue value) {
     if (auto number = exact_number(value.json)) {
         std::string digits;
-        number->exponent += 3;
+        number->exponent += 3 + power_of(*number, value.unit).value_or(0);
         number->append_to(digits);
         std::int64_t us = 0;
         const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), us);
@@ -109,6 +116,9 @@ void append_digits(std::int64_t number, std::size_t count, std::string& out) {
 
 std::string_view append_time(const SqlColumn& column, SqlDialect dialect, SqlValue value,
                              std::string& out) {
+    if (const auto number = exact_number(value.json); number && !power_of(*number, value.unit)) {
+        return kNeedsTimeUnit;
+    }
     const auto us = microseconds_of(value);
     if (!us || *us < kYear1Us || *us >= kYear10000Us) {
         return "is no time in milliseconds or RFC 3339";

@@ -13,6 +13,7 @@ namespace causeway::rules {
 struct SqlValue {
     std::string_view json;  // not null
     std::string_view text;  // of a string what it holds, and otherwise the JSON
+    TimeUnit unit = TimeUnit::kNone;  // if it is a number for a time
 };
 
 // Effect: appends the value's text, or its bytes for kBytes. Returns why the column cannot take it,

@@ -54,7 +54,8 @@ public:
             }
         }
         const LineFormat format{settings_.list("integers"), settings_.flag("delivery_id"),
-                                dialect_.value_or(LineDialect::kOther)};
+                                dialect_.value_or(LineDialect::kOther),
+                                time_unit_named(settings_.text("time_unit"))};
         std::vector<DeliveryOutcome> outcomes(records.size());
         std::vector<Line> lines;
         absl::flat_hash_map<std::size_t, std::size_t> shapes;
@@ -64,6 +65,7 @@ public:
                 lines.push_back({std::move(made->text), shape, &outcomes[i]});
             } else {
                 outcomes[i] = refused("point: " + made.error().message);
+                outcomes[i].certain = made.error().message.ends_with(kNeedsTimeUnit);
             }
         }
         write_in_parts(lines, deadline);

@@ -27,11 +27,31 @@ std::optional<std::uint64_t> digits_of(std::string_view text, int base = 10) {
     return error == std::errc() && end == text.end() ? std::optional(value) : std::nullopt;
 }
 
+// A number with its point moved, so that it is in milliseconds. Any other text stays. Nothing: it
+// needs a unit.
+std::optional<std::string> in_milliseconds(std::string_view time, TimeUnit unit) {
+    const std::size_t dot = std::min(time.find('.'), time.size());
+    if (dot == 0 || time.find_first_not_of("0123456789.") != std::string_view::npos) {
+        return std::string(time);
+    }
+    const auto power = power_to_ms(static_cast<std::int64_t>(dot), unit);
+    if (power.value_or(0) == 0) {
+        return power ? std::optional(std::string(time)) : std::nullopt;
+    }
+    const std::string_view fraction = time.substr(std::min(dot + 1, time.size()));
+    std::string moved = concat("000000", time.substr(0, dot), fraction, "000000");
+    const auto point =
+        static_cast<std::size_t>(static_cast<std::int64_t>(6 + dot) + power.value_or(0));
+    if (moved.find_first_not_of('0', point) == std::string::npos) {
+        return moved.substr(0, point);
+    }
+    return moved.insert(point, ".");
+}
+
 // A point replaces one of the same series and time. So the id fills the digits below the
 // millisecond: they ascend with its counter, and the incarnation keeps sets and nodes apart.
-std::optional<std::uint64_t> nanoseconds_of(const Record& record) {
+std::optional<std::uint64_t> nanoseconds_of(const Record& record, std::string_view time) {
     constexpr std::uint64_t kMsMax = 9'223'372'036'853;
-    const std::string_view time = record.property(":time");
     const std::size_t dot = time.find('.');
     auto ms = time.empty() ? record.made_at_ms : digits_of(time.substr(0, dot));
     std::optional<std::uint64_t> below;
@@ -83,8 +103,11 @@ public:
             begin_field(std::string(kIdField), 's');
             quoted(record_.id);
         }
-        const auto time = nanoseconds_of(record_);
-        if (!time) {
+        const auto in_ms = in_milliseconds(record_.property(":time"), format_.time_unit);
+        const auto time = in_ms ? nanoseconds_of(record_, *in_ms) : std::nullopt;
+        if (!in_ms) {
+            fault(concat("the time ", shown(record_.property(":time")), " ", kNeedsTimeUnit));
+        } else if (!time) {
             fault(concat("the time ", shown(record_.property(":time")),
                          " is neither in milliseconds since 1970 nor in RFC 3339"));
         }

@@ -11,6 +11,7 @@
 #include "core/base/result.h"
 #include "core/curl/client.h"
 #include "rules/destination/destination.h"
+#include "rules/destination/times.h"
 
 namespace causeway::rules {
 
@@ -30,6 +31,7 @@ struct LineFormat {
     std::span<const std::string> integers;
     bool with_id = true;
     LineDialect dialect = LineDialect::kOther;
+    TimeUnit time_unit = TimeUnit::kNone;
 };
 
 struct PointLine {

@@ -355,8 +355,8 @@ TEST(Command, LimitsAreAllThere) {
     limits.fences_max = 13;
     limits.waiting_subscribes_max = 14;
     limits.events = 15;
-    limits.records_max = 16;
-    limits.records_bytes_max = 17;
+    limits.records.count_max = 16;
+    limits.records.bytes_max = 17;
     const std::string before = encoded(limits);
     limits.level = 6;
     limits.all_inboxes_bytes_max = 19;
@@ -434,7 +434,7 @@ TEST(Command, CutShortAnywhereIsRefused) {
     StateLimits small;
     small.peer_messages_max = small.peer_bytes_max = small.fences_max = 1;
     small.waiting_subscribes_max = 1;
-    small.records_max = small.records_bytes_max = 1;
+    small.records.count_max = small.records.bytes_max = 1;
     small.level = 1;
     small.all_inboxes_bytes_max = 1;
     const std::string limits = encoded(small);

@@ -7,7 +7,7 @@ target_link_libraries(state_rig PUBLIC core_state GTest::gmock)
 
 causeway_test(core_state_test SECONDS 45
   SOURCES bytes_test.cc catching_up_test.cc events_test.cc front_test.cc inbox_test.cc publish_test.cc queues_test.cc records_test.cc room_test.cc sessions_test.cc streams_test.cc
-          outbox_test.cc share_test.cc steering_test.cc steps_test.cc storms_test.cc subscribe_test.cc
+          outbox_test.cc parking_test.cc share_test.cc steering_test.cc steps_test.cc storms_test.cc subscribe_test.cc
   DEPS core_state state_rig)
 causeway_test(core_state_random_test OPTIMIZED SECONDS 15
   SOURCES decode_test.cc model_test.cc older_log_test.cc restart_test.cc

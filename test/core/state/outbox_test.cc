@@ -42,11 +42,11 @@ TEST_P(OutboxRange, CountsOnlyWhatWasStillOwed) {
     EXPECT_EQ(delivered(3, 1), ResultCode::kNotFound);
     EXPECT_EQ(delivered(2, 3), ResultCode::kOk);
     EXPECT_EQ(owed(), "afg");
-    EXPECT_EQ(rig.machine().outbox_front("db"), 0U);
+    EXPECT_EQ(rig.machine().outbox_marks("db").front, 0U);
     EXPECT_EQ(delivered(0, 6), ResultCode::kOk);
     EXPECT_EQ(owed(), "g");
-    EXPECT_GE(rig.machine().outbox_front("db"), 1U);
-    EXPECT_LT(rig.machine().outbox_front("db"), 7U);
+    EXPECT_GE(rig.machine().outbox_marks("db").front, 1U);
+    EXPECT_LT(rig.machine().outbox_marks("db").front, 7U);
     EXPECT_EQ(rig.counters().sink_delivered, 5U);
     EXPECT_EQ(rig.statistics().outboxes.at(0).acknowledged, 5U);
 }
@@ -86,7 +86,7 @@ TEST_P(OutboxRange, CountsTheFrontOfABacklogOnce) {
     EXPECT_EQ(delivered(70, 0), ResultCode::kNotFound);
     EXPECT_EQ(delivered(91, 309), ResultCode::kOk);
     EXPECT_EQ(rig.machine().read_outbox("db", 0, 1).at(0).n, 401U);
-    EXPECT_EQ(rig.machine().outbox_front("db"), 400U);
+    EXPECT_EQ(rig.machine().outbox_marks("db").front, 400U);
     const QueueStatus left = rig.statistics().outboxes.at(0);
     EXPECT_EQ(std::tuple(left.messages, left.bytes, left.acknowledged),
               std::tuple(16'600U, 16'600 * each, 400U));

@@ -122,8 +122,8 @@ TEST_P(Records_, HaveLimits) {
     EXPECT_EQ(put(std::string(kRecordKeyBytesMax + 1, 'k'), "v").code, ResultCode::kInvalid);
     EXPECT_EQ(put("k", std::string(kRecordValueBytesMax + 1, 'v')).code, ResultCode::kInvalid);
     StateLimits limits;
-    limits.records_max = 2;
-    limits.records_bytes_max = 100;
+    limits.records.count_max = 2;
+    limits.records.bytes_max = 100;
     rig.limits(limits);
     EXPECT_EQ(put("p/a", "v").code, ResultCode::kOk);
     EXPECT_EQ(put("p/b", std::string(90, 'v')).code, ResultCode::kQuotaExceeded);

@@ -295,7 +295,12 @@ void Workload::outbox_done(std::string& out) {
     const auto owed = machine_->read_outbox(sink, 0, 100);
     const std::uint64_t n = owed.empty() ? 1 : owed[random_.below(owed.size())].n;
     const CommandHeader head = header(0);
-    encode(head, OutboxDone{sink, n, random_.chance(1, 2), "why", any(kQueues), head.seq % 3}, out);
+    encode(head,
+           OutboxDone{sink, n, random_.chance(1, 2), "why", any(kQueues), head.seq % 3,
+                      machine_->limits().level >= kLevelOfParking
+                          ? static_cast<OutboxDone::Fate>(head.seq / 3 % 3)
+                          : OutboxDone::Fate::kPlain},
+           out);
 }
 
 void Workload::self_publish(std::string& out) {

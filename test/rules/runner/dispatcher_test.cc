@@ -70,6 +70,44 @@ TEST_F(DispatcherTest, DoesNothingWithoutAPolicy) {
     EXPECT_FALSE(actions.wake_at);
 }
 
+// Returns how delivery 1 has ended, if it has. Each second a new one is answered with `others`.
+std::optional<EndDelivery> first_gets_server_errors(DispatcherTest& test,
+                                                    const DeliveryOutcome& others) {
+    const DeliveryOutcome error{.reason = "http 500", .status = 500};
+    test.policy.by_evidence = test.policy.parks = true;
+    test.dispatcher.configure(test.policy, test.now);
+    for (std::uint64_t newest = 1; newest < 1'000; ++newest, test.now += 1'000) {
+        test.dispatcher.ready();
+        for (int turn = 0; turn < 3; ++turn) {
+            const DispatchActions actions = test.dispatcher.poll(test.now);
+            if (!actions.ended.empty() && actions.ended[0].n == 1) {
+                return actions.ended[0];
+            }
+            for (const StartDelivery& start : actions.started) {
+                test.dispatcher.ended(start.n, start.n == 1 ? error : others, test.now);
+            }
+            if (actions.read) {
+                test.dispatcher.taken(actions.read->id,
+                                      actions.read->after < newest ? std::vector{owed(newest)}
+                                                                   : std::vector<OwedDelivery>(),
+                                      kSetNow, test.now);
+            }
+        }
+    }
+    return std::nullopt;
+}
+
+TEST_F(DispatcherTest, ServerErrorsWhileOthersGoInParkADelivery) {
+    const std::optional<EndDelivery> ended = first_gets_server_errors(*this, kDelivered);
+    EXPECT_TRUE(ended && ended->parked);
+    EXPECT_GT(now, Strikes::kLastingMs);
+    EXPECT_EQ(dispatcher.breaker(), BreakerState::kClosed);
+}
+
+TEST_F(DispatcherTest, ServerErrorsForAllBlameNone) {
+    EXPECT_FALSE(first_gets_server_errors(*this, {.reason = "http 500", .status = 500}));
+}
+
 TEST_F(DispatcherTest, ReadsStartsAndEnds) {
     const DispatchActions first = begin({owed(3), owed(5)});
     EXPECT_EQ(started(first), (Numbers{3, 5}));

@@ -7,7 +7,7 @@ set(simulator app.cc checker.cc device.cc device_packets.cc faults.cc gateway.cc
     bounds.cc node_volume.cc slow_ways.cc ../history/delivery_check.cc ../history/register_check.cc)
 # One compilation: most of its time goes into headers.
 set_source_files_properties(${simulator} PROPERTIES UNITY_GROUP simulator)
-set(apps floods.cc one_broker.cc probe.cc rounds.cc queue_apps.cc queue_requests.cc
+set(apps floods.cc mistakes.cc one_broker.cc probe.cc rounds.cc queue_apps.cc queue_requests.cc
     stream_apps.cc stream_consumer.cc stream_producer.cc stream_requests.cc)
 set_source_files_properties(${apps} PROPERTIES UNITY_GROUP apps)
 set(shadow_apps coap_device.cc shadow_apps.cc shadow_device.cc shadow_notes.cc ../history/shadow_check.cc)
@@ -68,6 +68,7 @@ causeway_add_test(cluster_sim_second LONG simulation SECONDS 60 COMMAND cluster_
 causeway_add_test(cluster_sim_light LONG simulation SECONDS 30 COMMAND cluster_sim --light --seeds 2000)
 causeway_add_test(cluster_sim_queues LONG simulation SECONDS 20 COMMAND cluster_sim --queues --seeds 200)
 causeway_add_test(cluster_sim_rules LONG simulation SECONDS 50 COMMAND cluster_sim --rules --seeds 300)
+causeway_add_test(cluster_sim_rules_splits LONG simulation SECONDS 30 COMMAND cluster_sim --splits --rules --seeds 100)
 causeway_add_test(cluster_sim_broker LONG simulation SECONDS 40 COMMAND cluster_sim --broker --seeds 100)
 causeway_add_test(cluster_sim_floods LONG simulation SECONDS 40 COMMAND cluster_sim --floods --seeds 300)
 causeway_add_test(cluster_sim_streams LONG simulation SECONDS 60 COMMAND cluster_sim --streams --seeds 200)
@@ -118,7 +119,7 @@ foreach(bug any_lease_acknowledges forget_deduplication key_freed_by_retry sends
         forget_decision fan_out_in_part redrive_into_full rewind_for_everybody)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --queues --bug ${bug} --seeds 300)
 endforeach()
-foreach(bug timer_not_set_again observe_what_is_repeated)
+foreach(bug timer_not_set_again observe_what_is_repeated redrive_forgets_original)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --rules --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug publish_passes_subscribe no_barrier unlogged_passes_log log_passes_unlogged copy_passes_stream

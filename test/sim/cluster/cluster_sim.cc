@@ -109,6 +109,7 @@ constexpr struct {
     {"redrive_into_full", SeededBug::kRedriveIntoFull, {"queue lost"}},
     {"rewind_for_everybody", SeededBug::kRewindForEverybody, {"queue returned"}},
     {"timer_not_set_again", SeededBug::kTimerNotSetAgain, {"INV-rule-state"}},
+    {"redrive_forgets_original", SeededBug::kRedriveForgetsOriginal, {"INV-parking"}},
     {"observe_what_is_repeated", SeededBug::kObserveWhatIsRepeated, {"INV-rule-state"}},
     {"publish_passes_subscribe", SeededBug::kPublishPassesSubscribe, {"INV-in-turn"}},
     {"no_barrier", SeededBug::kNoBarrier, {"INV-in-turn"}},

@@ -323,18 +323,25 @@ void SimNode::transfer(GroupId set, NodeId to) {
 
 void SimNode::end_deliveries(GroupId set, std::string_view sink,
                              const std::vector<state::OutboxItem>& items) {
-    node::SetReplica& led = *lane_of(set).lane->find_set(set);
-    if (led.replica().has_waiting()) {
-        return;
-    }
-    const std::uint64_t most = led.level() >= kLevelOfDestinations ? kOutboxFollowingMax : 0;
+    std::vector<std::string> commands;
+    const std::uint64_t most =
+        machine(set).limits().level >= kLevelOfDestinations ? kOutboxFollowingMax : 0;
     for (std::size_t at = 0; at < items.size();) {
         OutboxDone done{sink, items[at].n, true, {}, {}};
         while (++at < items.size() && items[at].n == items[at - 1].n + 1 && done.following < most) {
             ++done.following;
         }
-        std::string command;
-        encode(CommandHeader{}, done, command);
+        encode(CommandHeader{}, done, commands.emplace_back());
+    }
+    propose(set, commands);
+}
+
+void SimNode::propose(GroupId set, const std::vector<std::string>& commands) {
+    node::SetReplica& led = *lane_of(set).lane->find_set(set);
+    if (led.replica().has_waiting()) {
+        return;
+    }
+    for (const std::string& command : commands) {
         led.propose(command);
     }
     turn();

@@ -159,6 +159,8 @@ public:
     // Precondition: it leads the set. Effect: logs them as delivered, unless it is still busy.
     void end_deliveries(GroupId set, std::string_view sink,
                         const std::vector<state::OutboxItem>& items);
+    // The same for any commands.
+    void propose(GroupId set, const std::vector<std::string>& commands);
     // Effect: the wall clock is off by so much from now on.
     void set_wall(std::int64_t offset_ms) { wall_offset_ms_ = offset_ms; }
     [[nodiscard]] std::int64_t wall_offset_ms() const { return wall_offset_ms_; }

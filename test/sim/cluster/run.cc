@@ -10,6 +10,7 @@
 #include "test/sim/cluster/app.h"
 #include "test/sim/cluster/campuses.h"
 #include "test/sim/cluster/floods.h"
+#include "test/sim/cluster/mistakes.h"
 #include "test/sim/cluster/one_broker.h"
 #include "test/sim/cluster/ordered_sender.h"
 #include "test/sim/cluster/outboxes.h"
@@ -56,6 +57,9 @@ private:
     [[nodiscard]] bool light() const {
         return options_.workload != Workload::kFull && options_.workload != Workload::kRules;
     }
+    [[nodiscard]] bool has_mistakes() const {
+        return options_.workload == Workload::kRules && !campuses_;
+    }
     [[nodiscard]] const SimCluster& serving() const {
         return campuses_ ? campuses_->serving() : founded_;
     }
@@ -100,10 +104,11 @@ private:
     NodeSettings settings_;
     QueueRule queue_rule_;
     RulesWithMemory with_memory_{queue_rule_};
+    Mistakes mistakes_{world_, with_memory_};
     OverflowRule overflow_rule_;
     WillRule will_rule_;
     Router& rules_ = options_.workload == Workload::kFloods  ? static_cast<Router&>(will_rule_)
-                     : options_.workload == Workload::kRules ? static_cast<Router&>(with_memory_)
+                     : options_.workload == Workload::kRules ? static_cast<Router&>(mistakes_)
                      : options_.workload == Workload::kShadows
                          ? static_cast<Router&>(overflow_rule_)
                          : queue_rule_;
@@ -579,6 +584,13 @@ void ClusterRun::check_rules() {
     const auto accepted = drain_outboxes(at_->around, at_->faults, RulesWithMemory::kAccepted);
     const auto outputs = drain_outboxes(at_->around, at_->faults, RulesWithMemory::kOutputs);
     totals_.rule_outputs = outputs.size();
+    if (has_mistakes()) {
+        totals_.parked = mistakes_.parked();
+        const auto tokens = drain_outboxes(at_->around, at_->faults, Mistakes::kTokens);
+        if (std::string fault = mistakes_.judge(tokens); !fault.empty()) {
+            world_.fail(std::move(fault));
+        }
+    }
     if (std::string fault = check_rule_state(accepted, outputs); !fault.empty()) {
         world_.fail(std::move(fault));
     }
@@ -637,6 +649,9 @@ void ClusterRun::begin() {
     }
     if (shadow_apps_) {
         shadow_apps_->start();
+    }
+    if (has_mistakes()) {
+        mistakes_.start(founded_);
     }
     if (campuses_) {
         campuses_->start();
@@ -713,8 +728,11 @@ void ClusterRun::judge() {
     if (world_.failure.empty() && shadow_apps_) {
         expect_shadows();
     }
+    mistakes_.mend();
     if (world_.failure.empty()) {
         expect_quiet();
+        expect("INV-parking", 10 * kSecond,
+               [this] { return has_mistakes() ? mistakes_.unfinished() : ""; });
         expect("INV-nothing-evicted", 0,
                [this] { return eviction(at_->nodes, queue_apps_ != nullptr); });
         expect("INV-brake", 3 * kSecond, [this] { return shut_brake(at_->nodes); });

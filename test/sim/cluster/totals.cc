@@ -91,8 +91,8 @@ std::string RunTotals::text() const {
         << nodes.snapshots_recorded_late << " before the log knew)\n"
         << sent << " sent, " << acknowledged << " acknowledged, " << devices.refused << " refused, "
         << delivered << " delivered (" << redelivered << " again), " << owed << " owed, "
-        << rule_outputs << " outputs of rules with memory, " << broker_rounds
-        << " rounds judged as of one broker\n"
+        << rule_outputs << " outputs of rules with memory, " << parked << " parked, "
+        << broker_rounds << " rounds judged as of one broker\n"
         << devices.connects << " connects, " << devices.resumed << " resumed, " << devices.takeovers
         << " takeovers (" << devices.takeovers_qos2 << " with QoS 2 under way), " << devices.wills
         << " wills (" << devices.wills_due << " due), " << nodes.gateways_down
@@ -224,6 +224,7 @@ std::string RunTotals::too_few(Workload workload) const {
     at_least("leaders", log.leaders, 300);
     if (workload == Workload::kRules && runs >= 10) {
         at_least("outputs of rules with memory", rule_outputs, 20'000);
+        at_least("parked messages", parked, 5'000);
     }
     at_least("starts", nodes.starts, 400);
     if (runs < 10) {

@@ -44,6 +44,7 @@ struct RunTotals {
     std::uint64_t redelivered = 0;
     std::uint64_t owed = 0;
     std::uint64_t rule_outputs = 0;  // of rules with memory
+    std::uint64_t parked = 0;
     std::uint64_t broker_rounds = 0;
     std::uint64_t relayed = 0;  // connections between nodes
     FaultTotals faults;

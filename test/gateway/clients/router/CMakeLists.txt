@@ -1,2 +1,2 @@
-causeway_test(gateway_router_test SOURCES rules_router_test.cc DEPS gateway_router)
+causeway_test(gateway_router_test SOURCES parking_test.cc rules_router_test.cc DEPS gateway_router GTest::gmock)
 causeway_test(gateway_stream_rules_test SOURCES stream_rules_test.cc DEPS gateway_router cluster_members)

@@ -30,7 +30,7 @@ SqlTable table_with(SqlAnswer columns, SqlDialect dialect = kPostgres,
 std::string bound(const std::string& type, const std::string& size, const std::string& json,
                   SqlDialect dialect = kPostgres) {
     const SqlTable table = table_with({{"v", type, size}}, dialect);
-    SqlRows rows(table, dialect, "id");
+    SqlRows rows(table, dialect, {"id"});
     if (const auto fault = rows.add(record_of(R"({"v": )" + json + " }"))) {
         EXPECT_TRUE(fault->of_rows);
         EXPECT_EQ(rows.size(), 0U);
@@ -101,7 +101,7 @@ TEST(SqlValues, FitTheirColumnOrAreRefused) {
 
 TEST(SqlRows, OnlyAMissingColumnHoldsTheSinkUp) {
     const SqlTable table = table_with({{"v", "text"}});
-    SqlRows rows(table, kPostgres, "id");
+    SqlRows rows(table, kPostgres, {"id"});
     for (const char* body :
          {"[1]", "", "{", R"({"v":"\ud800"})", "{\"v\":\"\xff\"}", R"({"id":"mine"})"}) {
         EXPECT_TRUE(rows.add(record_of(body)).value().of_rows) << body;
@@ -124,7 +124,7 @@ TEST(SqlRows, TheKeyIsTheSameInEveryAttempt) {
                     {"c", "id"},
                     {"d", "id"},
                     {"d", ""}});
-    SqlRows rows(table, kMysql, "id");
+    SqlRows rows(table, kMysql, {"id"});
     EXPECT_EQ(rows.key_size(), 3U);
     EXPECT_THAT(rows.add(record_of("{}")).value().reason, HasSubstr("no value for `site`"));
     EXPECT_THAT(rows.add(record_of(R"({"site":"a","at":null})")).value().reason, HasSubstr("`at`"));
@@ -135,7 +135,7 @@ TEST(SqlRows, TheKeyIsTheSameInEveryAttempt) {
 
 TEST(SqlStatements, TellMissingFromNullAndHoldNoValue) {
     const SqlTable table = table_with({{"a\"`", "integer", "-1", "7"}, {"b", "text", "-1"}});
-    SqlRows rows(table, kPostgres, "id");
+    SqlRows rows(table, kPostgres, {"id"});
     ASSERT_FALSE(rows.add(record_of(R"({"a\"`":null})")));
     ASSERT_FALSE(rows.add(record_of(R"({"b":"'x"})")));
     constexpr std::array<std::size_t, 2> kBoth{0, 1};

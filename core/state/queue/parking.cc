@@ -1,0 +1,110 @@
+#include "core/state/queue/parking.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/message/parking.h"
+
+namespace causeway::state {
+namespace {
+
+// Rules that fail on one message share its body from this size on.
+constexpr std::size_t kSharedFailureBytesMin = 1'024;
+// After the limit was lowered, one entry evicts only so much more than it has parked.
+constexpr std::uint64_t kEvictedBeyondBytes = 1U << 20;
+
+std::uint64_t share_bytes(const Part& part) {
+    return part.counts.bytes + kParkedOverheadBytes * part.counts.messages;
+}
+
+}  // namespace
+
+ParkingUse parking_use(QueueParts& parts) {
+    ParkingUse use;
+    for (auto at = parts.all().lower_bound(kParkedPrefix);
+         at != parts.all().end() && at->first.starts_with(kParkedPrefix); ++at) {
+        if (Part& part = at->second; part.parking && part.counts.messages != 0) {
+            use.bytes += share_bytes(part);
+            if (use.largest == nullptr || share_bytes(part) > share_bytes(*use.largest)) {
+                use.largest = &part;
+            }
+        }
+    }
+    return use;
+}
+
+void Parking::park(std::string_view sink, const Item& item, std::string_view reason) {
+    const std::string source = std::string(mq::kSinkSource).append(sink);
+    Stored stored{message_of(item)};
+    stored.message.source = source;
+    stored.message.reason = reason;
+    messages_.park(parking_queue("sink", sink), stored);
+    blocks_.write();
+}
+
+void Parking::park_failures(std::string_view outputs, const ItemMessage& message) {
+    std::vector<ItemMessage> failed_on{message};  // and then its republishes
+    std::vector<RouteOutput> failures;
+    std::map<std::uint32_t, std::uint64_t> users;  // of each of those
+    ByteReader in(outputs);
+    for (RouteOutput output; next_route_output(in, output);) {
+        if (output.kind == RouteKind::kRepublish) {
+            failed_on.push_back({output.target, message.client_id, output.body});
+        } else if (output.kind == RouteKind::kParked && output.tags.empty()) {
+            context_.lose(Loss::kParkingFull, parking_queue("rule", output.target), output.delay_s);
+        } else if (output.kind == RouteKind::kParked && output.delay_s < failed_on.size()) {
+            failures.push_back(output);
+            users[output.delay_s] += output.body.empty() ? 1 : 0;
+        }
+    }
+    std::map<std::uint32_t, std::uint64_t> body_ids;
+    for (const RouteOutput& failure : failures) {
+        const ItemMessage& on = failed_on[failure.delay_s];
+        const std::string source = std::string(mq::kRuleSource).append(failure.target);
+        Stored stored;
+        mq::Message& parked = stored.message;
+        parked.body = failure.body.empty() ? on.body : failure.body;
+        parked.topic = on.topic;
+        parked.client_id = on.client_id;
+        parked.reason = failure.key;
+        parked.source = source;
+        parked.from_event = context_.from_event;
+        parked.original = failure.tags;
+        if (const std::uint64_t sharing = users[failure.delay_s];
+            failure.body.empty() && sharing > 1 && on.body.size() >= kSharedFailureBytesMin) {
+            std::uint64_t& id = body_ids[failure.delay_s];
+            stored.body_id = id = id != 0 ? id : blocks_.share_body(on.body, sharing);
+            parked.body = on.body.substr(0, is_marked(on.body) ? kMarkBytes + 1 : 0);
+            stored.body_bytes = on.body.size() - parked.body.size();
+        }
+        messages_.park(parking_queue("rule", failure.target), stored);
+    }
+    blocks_.write();
+}
+
+void Parking::end_entry() {
+    const std::uint64_t parked = messages_.take_parked_bytes();
+    if (parked == 0 || !context_.parks()) {
+        return;
+    }
+    const std::uint64_t bytes_max = context_.meta.limits.parked_bytes_max;
+    ParkingUse use = parking_use(parts_);
+    const std::uint64_t goal =
+        std::max(bytes_max, use.bytes - std::min(use.bytes, parked + kEvictedBeyondBytes));
+    for (; use.bytes > goal; use = parking_use(parts_)) {
+        Part& part = *use.largest;
+        const std::uint64_t others = use.bytes - share_bytes(part);
+        Block& oldest = blocks_.at(part, lanes_.first(part.storage, Lane::kLive).n);
+        for (std::size_t i = 0; i < oldest.size() && others + share_bytes(part) > goal; ++i) {
+            if (oldest.marks[i].live()) {
+                messages_.end({part, oldest, i}, QueueMessages::End::kPurged);
+                context_.lose(Loss::kParkingFull, part.name);
+            }
+        }
+        blocks_.write();
+    }
+}
+
+}  // namespace causeway::state

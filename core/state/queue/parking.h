@@ -1,0 +1,40 @@
+// The parking queues of a set: what gets into them, and what goes when their share of the disk is
+// full (docs/decisions/0066-parking.md). Apply thread only.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "core/state/queue/messages.h"
+
+namespace causeway::state {
+
+struct ParkingUse {
+    std::uint64_t bytes = 0;  // of all parking queues, as their share counts them
+    Part* largest = nullptr;
+};
+[[nodiscard]] ParkingUse parking_use(QueueParts& parts);
+
+class Parking {
+public:
+    Parking(Context& context, QueueParts& parts, Lanes& lanes, Blocks& blocks,
+            QueueMessages& messages)
+        : context_(context), parts_(parts), lanes_(lanes), blocks_(blocks), messages_(messages) {}
+
+    // These two are as in OperatorQueues.
+    void park(std::string_view sink, const Item& item, std::string_view reason);
+    void park_failures(std::string_view outputs, const ItemMessage& message);
+
+    // Effect: if the entry has parked more than the share holds, the oldest messages of the largest
+    // queue are lost. Precondition: nothing is staged.
+    void end_entry();
+
+private:
+    Context& context_;
+    QueueParts& parts_;
+    Lanes& lanes_;
+    Blocks& blocks_;
+    QueueMessages& messages_;
+};
+
+}  // namespace causeway::state

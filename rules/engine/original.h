@@ -1,0 +1,48 @@
+// What a rule needs to run again for a message that was parked: the message with its circumstances,
+// and which of the rule's outputs are still owed. Pure. Source: docs/decisions/0066-parking.md.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/keyed/model.h"
+
+namespace causeway::rules {
+
+struct Rule;
+
+// Elements of FOREACH count from 1, and a rule without it has the one element 0. An action is known
+// by its kind and target, so that a mended rule may have its actions in another order.
+struct OwedOutputs {
+    static constexpr std::uint32_t kAllActions = 0xFFFF;
+
+    struct Range {
+        std::uint32_t first = 0;
+        std::uint32_t last = 0;
+        std::uint32_t actions = 0;  // a bit for each of `names`
+    };
+    std::vector<std::uint64_t> names;  // of the actions that the rule had
+    std::vector<Range> ranges;         // ascending; none: everything is owed
+
+    void add(std::uint32_t element, std::uint32_t actions);
+    // Effect: it is complete. `rule` has the actions that add() was told of.
+    void finish(const Rule& rule);
+    // A bit for each action of today's `rule` that is owed for the element. A new action is.
+    [[nodiscard]] std::uint32_t actions_for(const Rule& rule, std::uint32_t element) const;
+};
+
+struct Original {
+    std::string rule;
+    OwedOutputs owed;
+    keyed::Message message;    // by keep_message()
+    bool has_payload = false;  // else that is the payload of the parked message
+    std::string recall;        // an encoded keyed::Recall without its message; empty: a first run
+};
+
+// The bytes begin with kOriginalMark.
+[[nodiscard]] std::string encoded(const Original& original);
+[[nodiscard]] bool decode(std::string_view bytes, Original& out);
+
+}  // namespace causeway::rules

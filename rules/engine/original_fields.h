@@ -1,0 +1,27 @@
+// The description (core/base/flat.h) of an original: docs/formats/rule-state.md. For its codec and
+// test/formats only.
+#pragma once
+
+#include "core/base/flat.h"
+#include "core/message/parking.h"
+#include "rules/engine/original.h"
+
+namespace causeway::rules {
+
+void fields(auto& a, flat::Is<Original> auto& v) {
+    a.constant("mark", kOriginalMark);
+    a.string("rule", v.rule);
+    a.list("hashes of its actions' kinds and targets", v.owed.names, flat::kAnyCount);
+    a.list("what is owed (none: everything)", v.owed.ranges, flat::kAnyCount, [&](auto& range) {
+        a.varint("first element", range.first);
+        a.varint("last element", range.last);
+        a.varint("a bit for each action", range.actions);
+    });
+    a.string("topic", v.message.topic);
+    a.string("client id", v.message.client_id);
+    a.string("kept message", v.message.rest);
+    a.boolean("that has the payload", v.has_payload);
+    a.string("recall without its message", v.recall);
+}
+
+}  // namespace causeway::rules

@@ -1,0 +1,56 @@
+// Notes what is to be parked of one evaluation, and makes the originals. Internal to rules/engine.
+// Source: docs/decisions/0066-parking.md.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "rules/engine/original.h"
+#include "rules/engine/output_budget.h"
+#include "rules/engine/rule.h"
+
+namespace causeway::rules {
+
+// One run of one rule.
+struct RuleRun {
+    std::uint32_t index = 0;
+    const MessageView& message;
+    const keyed::Recall* recall = nullptr;
+    const OwedOutputs* owed = nullptr;  // of a run for a redrive
+
+    // A bit for each action that is to run for this element.
+    [[nodiscard]] std::uint32_t owed_for(const Rule& rule, std::uint32_t element) const {
+        return owed == nullptr ? OwedOutputs::kAllActions : owed->actions_for(rule, element);
+    }
+};
+
+class Parker {
+public:
+    // Effect: a new evaluation begins. `in_entry`: the log has the body of its first message.
+    void begin(bool in_entry) {
+        in_entry_ = in_entry;
+        copied_ = false;
+        republish_ = 0;
+    }
+    // Effect: the message at hand is the republish with this ordinal.
+    void follow(std::uint32_t republish) { republish_ = republish; }
+    void begin_rule() { missing_.ranges.clear(); }
+    // Effect: these outputs of the rule at hand were not made. If it is not called, none was.
+    void miss(std::uint32_t element, std::uint32_t actions) { missing_.add(element, actions); }
+
+    // Effect: the message joins `out` as parked, or is counted there if the budget has no room.
+    void park(const Rule& rule, const RuleRun& run, const Failure& why, OutputBudget& budget,
+              Evaluation& out);
+    // Of a delivery that one action has made of one element. Empty: the budget has no room.
+    [[nodiscard]] static std::string original_of(const Rule& rule, const RuleRun& run,
+                                                 OwedOutputs::Range made, OutputBudget& budget);
+
+private:
+    OwedOutputs missing_;
+    std::uint32_t republish_ = 0;
+    bool in_entry_ = true;
+    bool copied_ = false;
+};
+
+}  // namespace causeway::rules
