@@ -55,12 +55,14 @@ std::vector<OwedDelivery> read_owed(state::Machine& machine, std::string_view si
 void LaneOutbox::read(std::string_view sink, std::uint64_t after, std::uint64_t bytes_max,
                       Take take) {
     host_.post([&host = host_, set = set_, name = std::string(sink), after, bytes_max,
+                can_park = can_park_,
                 answer = on_loop(loop_, std::move(take))](Lane& lane) mutable {
         SetReplica* held = lane.find_set(set);
         if (held == nullptr || !held->serving()) {
             answer(std::vector<OwedDelivery>(), SetMs{0}, std::uint64_t{0});  // the leader delivers
             return;
         }
+        *can_park = held->level() >= kLevelOfParking;
         host.apply_thread().ask(set,
                                 [name = std::move(name), after, bytes_max, now = held->now(),
                                  answer = std::move(answer)](replica::SetState& state) mutable {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/seeded_bug.h"
+#include "core/message/parking.h"
 #include "core/state/needs.h"
 #include "core/state/outboxes.h"
 #include "core/state/rows.h"
@@ -570,7 +571,8 @@ ResultCode Publisher::self_publish(const SelfPublish& command) {
     ++context_.counters().self_done;
     if (!item.event.empty()) {
         perform_event_outputs(command.outputs, item);
-        if (context_.since(kLevelOfBackpressure) && keyed::is_recall(item.event)) {
+        if (is_original(item.event) ||
+            (context_.since(kLevelOfBackpressure) && keyed::is_recall(item.event))) {
             shortages_.note_outputs(item.event, command);
         }
         return ResultCode::kOk;

@@ -8,6 +8,7 @@
 #include "core/base/flat_writer.h"
 #include "core/keyed/model.h"
 #include "core/message/body.h"
+#include "core/message/parking.h"
 #include "core/state/needs.h"
 #include "core/state/tables.h"
 
@@ -106,7 +107,7 @@ void Shortages::note_outputs(std::string_view recall, const SelfPublish& command
     for (RouteOutput output; next_route_output(in, output);) {
         keyed::Recall read;
         std::string name = target_name(output);
-        if (has_room(output.kind, name) || !decode(recall, read)) {
+        if (has_room(output.kind, name) || !(is_original(recall) || decode(recall, read))) {
             continue;
         }
         FullTarget full{read.name.rule, command.rule_version, output.kind, std::move(name)};

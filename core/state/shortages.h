@@ -41,7 +41,8 @@ public:
     // Effect: keeps the encoded Shortage of another set.
     void hear(GroupId set, std::string_view bytes);
     // The rule of this keyed::Recall has made these outputs. Effect: notes the targets that are
-    // full.
+    // full. For an original (core/message/parking.h) they are noted without a rule, and hold up
+    // redrives.
     void note_outputs(std::string_view recall, const SelfPublish& command);
     // Effect: finds out what is short now, and tells the other sets if that has changed.
     void end_entry();

@@ -68,7 +68,7 @@ std::optional<SettingFault> fault_of_bridge(const SinkConfig& sink,
     if (old && !sink.secrets.empty() && settings.text("user").empty()) {
         return SettingFault{"password", "in MQTT 3.1.1 a 'password' needs a 'user'"};
     }
-    if (incoming_client_id(settings) == settings.text("client_id")) {
+    if (settings.text("in_client_id") == settings.text("client_id")) {
         return SettingFault{"in_client_id", "'in_client_id' must differ from 'client_id'"};
     }
     for (const SinkConfig& other : before) {

@@ -273,11 +273,12 @@ bool Evaluator::Impl::run_sql(const RuleRun& run, const keyed::Recall* recall) {
         observed = observe_recall(machine, rule, *recall, observation);
     }
     if (observed == Observed::kFires) {
-        machine.outputs(budget.results_max(), values, [&](std::size_t index) {
+        machine.outputs(budget.results_max(), values, [&](const Value& array, std::size_t index) {
+            parker.go_through(array);
             const auto element = static_cast<std::uint32_t>(index + 1);
             if (!machine.failed()) {
                 elements.push_back(element);
-            } else if (const std::uint32_t owed = run.owed_for(rule, element)) {
+            } else if (const std::uint32_t owed = parker.owed_for(rule, run, element)) {
                 parker.miss(element, owed);
                 fail_sql(run.index, "element " + std::to_string(element) + ": ");
             }
@@ -440,7 +441,7 @@ void Evaluator::Impl::run_actions(const RuleRun& run, const Value& output, std::
     const std::uint32_t index = run.index;
     const MessageView& message = run.message;
     const Rule& rule = set->rules[index];
-    const std::uint32_t owed = run.owed_for(rule, element);
+    const std::uint32_t owed = parker.owed_for(rule, run, element);
     std::uint32_t missed = 0;
     const auto part = values.size() > limits.outputs ? OutputBudget::kMany : OutputBudget::kOutputs;
     if (part == OutputBudget::kMany) {
@@ -474,7 +475,7 @@ void Evaluator::Impl::run_actions(const RuleRun& run, const Value& output, std::
         }
         ++count.sent;
         if (action.of_sink.keeps_original && context->parks) {
-            made.original = Parker::original_of(rule, run, {element, element, 1U << i}, budget);
+            made.original = parker.original_of(rule, run, {element, element, 1U << i}, budget);
         }
         emit(action, std::move(made), message);
     }

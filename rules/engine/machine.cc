@@ -171,7 +171,7 @@ void Machine::loop(std::size_t outputs_max, std::vector<Value>& out, TellElement
             return;
         }
         if (failed_ || chosen) {
-            tell(static_cast<std::size_t>(&element - over.items().data()));
+            tell(over, static_cast<std::size_t>(&element - over.items().data()));
         }
         if (std::exchange(failed_, false) || !chosen) {
             continue;

@@ -76,8 +76,9 @@ public:
     // Effect: `out` holds what the rule makes: one output, or for FOREACH one for each element that
     // INCASE lets through. Empty on failure, and when the array is undefined, null or empty. More
     // than `outputs_max` is a failure. An element that fails within the budget is left out. `tell`
-    // gets the index of each that is made or fails, while failed() and error() are about it.
-    using TellElement = absl::FunctionRef<void(std::size_t index)>;
+    // gets the array and the index of each that is made or fails, while failed() and error() are
+    // about it.
+    using TellElement = absl::FunctionRef<void(const Value& array, std::size_t index)>;
     void outputs(std::size_t outputs_max, std::vector<Value>& out, TellElement tell);
     Value evaluate(std::uint32_t node);
     // A field of the message, or what lies behind it.

@@ -47,22 +47,27 @@ void OwedOutputs::finish(const Rule& rule) {
     }
 }
 
-std::uint32_t OwedOutputs::actions_for(const Rule& rule, std::uint32_t element) const {
+std::uint32_t OwedOutputs::actions_for(const Rule& rule, std::uint64_t todays_array,
+                                       std::uint32_t element) const {
     if (ranges.empty()) {
         return kAllActions;
     }
-    // If the rule has got or lost its FOREACH, the numbers say nothing.
-    const bool comparable = (ranges.front().first == 0) == (element == 0);
-    const auto range =
-        comparable ? std::ranges::lower_bound(ranges, element, {}, &Range::last) : ranges.begin();
-    if (range == ranges.end() || (comparable && range->first > element)) {
+    std::uint32_t actions = 0;
+    if (todays_array != array) {
+        for (const Range& range : ranges) {
+            actions |= range.actions;
+        }
+    } else if (const auto range = std::ranges::lower_bound(ranges, element, {}, &Range::last);
+               range != ranges.end() && range->first <= element) {
+        actions = range->actions;
+    } else {
         return 0;
     }
     std::uint32_t owed = 0;
     for (std::size_t i = 0; i < rule.actions.size(); ++i) {
         const auto then = std::ranges::find(names, name_of_action(rule, i));
         const auto index = static_cast<std::size_t>(then - names.begin()) % kActionsMax;
-        owed |= then == names.end() || (range->actions >> index & 1U) != 0 ? 1U << i : 0;
+        owed |= then == names.end() || (actions >> index & 1U) != 0 ? 1U << i : 0;
     }
     return owed;
 }

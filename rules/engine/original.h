@@ -25,12 +25,15 @@ struct OwedOutputs {
     };
     std::vector<std::uint64_t> names;  // of the actions that the rule had
     std::vector<Range> ranges;         // ascending; none: everything is owed
+    std::uint64_t array = 0;           // a hash of the one that FOREACH went through; 0: none
 
     void add(std::uint32_t element, std::uint32_t actions);
     // Effect: it is complete. `rule` has the actions that add() was told of.
     void finish(const Rule& rule);
-    // A bit for each action of today's `rule` that is owed for the element. A new action is.
-    [[nodiscard]] std::uint32_t actions_for(const Rule& rule, std::uint32_t element) const;
+    // A bit for each action of today's `rule` that is owed for the element. A new action is. In
+    // another array the numbers say nothing, so each of its elements gets what any was owed.
+    [[nodiscard]] std::uint32_t actions_for(const Rule& rule, std::uint64_t todays_array,
+                                            std::uint32_t element) const;
 };
 
 struct Original {

@@ -17,6 +17,7 @@ void fields(auto& a, flat::Is<Original> auto& v) {
         a.varint("last element", range.last);
         a.varint("a bit for each action", range.actions);
     });
+    a.fixed("XXH3 of the JSON of the array of FOREACH (0: none)", v.owed.array);
     a.string("topic", v.message.topic);
     a.string("client id", v.message.client_id);
     a.string("kept message", v.message.rest);

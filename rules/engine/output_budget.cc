@@ -47,6 +47,16 @@ bool OutputBudget::take_output(Part part, std::size_t bytes, std::size_t lists) 
     return true;
 }
 
+bool OutputBudget::take_to_park(std::size_t bytes) {
+    if (bytes <= room(kErrors)) {
+        take(kErrors, bytes);
+        return true;
+    }
+    const bool fits = bytes <= to_park_;
+    to_park_ -= fits ? bytes : 0;
+    return fits;
+}
+
 void OutputBudget::make_room_to_forward(std::size_t payload_bytes) {
     std::size_t wanted = payload_bytes > room(kOutputs) / 2 ? payload_bytes : 0;
     for (const Part part : {kErrors, kKept}) {

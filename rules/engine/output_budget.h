@@ -25,6 +25,7 @@ public:
         outputs_max_ = limits.outputs;
         outputs_ = shared_ = context_ = 0;
         shared_is_used_ = false;
+        to_park_ = kToParkBytes;
         if (growth_of(message.payload.size()) != 0) {
             grow(limits, message);
         }
@@ -55,18 +56,22 @@ public:
         shared_ -= shared;
         shared_is_used_ = shared_is_used_ || shared != 0;
     }
+    // The same as take_output() for a failure that is parked. Some room is kept only for those.
+    [[nodiscard]] bool take_to_park(std::size_t bytes);
     // Effect: a large payload that a bridge forwards gets its room from the other two parts.
     void make_room_to_forward(std::size_t payload_bytes);
 
 private:
     static constexpr std::size_t kOneBytesMax = (4U << 20U) + (256U << 10U);  // about a packet
     static constexpr std::size_t kFramingBytes = 160;  // with an id, a time and the mark of a trace
+    static constexpr std::size_t kToParkBytes = 32U << 10U;
     static constexpr std::size_t kListFramingBytes = 8;
 
     void grow(const EvalLimits& limits, const MessageView& message);
 
     std::array<std::size_t, 4> left_{};  // by Part
     std::size_t shared_ = 0;
+    std::size_t to_park_ = 0;
     bool shared_is_used_ = false;
     std::size_t for_errors_ = 0;  // of shared_
     std::size_t outputs_ = 0;     // that have not paid for their framing

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/hash.h"
 #include "core/base/one_line.h"
 #include "rules/engine/memory/kept_message.h"
 
@@ -9,6 +10,7 @@ namespace causeway::rules {
 namespace {
 
 constexpr std::size_t kCauseBytesMax = 256;
+constexpr std::size_t kHashedBytesMax = 16U << 20U;
 constexpr std::size_t kParkedFramingBytes = 192;  // with the rule's id
 
 std::string original_bytes(const Rule& rule, const RuleRun& run, OwedOutputs owed,
@@ -25,6 +27,14 @@ std::string original_bytes(const Rule& rule, const RuleRun& run, OwedOutputs owe
 
 }  // namespace
 
+std::uint64_t Parker::array_hash() {
+    if (std::string json; missing_.array == 0 && array_.is(Type::kArray)) {
+        append_json(array_, kHashedBytesMax, json);
+        missing_.array = hash64(json);
+    }
+    return missing_.array;
+}
+
 void Parker::park(const Rule& rule, const RuleRun& run, const Failure& why, OutputBudget& budget,
                   Evaluation& out) {
     missing_.finish(rule);
@@ -40,12 +50,11 @@ void Parker::park(const Rule& rule, const RuleRun& run, const Failure& why, Outp
         parked.payload = run.message.payload;
         bytes += std::exchange(copied_, true) ? run.message.payload.size() : 0;
     }
-    if (bytes > budget.room(OutputBudget::kErrors)) {
+    if (!budget.take_to_park(bytes)) {
         out.unparked_rule = run.index;
         ++out.unparked;
         return;
     }
-    budget.take(OutputBudget::kErrors, bytes);
     out.parked.push_back(std::move(parked));
 }
 
@@ -57,7 +66,7 @@ std::string Parker::original_of(const Rule& rule, const RuleRun& run, OwedOutput
     if (room < kept + run.message.payload.size()) {
         return {};
     }
-    OwedOutputs owed{{}, {made}};
+    OwedOutputs owed{{}, {made}, array_hash()};
     owed.finish(rule);
     std::string bytes = original_bytes(rule, run, std::move(owed), true);
     if (room < kept + bytes.size()) {

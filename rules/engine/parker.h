@@ -9,6 +9,7 @@
 #include "rules/engine/original.h"
 #include "rules/engine/output_budget.h"
 #include "rules/engine/rule.h"
+#include "rules/engine/value.h"
 
 namespace causeway::rules {
 
@@ -18,11 +19,6 @@ struct RuleRun {
     const MessageView& message;
     const keyed::Recall* recall = nullptr;
     const OwedOutputs* owed = nullptr;  // of a run for a redrive
-
-    // A bit for each action that is to run for this element.
-    [[nodiscard]] std::uint32_t owed_for(const Rule& rule, std::uint32_t element) const {
-        return owed == nullptr ? OwedOutputs::kAllActions : owed->actions_for(rule, element);
-    }
 };
 
 class Parker {
@@ -35,19 +31,38 @@ public:
     }
     // Effect: the message at hand is the republish with this ordinal.
     void follow(std::uint32_t republish) { republish_ = republish; }
-    void begin_rule() { missing_.ranges.clear(); }
+    void begin_rule() {
+        missing_.ranges.clear();
+        missing_.array = 0;
+        array_ = {};
+    }
+    // Effect: the elements of the rule at hand are those of this array.
+    void go_through(const Value& array) { array_ = array; }
+    // A bit for each action that is to run for this element.
+    [[nodiscard]] std::uint32_t owed_for(const Rule& rule, const RuleRun& run,
+                                         std::uint32_t element) {
+        return run.owed == nullptr ? OwedOutputs::kAllActions
+                                   : run.owed->actions_for(rule, array_hash(), element);
+    }
     // Effect: these outputs of the rule at hand were not made. If it is not called, none was.
-    void miss(std::uint32_t element, std::uint32_t actions) { missing_.add(element, actions); }
+    void miss(std::uint32_t element, std::uint32_t actions) {
+        array_hash();
+        missing_.add(element, actions);
+    }
 
     // Effect: the message joins `out` as parked, or is counted there if the budget has no room.
     void park(const Rule& rule, const RuleRun& run, const Failure& why, OutputBudget& budget,
               Evaluation& out);
     // Of a delivery that one action has made of one element. Empty: the budget has no room.
-    [[nodiscard]] static std::string original_of(const Rule& rule, const RuleRun& run,
-                                                 OwedOutputs::Range made, OutputBudget& budget);
+    [[nodiscard]] std::string original_of(const Rule& rule, const RuleRun& run,
+                                          OwedOutputs::Range made, OutputBudget& budget);
 
 private:
+    // Effect: missing_ has it too. Precondition: the values of the rule at hand are still there.
+    std::uint64_t array_hash();
+
     OwedOutputs missing_;
+    Value array_;
     std::uint32_t republish_ = 0;
     bool in_entry_ = true;
     bool copied_ = false;

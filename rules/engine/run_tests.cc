@@ -254,7 +254,8 @@ private:
     Evaluation perform(std::uint32_t index, const TestStep& step, Random& random) {
         EvalContext context{.random = random, .evaluates_here = nowhere, .only_rule = index};
         const SetMs before = rehearsal_.keys().now();
-        const SetMs now = step.has_time ? step.message->timestamp_ms
+        const auto written = [this](SetMs time) { return time == kTestTimeMs ? begin_ms_ : time; };
+        const SetMs now = step.has_time ? written(step.message->timestamp_ms)
                                         : (before == 0 ? begin_ms_ : before) + step.wait_ms;
         Evaluation all;
         const auto take = [&all](const Evaluation& one) {
@@ -269,7 +270,7 @@ private:
             CapturedMessage given = *step.message;
             devices_.complete(given);
             given.timestamp_ms = now;
-            context.now_ms = step.has_time ? given.now_ms : now;
+            context.now_ms = step.has_time ? written(given.now_ms) : now;
             take(rehearsal_.run(view_of(given, parts), context));
         }
         for (const Output& output : all.outputs) {

@@ -157,7 +157,8 @@ void Dispatcher::start(MonoMs now, std::vector<StartDelivery>& out) {
         held_.start(at);
         ++item.attempts;
         const bool has_evidence = now - recent_.last_delivery_at <= kEvidenceLastsMs;
-        item.attempt = {++counters_.sent, has_evidence ? item.attempt.trial : 0};
+        item.attempt.serial = ++counters_.sent;
+        item.attempt.trial = has_evidence ? item.attempt.trial : 0;
         breaker_.begin(n);
         if (out.empty() && policy_->in_order) {
             out.reserve(held_.count() - held_.in_flight() + 1);
@@ -188,11 +189,12 @@ void Dispatcher::ended(std::uint64_t n, const DeliveryOutcome& outcome, MonoMs n
     if (delivered) {
         suspects_.delivered(attempt);
         recent_.highest_delivered = std::max(recent_.highest_delivered, n);
-    } else if (by_evidence && !outcome.certain && !suspects_.blames(attempt)) {
+    } else if (outcome.certain ? policy_ && policy_->awaits_parking
+                               : by_evidence && !suspects_.blames(attempt)) {
         ++counters_.retried;
         if (active() && n <= high_) {  // as in retry()
             // Without one connection, whatever was under way may have passed it.
-            suspects_.add(n, policy_->in_order ? attempt.serial : counters_.sent);
+            suspects_.add(n, policy_->in_order ? attempt.serial : counters_.sent, attempt.probe);
         }
         held_.release(at);
         return;

@@ -119,7 +119,7 @@ void Dispatcher::take_recalled(std::vector<OwedDelivery> owed, SetMs set_now, Mo
                 break;
             }
             HeldDelivery& item = hold_in(held_, policy_, std::move(one), set_now, now);
-            item.attempt.trial = recall->trial;
+            item.attempt = {0, recall->trial, recall->probe};
             if (!policy_ || !policy_->too_old(static_cast<std::int64_t>(now) - item.born)) {
                 --recall->left;
             }

@@ -1,6 +1,7 @@
 #include "rules/runner/runner.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <optional>
 #include <utility>
@@ -46,6 +47,8 @@ struct Runner::Impl : std::enable_shared_from_this<Runner::Impl> {
         std::string place;    // and where that leads
         bool to_destination = false;
         SinkSettings settings;
+        std::array<SinkPolicy, 2> policies;  // while the set cannot park, and when it can
+        bool can_park = true;
         bool marked = false;
         std::optional<MonoMs> wake_at;
         MonoMs next_overtaking_at = 0;
@@ -68,6 +71,7 @@ struct Runner::Impl : std::enable_shared_from_this<Runner::Impl> {
     void start(Sinks::value_type& entry, StartDelivery what);
     void tell(const std::string& name, const One& one, const DeliveryOutcome& outcome);
     void read(const std::string& name, const ReadOutbox& what);
+    void follow_level(One& one);
     void wake();
     void lead(bool leads);
     void arm();
@@ -206,11 +210,20 @@ void Runner::Impl::read(const std::string& name, const ReadOutbox& what) {
                                                               SetMs now, std::uint64_t front) {
                     if (const auto impl = self.lock()) {
                         const auto at = impl->sinks.find(name);
+                        impl->follow_level(at->second);
                         at->second.dispatcher.taken(id, std::move(owed), now, impl->loop.now_ms());
                         at->second.dispatcher.passed(front);
                         impl->mark(*at);
                     }
                 });
+}
+
+// What has waited for parking is tried again at once.
+void Runner::Impl::follow_level(One& one) {
+    const bool can_park = outbox.can_park();
+    if (std::exchange(one.can_park, can_park) != can_park && one.dispatcher.configured()) {
+        one.dispatcher.configure(one.policies[can_park ? 1 : 0], loop.now_ms(), true);
+    }
 }
 
 void Runner::Impl::wake() {
@@ -318,7 +331,9 @@ std::vector<SinkProblem> Runner::apply(std::span<const SinkConfig> sinks, const 
         }
         if (Impl::One* one = impl_->find_or_add(config.id)) {
             impl_->replace(*one, std::move(*sink));
-            one->dispatcher.configure(policy_of(config, impl_->options.parks), now,
+            one->policies = {policy_of(config, false), policy_of(config, impl_->options.parks)};
+            one->policies[0].awaits_parking = impl_->options.parks && config.dead_letter.empty();
+            one->dispatcher.configure(one->policies[one->can_park ? 1 : 0], now,
                                       one->url != config.url || one->settings != config.settings);
             one->to_destination = kind_of(config.type) != nullptr;
             one->settings = config.settings;

@@ -4,13 +4,23 @@
 
 namespace causeway::rules {
 
-void Suspects::add(std::uint64_t n, std::uint64_t serial) {
+void Suspects::add(std::uint64_t n, std::uint64_t serial, std::uint64_t probe) {
+    const bool recalled = recall_ && recall_->after < n && n <= recall_->until;
+    if (probe != 0 && probe <= contrasts_ && n <= evidence_upto_) {
+        if (!recalled || recall_->trial == 0) {
+            wait_from(n);
+            all_.upto = std::max(all_.upto, n);
+            contrasted_upto_ = std::max(contrasted_upto_, n);
+        }
+        return;
+    }
     wait_from(n);
+    evidence_upto_ = std::min(evidence_upto_, n - 1);
     all_ = {std::max(all_.upto, n), std::max(all_.serial, serial)};
     contrasted_upto_ = std::min(contrasted_upto_, n - 1);
     older_.upto = std::min(older_.upto, n - 1);
     older_ = older_.upto == 0 ? all_ : older_;
-    if (recall_ && recall_->after < n && n <= recall_->until) {
+    if (recalled) {
         void_upto_ = trials_;  // It would be tried with those against which there is evidence.
     }
 }
@@ -22,6 +32,8 @@ void Suspects::delivered(const Attempt& attempt) {
     if (attempt.serial > older_.serial) {
         const std::uint64_t upto = attempt.serial > all_.serial ? all_.upto : older_.upto;
         contrasted_upto_ = std::max(contrasted_upto_, upto);
+        evidence_upto_ = std::max(evidence_upto_, upto);
+        ++contrasts_;
         older_ = all_;
     }
 }
@@ -35,7 +47,10 @@ void Suspects::plan(MonoMs now) {
     } else if (probe_at_ && now >= *probe_at_) {
         // The oldest keep the order best, but they may all be bad.
         const bool moves_on = ++rounds_ % 4 == 0;
-        begin({.after = moves_on ? probed_upto_ : 0, .until = all_.upto, .left = kProbes});
+        begin({.after = moves_on ? probed_upto_ : 0,
+               .until = all_.upto,
+               .left = kProbes,
+               .probe = contrasts_ + 1});
     }
 }
 
@@ -71,7 +86,8 @@ void Suspects::end_recall() {
 }
 
 void Suspects::forget() {
-    all_.upto = older_.upto = first_ = contrasted_upto_ = probed_upto_ = rounds_ = 0;
+    all_.upto = older_.upto = first_ = contrasted_upto_ = evidence_upto_ = probed_upto_ = rounds_ =
+        0;
     void_upto_ = trials_;
     recall_.reset();
     probe_at_.reset();

@@ -20,6 +20,7 @@ namespace causeway::rules {
 struct Attempt {
     std::uint64_t serial = 0;  // ascends with the attempts that begin
     std::uint64_t trial = 0;   // 0: none
+    std::uint64_t probe = 0;   // Recall::probe
 };
 
 class Suspects {
@@ -32,14 +33,16 @@ public:
         std::uint64_t until = 0;
         std::size_t left = SIZE_MAX;
         std::uint64_t trial = 0;
+        std::uint64_t probe = 0;  // of probes: the number of the next contrast
         bool asked = false;  // the read that is under way is for this one
     };
 
     // The refusal of this attempt shows that its delivery is at fault.
     [[nodiscard]] bool blames(const Attempt& attempt) const { return attempt.trial > void_upto_; }
     // Effect: delivery `n` is passed over. The attempts up to `serial` may have reached the
-    // receiver before the one that it has refused.
-    void add(std::uint64_t n, std::uint64_t serial);
+    // receiver before the one that it has refused. A probe keeps the evidence that came while it
+    // was under way.
+    void add(std::uint64_t n, std::uint64_t serial, std::uint64_t probe = 0);
     void delivered(const Attempt& attempt);
 
     // Effect: begins the recall that is due, if none is under way.
@@ -79,6 +82,8 @@ private:
     Group older_;  // It does not grow, so that quick refusals cannot outrun slow deliveries.
     std::uint64_t first_ = 0;            // of those that no recall is coming for; 0: there is none
     std::uint64_t contrasted_upto_ = 0;  // a delivery has gone in behind the refusals of these
+    std::uint64_t contrasts_ = 0;        // how often that was so
+    std::uint64_t evidence_upto_ = 0;    // as contrasted_upto_, but it outlasts their trial
     std::uint64_t probed_upto_ = 0;
     std::uint64_t trials_ = 0;
     std::uint64_t void_upto_ = 0;  // of the trials

@@ -382,7 +382,7 @@ class File(Receiver):
 
     def arrived(self):
         lines = self.path.read_text().split("\n")[:-1] if self.path.is_file() else []
-        return [json.loads(line)["body"]["n"] for line in lines]
+        return [json.loads(line)["n"] for line in lines]
 
 
 RECEIVERS = {"http": Http, "push": Push, "postgres": OfPostgres, "mysql": OfMysql, "mqtt": Bridge, "kafka": Kafka,

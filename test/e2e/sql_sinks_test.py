@@ -19,8 +19,8 @@ from ports import reserved_port
 from rig.mariadb import Mariadb
 from rig.postgres import Postgres
 from runner import run_tests, skip
-from sink_rig import (assert_arrived, await_sink, dead_letters, manual_example, publish_through_kills, redrive,
-                      sink_test)
+from sink_rig import (assert_arrived, await_sink, dead_letters, held, manual_example, publish_through_kills,
+                      redrive, sink_test)
 from slow_line import SlowLine
 from splits_test import grow
 
@@ -110,9 +110,8 @@ def test_a_mended_rule_frees_the_rows_behind_a_mistyped_field():
         count_up(hub, range(3))
         waits(hub, "typo", "add the column")
         use([{key: value for key, value in mended[0].items() if key != "dead_letter"}, mended[1]])
-        waits(hub, "typo", "earlier rules made these rows")
+        wait_until("their parking", lambda: held(hub, "parked.sink.typo") == 3)
         good = count_up(hub, range(2), ["d1"])
-        use(mended)
         assert drained(hub, "typo")["dead_lettered"] == 3
     assert_arrived(good, arrivals("typo"), once=True)
 
@@ -294,6 +293,28 @@ def test_an_upsert_keeps_the_newest_row_of_each_key():
         count_up(hub, range(500), ["a", "A"])
         drained(hub, "latest")
     assert sorted(sql("SELECT device, n FROM latest")) == [["A", "499"], ["a", "499"]]
+
+
+def test_an_upsert_by_the_clock_or_by_a_number_takes_no_row_for_newer_than_it_is():
+    kind = "timestamptz" if POSTGRES else "datetime(3)"
+    for table, column in ("clocked", kind), ("counted", "bigint"):
+        sql(f"CREATE TABLE {table} (device varchar(9) PRIMARY KEY, n integer, time {column})")
+        sql(f"GRANT UPDATE ON {table} TO causeway")
+    clocked = into("clocked", "payload.device, payload.n + 0 AS n", mode="upsert", key=["device"])
+    counted = into("counted", "payload.device, payload.n, payload.at AS time", mode="upsert", key=["device"])
+    parking = f"parked.rule.{clocked[1]['id']}"
+    with hub_for(clocked + counted) as hub:
+        for reading in {"n": "1", "at": 1790000001}, {"n": 2}, {"n": 3, "at": 1790000003}:
+            publish(hub, [("plant/7/up", {"device": "a"} | reading)])
+            drained(hub, "clocked")
+        assert (drained(hub, "counted")["dead_lettered"], held(hub, parking)) == (1, 1)
+        version = hub.read("/v1/rules")["active"]
+        clocked[1]["sql"] = clocked[1]["sql"].replace("payload.n + 0", "int(payload.n)")
+        (hub.rules / "rules.json").write_text(json.dumps(clocked + counted))
+        wait_until("the mended rule", lambda: hub.read("/v1/rules")["active"] != version)
+        redrive(hub, parking)
+        await_sink(hub, "clocked", lambda said: said["delivered"] == 3)
+    assert sql("SELECT n FROM clocked") == sql("SELECT n FROM counted") == [["3"]]
 
 
 def test_plain_inserts_and_times_in_seconds():

@@ -641,6 +641,7 @@ std::vector<Sample> samples() {
     add_campus_samples(all);
     add_cover_samples(all);
     add_backpressure_samples(all);
+    add_parking_samples(all);
     add_shadow_samples(all);
     return all;
 }

@@ -69,6 +69,8 @@ void add_user_samples(std::vector<Sample>& all);
 void add_campus_samples(std::vector<Sample>& all);
 // And in backpressure_samples.cc.
 void add_backpressure_samples(std::vector<Sample>& all);
+// And in parking_samples.cc.
+void add_parking_samples(std::vector<Sample>& all);
 // And in cover_samples.cc.
 void add_cover_samples(std::vector<Sample>& all);
 // And in shadow_samples.cc.

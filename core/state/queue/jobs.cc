@@ -159,7 +159,9 @@ Jobs::Handled Jobs::handle(const Place& place, const mq::JobOrder& order) {
 
 bool Jobs::give_to_rule(const mq::Message& message) {
     Queue& self = outboxes_.open(QueueKind::kSelf, "self");
-    if (self.messages >= kOriginalsMax || self.bytes >= kOriginalBytesMax ||
+    const auto of_redrive = [](const FullTarget& one) { return one.rule.empty(); };
+    if (std::ranges::any_of(context_.shortages.own.targets, of_redrive) ||
+        self.messages >= kOriginalsMax || self.bytes >= kOriginalBytesMax ||
         context_.meta.limits.disk_low) {
         return false;
     }

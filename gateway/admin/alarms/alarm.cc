@@ -68,7 +68,7 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "Start or add consumers, or raise the queue's limits. `causeway queue describe NAME` shows "
      "them."},
     {"dead_letters", "These messages were given up, and nobody has handled them.",
-     "`causeway queue browse NAME` shows why. Mend that, and send them back with "
+     "`causeway queue peek NAME` shows why. Mend that, and send them back with "
      "`causeway queue redrive NAME --all`."},
     {"sink_failing",
      "Deliveries wait or are given up. A full outbox refuses the publishes that rules route to it.",
@@ -121,7 +121,7 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "These messages are acknowledged, and the rule's outputs for them are missing.",
      "`causeway rules status` shows the failures. Mend the rule, or what the devices send."},
     {"parked", "A sink has given these messages up, or a rule has failed on them. They are kept.",
-     "`causeway queue browse NAME` shows why. Mend that, and run `causeway queue redrive NAME "
+     "`causeway queue peek NAME` shows why. Mend that, and run `causeway queue redrive NAME "
      "--all`. `causeway queue purge NAME` deletes them."},
     {"parking_full",
      "When this share is full, the largest parking queue loses its oldest messages.",

@@ -36,6 +36,7 @@ struct Pusher::Errand {
     std::string queue;
     bool checks = false;
     bool ordered = false;
+    bool scheduled = false;  // The queue has a retry_s or a max_receive_count.
     MonoMs check_after_ms = 0;
     bool ended = false;
     queues::Endpoint endpoint;
@@ -176,6 +177,7 @@ void Pusher::define(const mq::QueueView& part, bool checks,
     errand->queue = part.name;
     errand->checks = checks;
     errand->ordered = part.settings.ordered;
+    errand->scheduled = !part.settings.retry_s.empty() || part.settings.receive_count_max != 0;
     errand->check_after_ms = MonoMs{std::max(part.settings.check_after_s, 1U)} * 1000;
     calls_.cancel(std::exchange(errand->pause, {}));
     calls_.cancel(std::exchange(errand->next_check, {}));
@@ -296,6 +298,11 @@ void Pusher::on_reply(const FlightPtr& flight, const curl::Reply& reply) {
         mq::Receipt receipt = flight->receipt;
         receipt.action =
             failure.empty() ? mq::Receipt::Action::kAcknowledgeLate : mq::Receipt::Action::kRetry;
+        // A quota or a refused login says nothing of the message, so only the endpoint backs off.
+        if ((reply.status == 401 || reply.status == 429) && !flight->errand->scheduled) {
+            receipt.action = mq::Receipt::Action::kRelease;
+            receipt.seconds = 1;
+        }
         receipt.note = failure;
         record(flight, mq::Settle{{receipt}, {}});
         judge(flight->errand, failure, is_outage(reply));

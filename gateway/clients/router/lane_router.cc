@@ -457,8 +457,12 @@ std::uint64_t LaneRouter::run(InUse& rules, const rules::MessageView& message,
             count(rules, message, recall, context);
         }
     }
+    // A redrive keeps the first run's time, so that its row does not pass for the newest.
+    const SetMs made_at = again == nullptr    ? context.now_ms
+                          : recall != nullptr ? recall->at
+                                              : message.timestamp_ms;
     for (const rules::Output& output : evaluation_.outputs) {
-        append(output, context.now_ms, outputs);
+        append(output, made_at, outputs);
     }
     for (const rules::Remembered& one : evaluation_.remembered) {
         RouteOutput route;
@@ -544,7 +548,9 @@ void LaneRouter::append(const rules::Output& output, SetMs now, std::string& out
         default:
             route.kind = RouteKind::kSink;
             route.tags = output.original;
-            route.delay_s = evaluator_.limits().parks ? output.gives_way_after_s : 0;
+            route.delay_s = evaluator_.limits().parks && level_ >= kLevelOfParking
+                                ? output.gives_way_after_s
+                                : 0;
             append_request(output, now);
             break;
     }

@@ -121,6 +121,8 @@ std::string read_limits(const Json& json, Config& out) {
     section.number("parked_bytes_max", state.parked_bytes_max, 0, 1024 * kTiB);
     rules::EvalLimits& budget = out.rules.limits;
     section.flag("park_failures", budget.parks);
+    // A limit of one byte would say that nothing is parked.
+    state.parked_bytes_max += state.parked_bytes_max == kNoParking ? 1 : 0;
     state.parked_bytes_max = budget.parks ? state.parked_bytes_max : kNoParking;
     section.number("rule_steps_max", budget.steps_per_rule, 1'000, 10'000'000);
     section.number("rule_memory_bytes_max", budget.scratch_bytes, 64 << 10, 256 * kMiB);

@@ -59,6 +59,7 @@ SqlRows::SqlRows(const SqlTable& table, SqlDialect dialect, const TableUse& use)
         // So what a row replaces does not depend on the others of its batch.
         for (const std::string& field : use.fields) {
             column_for(field);
+            rules_send_time_ = rules_send_time_ || table.find(field) == columns_[key_size_];
         }
     }
 }
@@ -190,7 +191,7 @@ std::optional<SqlFault> SqlRows::complete_key(const Record& record) {
     for (std::size_t i = 0; i < key_size_ + (upsert ? 1 : 0) && !fault; ++i) {
         const SqlColumn& column = *columns_[i];
         if (row_[i].state == SqlCell::State::kMissing &&
-            (column.kind == ColumnKind::kTime || i == key_size_)) {
+            (column.kind == ColumnKind::kTime || (i == key_size_ && !rules_send_time_))) {
             const std::uint64_t below =
                 column.limit.value_or(3) < 3 ? record.made_at_ms % 1'000 : 0;
             const std::string ms = std::to_string(record.made_at_ms - below);

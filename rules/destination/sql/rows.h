@@ -73,6 +73,7 @@ private:
     TimeUnit time_unit_;
     std::size_t key_size_ = 0;
     std::optional<std::size_t> id_at_;
+    bool rules_send_time_ = false;  // Then a number in the upsert's time column may have any unit.
     std::vector<std::pair<std::string, std::size_t>> fields_;  // with their columns
     std::size_t last_field_ = 0;
     std::vector<SqlCell> row_;  // that is being made

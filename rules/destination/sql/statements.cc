@@ -98,7 +98,10 @@ std::optional<std::int64_t> limit_of(SqlDialect dialect, const SqlColumn& column
 }
 
 SqlFault refusal_of_row(const std::string& message) {
-    return {"row: " + message, "mend the rule or the table, and redrive any dead letters", true};
+    return {
+        "row: " + message,
+        "mend the table or the rule; rows that wait or are parked keep the fields that they have",
+        true};
 }
 
 // Any code may come of one row's values, by way of a function, an index or a generated column.

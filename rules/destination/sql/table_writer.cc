@@ -220,6 +220,7 @@ private:
                 retry_from(outcomes.size(), *fault);
             } else if (options_.keeps_refused) {
                 outcomes.push_back(refused(fault->reason, "no rule sends this field any more"));
+                outcomes.back().certain = true;
             } else {
                 retry_from(outcomes.size(),
                            {fault->reason,

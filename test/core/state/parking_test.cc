@@ -107,6 +107,21 @@ TEST_P(Parked, ARedriveGivesEachRuleTheMessageThatItFailedOn) {
     EXPECT_EQ(held("parked.rule.next"), 3U);
 }
 
+TEST_P(Parked, ARedriveWaitsWhileATargetOfItsRuleIsFull) {
+    limit(1U << 20U, 1);
+    route({failure("a"), failure("b")});
+    redrive("parked.rule.a");
+    std::string outputs;
+    append_route_output({.kind = RouteKind::kSink, .target = "db", .body = "row"}, outputs);
+    rig.run(0, SelfPublish{rig.out().self_items.at(0).n, outputs});
+    redrive("parked.rule.b");
+    rig.pass_s(10);
+    EXPECT_EQ(held("parked.rule.b"), 1U);
+    rig.run(0, OutboxDone{"db", 1, true, {}, {}});
+    rig.pass_s(10);
+    EXPECT_EQ(held("parked.rule.b"), 0U);
+}
+
 TEST_P(Parked, OnlyOldDeliveriesOfAFullOutboxGiveWay) {
     limit(1U << 20U, 32);
     for (int n = 0; n < 16; ++n) {

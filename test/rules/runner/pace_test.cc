@@ -47,6 +47,18 @@ TEST_F(PaceTest, OnlyARepeatedFailureHalvesAndAnOutageIsSoonForgotten) {
     EXPECT_FALSE(pace.catches_up());
 }
 
+TEST(Pace, AWrittenRateIsKept) {
+    Pace pace{1'000, kBytesMax, 90};
+    std::size_t written = 0;
+    for (MonoMs now = 1'000'000; now < 1'100'000; now = std::max(now + 5, pace.not_before())) {
+        const std::size_t items = pace.items(now);
+        WrittenBatch batch{now, now + 5, items, items * kItemBytes};
+        written += batch.delivered = items;
+        pace.note(batch);
+    }
+    EXPECT_NEAR(static_cast<double>(written), 8'950, 100);
+}
+
 TEST_F(PaceTest, ASizeThatPassesIsFoundAndKept) {
     int failures = 0;
     std::size_t delivered = 0;

@@ -44,6 +44,7 @@ public:
                              : " " + std::string(reason) + " -> " + std::string(dead_letter)));
         loop_.post([this, sink = std::string(sink), n] { owed[sink].erase(n); });
     }
+    [[nodiscard]] bool can_park() const override { return parks; }
     void on_role(absl::AnyInvocable<void(bool)>) override {}
     void on_ready(absl::AnyInvocable<void(std::string_view)> ready) override {
         ready_ = std::move(ready);
@@ -52,6 +53,7 @@ public:
     static constexpr SetMs kSetNow = 1'700'000'000'000;
     std::map<std::string, std::map<std::uint64_t, OwedDelivery>> owed;
     std::vector<std::string> ended;
+    bool parks = true;
 
 private:
     io::Loop& loop_;
@@ -168,6 +170,38 @@ TEST_F(RunnerTest, RefusedGoesToTheDeadLetterQueue) {
     std::sort(outbox.ended.begin(), outbox.ended.end());
     EXPECT_EQ(outbox.ended[0], "hook/1 http 404 -> lost");
     EXPECT_EQ(outbox.ended[1], "hook/2 request: not a request -> lost");
+}
+
+TEST_F(RunnerTest, WhatWouldBeParkedAtOnceWaitsForTheEndOfAnUpgrade) {
+    Runner runner(loop, outbox, held(), {.set = GroupId(3), .seed = 1, .parks = true});
+    std::vector sinks{config("hook", "http://127.0.0.1:1")};
+    sinks[0].dead_letter.clear();
+    runner.apply(sinks);
+    outbox.parks = false;
+    outbox.add("hook", 1);
+    const auto refuse_until = [this](const std::function<bool()>& done) {
+        return until([&] {
+            for (Sink::Completion& one : std::exchange(attempts.open, {})) {
+                one({.kind = OutcomeKind::kPermanent, .reason = "no unit", .certain = true});
+            }
+            return done();
+        });
+    };
+    ASSERT_TRUE(refuse_until([this] { return attempts.ids.size() >= 3; }));
+    EXPECT_TRUE(outbox.ended.empty());
+    outbox.parks = true;
+    EXPECT_TRUE(refuse_until([this] { return !outbox.ended.empty(); }));
+}
+
+TEST_F(RunnerTest, SinksTakeAtMostHalfOfTheThreads) {
+    Runner runner = make(held());
+    std::vector sinks{config("a", ""), config("b", ""), config("c", "")};
+    for (SinkConfig& sink : sinks) {
+        sink.type = ActionKind::kKafka;
+    }
+    const std::vector<SinkProblem> problems = runner.apply(sinks, {.threads_max = 8});
+    ASSERT_EQ(problems.size(), 1U);
+    EXPECT_EQ(problems[0].sink, "c");
 }
 
 TEST_F(RunnerTest, WhatASinkGivesUpIsInTheLog) {

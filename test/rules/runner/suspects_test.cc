@@ -200,6 +200,22 @@ TEST_P(Refusals, GoodOnesBehindMoreBadOnesThanAreProbedGoInWithoutNewTraffic) {
     EXPECT_EQ(given_up.size(), 200U);
 }
 
+TEST_P(Refusals, ProbesThatAreUnderWayWhenAGoodOneGoesInAreGivenUpToo) {
+    for (int turns = 0; turns < 12; ++turns) {
+        takes = [good = last + 101](std::uint64_t n) { return n == good; };
+        add(100);
+        for (int left = 1'000; left > 0 && dispatcher.suspects().rounds() == 0; --left) {
+            now = turn().value_or(now);
+        }
+        for (int i = 0; i < turns % 6; ++i) {
+            now = std::min(now + 10, turn().value_or(now));
+        }
+        add(1);
+        run_for(600'000);
+        ASSERT_EQ(owed.size(), 0U) << turns;
+    }
+}
+
 TEST(Suspects, QuickRefusalsDoNotOutrunSlowDeliveries) {
     Suspects suspects;
     for (std::uint64_t n = 1; n < 8 && suspects.recall() == nullptr; n += 2) {

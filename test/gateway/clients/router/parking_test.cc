@@ -93,6 +93,28 @@ TEST_F(RuleParking, OnlyTheMissingOutputsAreMadeAgain) {
     EXPECT_THAT(redrive(), ElementsAre("qa 3", "qb b"));
 }
 
+TEST_F(RuleParking, AMendThatMovesTheElementsLosesNone) {
+    use(rule("FOREACH payload AS e DO e * 1 AS n FROM 't'", queue("q", "${n}")));
+    EXPECT_THAT(publish(R"([1, "2", 3])"), ElementsAre("q 1", "q 3", "parked r"));
+    use(rule("FOREACH payload[2..3] AS e DO int(e) AS n FROM 't'", queue("q", "${n}")));
+    EXPECT_THAT(redrive(), ElementsAre("q 2", "q 3"));
+}
+
+TEST_F(RuleParking, BridgesThatTakeAllRoomLeaveSomeToPark) {
+    std::string objects;
+    for (const std::string id : {"a", "b", "c", "d"}) {
+        objects += R"({"type": "mqtt", "host": "h", "out": [{"filter": "t"}], "sink": ")" + id +
+                   R"(", "client_id": ")" + id + R"("},)";
+    }
+    use(objects + rule("SELECT payload * 2 AS n FROM 't'", queue("q", "${n}")));
+    for (const std::size_t bytes : {1'000'000, 1'048'576, 2'000'000}) {
+        original.clear();
+        const std::vector<std::string> made = publish(std::string(bytes, 'x'));
+        EXPECT_EQ(made.size(), 5U) << bytes;
+        EXPECT_FALSE(original.empty()) << bytes;
+    }
+}
+
 TEST_F(RuleParking, ARuleBehindARepublishGetsThatMessage) {
     const std::string first = rule("SELECT payload FROM 't'",
                                    R"({"republish": {"topic": "u", "body": "\"7\""}})", "first");

@@ -113,6 +113,19 @@ TEST(LineProtocol, LinesAndNamesAreBounded) {
     EXPECT_THAT(written("{\"" + name + R"(":{"ab":1}})"), HasSubstr("1,024"));
 }
 
+TEST(LineProtocol, ATimeInAnotherUnitNeedsItsName) {
+    const auto at = [](std::string_view time, TimeUnit unit) {
+        const auto line =
+            point_line(point_record(R"({"v":1})", {{":time", time}}), {.time_unit = unit});
+        return line ? line->text.substr(line->text.rfind(' ') + 1) : line.error().message;
+    };
+    EXPECT_THAT(at("1700000000", TimeUnit::kNone), HasSubstr("time_unit"));
+    EXPECT_THAT(at("1700000000000000", TimeUnit::kNone), HasSubstr("time_unit"));
+    EXPECT_EQ(at("1700000000.25", TimeUnit::kSeconds), "1700000000250000018\n");
+    EXPECT_EQ(at("1700000000000001", TimeUnit::kMicroseconds), "1700000000000001000\n");
+    EXPECT_EQ(at("1700000000000000007", TimeUnit::kAuto), "1700000000000000007\n");
+}
+
 TEST(LineProtocol, TheIdFillsTheTimeUnlessThatHasAFraction) {
     const auto at = [](std::string_view time) {
         return time_of(point_record(R"({"v":1,"time":7})", {{":time", time}}));
