@@ -9,8 +9,7 @@ import sys
 from hub import Hub, wait_until
 from local_cluster import STEADY_LEADERS, LocalCluster
 from runner import chosen_tests, run_tests
-from sink_receivers import Front
-from sink_rig import alarms, await_sink, held, losses, publish_all, redrive
+from sink_rig import Front, alarms, await_sink, held, losses, publish_all, redrive
 from splits_test import grow
 
 PROGRAM = sys.argv[1]

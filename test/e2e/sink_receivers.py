@@ -6,15 +6,12 @@ A receiver is reached through its `line`. After `renew()` it has a new, empty pl
 import contextlib
 import gzip
 import http.client
-import http.server
 import json
 import pathlib
 import signal
 import subprocess
-import sys
 import tempfile
 import threading
-import time
 
 from client import Client
 from hub import wait_until
@@ -27,6 +24,7 @@ from rig.mosquitto import Mosquitto
 from rig.postgres import Postgres
 from rig.process import output_of
 from rig.stores import InfluxDb, SeaweedFs
+from sink_rig import Front
 from slow_line import SlowLine
 
 FAST = 1e12
@@ -59,42 +57,6 @@ class Receiver(contextlib.ExitStack):
 
     def bad(self):
         return {"v": "broken", "to": self.place}
-
-
-class Front(http.server.ThreadingHTTPServer):
-    """Gives each request to `serve`, but answers 429 in every other second while it is `limited`."""
-    request_queue_size = 128
-
-    def __init__(self, serve):
-        self.limited, self.turned_away = False, 0
-        front = self
-
-        class Handler(http.server.BaseHTTPRequestHandler):
-            protocol_version = "HTTP/1.1"
-            disable_nagle_algorithm = True
-
-            def answer(self):
-                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-                status, headers, content = 429, {"Retry-After": "1"}, b""
-                if front.limited and (front.turned_away == 0 or int(time.monotonic()) % 2):
-                    front.turned_away += 1
-                else:
-                    status, headers, content = serve(self, body)
-                self.send_response(status)
-                for name, value in (headers | {"Content-Length": str(len(content))}).items():
-                    self.send_header(name, value)
-                self.end_headers()
-                self.wfile.write(content)
-            do_POST = do_PUT = answer
-
-            def log_message(self, *_):
-                pass
-        super().__init__(("127.0.0.1", 0), Handler)
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-
-    def handle_error(self, request, client_address):
-        if not isinstance(sys.exception(), ConnectionError):  # A hub that stops cuts its requests.
-            super().handle_error(request, client_address)
 
 
 class Http(Receiver):

@@ -1,13 +1,16 @@
 """What the tests of PostgreSQL, MySQL, Kafka, the bridge, InfluxDB and S3 share."""
 import collections
 import contextlib
+import http.server
 import json
 import os
 import pathlib
 import re
 import struct
 import subprocess
+import sys
 import tempfile
+import threading
 import time
 import unittest.mock
 
@@ -191,3 +194,39 @@ def redrive(hub, queue):
     status, said = hub.post(f"/v1/queues/{queue}/redrive", {})
     assert status in (200, 202), said
     wait_until("the redrive", lambda: hub.read(f"/v1/queues/{queue}/jobs/{said['id']}")["state"] == "done", 120)
+
+
+class Front(http.server.ThreadingHTTPServer):
+    """Gives each request to `serve`, but answers 429 in every other second while it is `limited`."""
+    request_queue_size = 128
+
+    def __init__(self, serve):
+        self.limited, self.turned_away = False, 0
+        front = self
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            protocol_version = "HTTP/1.1"
+            disable_nagle_algorithm = True
+
+            def answer(self):
+                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                status, headers, content = 429, {"Retry-After": "1"}, b""
+                if front.limited and (front.turned_away == 0 or int(time.monotonic()) % 2):
+                    front.turned_away += 1
+                else:
+                    status, headers, content = serve(self, body)
+                self.send_response(status)
+                for name, value in (headers | {"Content-Length": str(len(content))}).items():
+                    self.send_header(name, value)
+                self.end_headers()
+                self.wfile.write(content)
+            do_POST = do_PUT = answer
+
+            def log_message(self, *_):
+                pass
+        super().__init__(("127.0.0.1", 0), Handler)
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def handle_error(self, request, client_address):
+        if not isinstance(sys.exception(), ConnectionError):  # A hub that stops cuts its requests.
+            super().handle_error(request, client_address)

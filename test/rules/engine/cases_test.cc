@@ -87,7 +87,9 @@ std::string result_of(const std::string& sql, const std::string& payload) {
     std::vector<Value> values;
     if (machine.where()) {
         machine.outputs(100, values, [&](const Value& /*array*/, std::size_t index) {
-            out += "element " + std::to_string(index + 1) + " fails: " + machine.error();
+            if (machine.failed()) {
+                out += "element " + std::to_string(index + 1) + " fails: " + machine.error();
+            }
         });
     }
     if (machine.failed()) {

@@ -122,6 +122,7 @@ SinkConfig sink_named(const std::string& id, BatchConfig batch) {
     sink.id = id;
     sink.type = ActionKind::kPostgres;
     sink.batch = batch;
+    sink.settings.values["max_per_s"] = "0";
     sink.timeout_ms = 600'000;
     sink.retry.initial_ms = sink.retry.max_ms = 1;
     return sink;

@@ -83,7 +83,7 @@ TEST_F(RuleParking, OnlyTheMissingOutputsAreMadeAgain) {
     use(rule(sql, queue("qa", "${a}") + "," + queue("qb", "${b}")));
     EXPECT_THAT(publish(R"([{"a": 1, "b": 1}, {"a": 2}, {"a": "3", "b": 3}])"),
                 ElementsAre("qa 1", "qb 1", "qa 2", "parked r"));
-    use(rule("FOREACH payload.x * payload AS e DO e FROM 't' WHERE payload * 2",
+    use(rule("FOREACH payload.x * payload AS e DO e AS a FROM 't' WHERE payload * 2",
              queue("qa", "${a}")));
     EXPECT_THAT(redrive(), ElementsAre("parked r"));
     use(rule(sql, queue("qb", "b") + "," + queue("qa", "${a}")));
