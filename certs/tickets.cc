@@ -5,6 +5,7 @@
 #include <openssl/kdf.h>
 #include <openssl/params.h>
 #include <openssl/rand.h>
+#include <openssl/sha.h>
 #include <openssl/ssl.h>
 
 #include <algorithm>
@@ -99,7 +100,7 @@ bool may_resume(SSL_SESSION* session, ContextExtra& extra) {
     std::size_t size = 0;
     std::int64_t at_s = 0;
     if (SSL_SESSION_get0_ticket_appdata(session, &data, &size) != 1 || size != sizeof(at_s)) {
-        return false;
+        return size == SHA256_DIGEST_LENGTH;
     }
     std::memcpy(&at_s, data, sizeof(at_s));
     const std::int64_t now = now_s(extra);

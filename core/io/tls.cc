@@ -322,6 +322,20 @@ std::string_view TlsSession::wanted_psk() const {
 
 TlsStatus TlsSession::give_psk(std::string_view key, Sink sink, std::string& out) {
     CW_CHECK(psk_ != nullptr && psk_->waiting);
+    if (const std::string flight = std::exchange(psk_->flight, {}); !flight.empty()) {
+        const std::string hello = std::exchange(psk_->held, {});
+        if (was_made_with(ssl_, key)) {
+            out += flight;
+        } else if (const auto fresh = server(SSL_get_SSL_CTX(ssl_))) {
+            std::swap(ssl_, (*fresh)->ssl_);
+            SSL_set_app_data(ssl_, this);
+            resume_nothing(ssl_);
+            psk_.reset();
+            return feed(hello, sink, out);
+        } else {
+            fail_with(SSL_ERROR_SSL);
+        }
+    }
     psk_->key = key.substr(0, kPskKeyBytesMax);
     if (key.empty()) {
         psk_->key.assign(kUnknownKeyBytes, '\0');
@@ -348,8 +362,12 @@ bool TlsSession::handshake(std::string& out) {
     const std::size_t sent_before = out.size();
     const bool is_dtls = SSL_is_dtls(ssl_) != 0;
     const bool has_finished = is_dtls && has_dtls_finished(call.in);
+    const std::string_view in = call.in;
     const int result =
         is_dtls && SSL_in_before(ssl_) != 0 ? begin_dtls(ssl_) : SSL_do_handshake(ssl_);
+    if (is_dtls && hold_resumption(ssl_, in, out, sent_before)) {
+        return false;
+    }
     if (hand_over_ != nullptr) {
         hand_over_->note_sent(std::string_view(out).substr(sent_before));
     }
@@ -426,6 +444,7 @@ void TlsSession::end_psk() {
         psk_.reset();
         return;
     }
+    remember_session(ssl_);
     psk_->key = {};
     psk_->held = {};
 }

@@ -2,10 +2,10 @@
 
 #include <openssl/crypto.h>
 #include <openssl/rand.h>
+#include <openssl/sha.h>
 #include <openssl/ssl.h>
 
 #include <algorithm>
-#include <cstring>
 
 #include "core/io/tls.h"
 
@@ -14,6 +14,7 @@ namespace {
 
 constexpr char kMark[] = "psk";  // In sessions and tickets that come of a pre-shared key.
 constexpr unsigned char kAes128GcmSha256[] = {0x13, 0x01};
+constexpr long kRememberedSessionsMax = 65'536;
 constexpr std::size_t kKeyExchangeBytesMax = 1024;
 
 std::size_t u16(std::string_view bytes) {
@@ -127,23 +128,35 @@ int find_session(SSL* ssl, const unsigned char* identity, std::size_t size, SSL_
     return 1;
 }
 
+std::string digest_of(std::string_view key) {
+    std::string digest(SHA256_DIGEST_LENGTH, '\0');
+    SHA256(reinterpret_cast<const unsigned char*>(key.data()), key.size(),
+           reinterpret_cast<unsigned char*>(digest.data()));
+    return digest;
+}
+
 // TLS 1.2; OpenSSL asks under 1.3, too, when find_session() has found nothing.
 unsigned find_key(SSL* ssl, const char* identity, unsigned char* key, unsigned key_bytes_max) {
     const PskHandshake* psk = psk_handshake_of(ssl);
     if (SSL_version(ssl) == TLS1_3_VERSION || identity == nullptr || !key_is_for(psk, identity) ||
-        psk->key.size() > key_bytes_max ||
-        SSL_SESSION_set1_ticket_appdata(SSL_get0_session(ssl), kMark, sizeof(kMark)) != 1) {
+        psk->key.size() > key_bytes_max) {
+        return 0;
+    }
+    const std::string mark =
+        SSL_is_dtls(ssl) != 0 ? digest_of(psk->key) : std::string(kMark, sizeof(kMark));
+    if (SSL_SESSION_set1_ticket_appdata(SSL_get0_session(ssl), mark.data(), mark.size()) != 1) {
         return 0;
     }
     std::copy(psk->key.begin(), psk->key.end(), key);
     return static_cast<unsigned>(psk->key.size());
 }
 
-bool is_marked(SSL_SESSION* session) {
+bool bears(const SSL* ssl, std::string_view mark) {
+    SSL_SESSION* session = SSL_get0_session(ssl);
     void* data = nullptr;
     std::size_t size = 0;
     return session != nullptr && SSL_SESSION_get0_ticket_appdata(session, &data, &size) == 1 &&
-           size == sizeof(kMark) && std::memcmp(data, kMark, size) == 0;
+           size == mark.size() && CRYPTO_memcmp(data, mark.data(), size) == 0;
 }
 
 }  // namespace
@@ -158,6 +171,41 @@ void accept_psk(ssl_ctx_st* context) {
     SSL_CTX_set_client_hello_cb(context, on_client_hello, nullptr);
     SSL_CTX_set_psk_find_session_callback(context, find_session);
     SSL_CTX_set_psk_server_callback(context, find_key);
+    if (SSL_CTX_get_min_proto_version(context) == DTLS1_2_VERSION) {
+        SSL_CTX_set_session_cache_mode(context,
+                                       SSL_SESS_CACHE_SERVER | SSL_SESS_CACHE_NO_INTERNAL_STORE);
+        SSL_CTX_sess_set_cache_size(context, kRememberedSessionsMax);
+    }
+}
+
+bool hold_resumption(ssl_st* ssl, std::string_view hello, std::string& out, std::size_t sent) {
+    if (psk_handshake_of(ssl) != nullptr || SSL_session_reused(ssl) == 0 ||
+        !is_psk(SSL_get_current_cipher(ssl))) {
+        return false;
+    }
+    PskHandshake& psk = begin_psk_handshake(ssl);
+    const char* identity = SSL_get_psk_identity(ssl);
+    psk.identity = identity != nullptr && is_psk_identity(identity) ? identity : "-";
+    psk.waiting = true;
+    psk.held = hello;
+    psk.flight = out.substr(sent);
+    out.resize(sent);
+    return true;
+}
+
+bool was_made_with(const ssl_st* ssl, std::string_view key) { return bears(ssl, digest_of(key)); }
+
+void resume_nothing(ssl_st* ssl) {
+    constexpr unsigned char kOfNoSession[] = "none";
+    SSL_set_session_id_context(ssl, kOfNoSession, sizeof(kOfNoSession));
+}
+
+void remember_session(ssl_st* ssl) {
+    unsigned id_bytes = 0;
+    SSL_SESSION_get_id(SSL_get0_session(ssl), &id_bytes);
+    if (SSL_is_dtls(ssl) != 0 && SSL_session_reused(ssl) == 0 && id_bytes != 0) {
+        SSL_CTX_add_session(SSL_get_SSL_CTX(ssl), SSL_get0_session(ssl));
+    }
 }
 
 bool expects_psk_identity(const ssl_st* ssl) {
@@ -166,8 +214,9 @@ bool expects_psk_identity(const ssl_st* ssl) {
 
 bool used_psk(const ssl_st* ssl) {
     return SSL_version(ssl) != TLS1_3_VERSION
-               ? is_psk(SSL_get_current_cipher(ssl)) && SSL_session_reused(ssl) == 0
-               : is_marked(SSL_get0_session(ssl));
+               ? is_psk(SSL_get_current_cipher(ssl)) &&
+                     (SSL_session_reused(ssl) == 0 || SSL_is_dtls(ssl) != 0)
+               : bears(ssl, {kMark, sizeof(kMark)});
 }
 
 // A record: type, version, length; handshake messages may be cut over several. A ClientKeyExchange:

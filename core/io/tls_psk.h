@@ -23,9 +23,10 @@ inline constexpr std::size_t kPskKeyBytesMax = 256;
 [[nodiscard]] bool is_psk_identity(std::string_view identity);
 
 // Effect: sessions of this server context take pre-shared keys, which TlsSession asks for. Its
-// cipher list must hold some for TLS 1.2. No session of a pre-shared key may be resumed, as its key
-// would not be asked for again: they are marked, and a context of certs resumes none with a mark.
-// Before the context is used.
+// cipher list must hold some for TLS 1.2. Under TLS no session of a pre-shared key may be resumed,
+// as its key would not be asked for again: they are marked, and a context of certs resumes none
+// with a mark. Under DTLS a session bears the SHA-256 of its key, and goes on only if that is still
+// the key. Before the context is used.
 void accept_psk(ssl_ctx_st* context);
 
 // What a handshake with a pre-shared key needs; gone when it is done.
@@ -33,6 +34,7 @@ struct PskHandshake {
     std::string identity;
     std::string key;
     std::string held;      // Bytes of the peer that wait for the key.
+    std::string flight;    // Ours, which resumes a session once its key is confirmed.
     bool waiting = false;  // give_psk() is due.
     bool decided = false;  // The key is here, or none is needed.
 };
@@ -44,6 +46,15 @@ PskHandshake& begin_psk_handshake(ssl_st* ssl);
 
 // The peer's ClientKeyExchange is the next thing to come, and its cipher needs a pre-shared key.
 bool expects_psk_identity(const ssl_st* ssl);
+// Effect: if this call of OpenSSL has resumed a session of a key, what it has appended to `out`
+// behind `sent` is held back, and the handshake waits for the key. `hello` is what that call has
+// read.
+bool hold_resumption(ssl_st* ssl, std::string_view hello, std::string& out, std::size_t sent);
+[[nodiscard]] bool was_made_with(const ssl_st* ssl, std::string_view key);
+// Effect: this new handshake is a full one.
+void resume_nothing(ssl_st* ssl);
+// Effect: a DTLS client without tickets can resume the session of its key by the id.
+void remember_session(ssl_st* ssl);
 // The handshake that ended was one with the pre-shared key asked for.
 bool used_psk(const ssl_st* ssl);
 

@@ -19,18 +19,52 @@ constexpr std::size_t kCookieBytes = 8;
 constexpr std::size_t kKeptBytesMax = 32U << 10;
 constexpr std::size_t kKeptDatagramsMax = 32;
 constexpr MonoMs kFlightsMs = 500;
+constexpr MonoMs kProofMs = 5'000;
+constexpr std::size_t kAskedMax = 256;
 
 }  // namespace
 
 class UdpListener::Peer final : public Stream {
 public:
-    Peer(UdpListener& listener, const UdpWay& way, std::string_view hello_random)
-        : listener_(listener), way_(way), hello_random_(hello_random) {}
+    Peer(UdpListener& listener, const UdpWay& way, std::string_view hello_random,
+         std::uint64_t login = 0)
+        : listener_(listener),
+          way_(way),
+          hello_random_(hello_random),
+          login_(login),
+          heard_at_(listener.loop_.now_ms()) {}
 
     [[nodiscard]] std::string_view key() const { return way_.bytes(); }
     [[nodiscard]] std::string_view hello_random() const { return hello_random_; }
 
+    // A datagram with this login has come. False: it is of another client, who gets the address.
+    bool keeps_address(std::uint64_t login) {
+        const MonoMs now = listener_.loop_.now_ms();
+        if (login != 0 && login != login_) {
+            if (now >= heard_at_ + kHeldMs || login_ != 0) {
+                return now < heard_at_ + kHeldMs;
+            }
+            login_ = login;
+        }
+        heard_at_ = now;
+        return true;
+    }
+    [[nodiscard]] bool is_proven() const { return !limit_; }
+    void begin_limit() {
+        limit_ = Limit{listener_.unproven_.insert(listener_.unproven_.end(), this)};
+        ++listener_.unanswered_;
+    }
+    void end_limit() {
+        if (const auto limit = std::exchange(limit_, std::nullopt)) {
+            listener_.unproven_.erase(limit->place);
+            listener_.unanswered_ -= limit->is_answered ? 0 : 1;
+        }
+    }
+
     void take(std::string_view datagram) {
+        if (limit_) {
+            limit_->bytes += kAmplificationMax * datagram.size();
+        }
         if (reading_ && kept_.empty()) {
             deliver(datagram);
         } else if (kept_.size() < kKeptDatagramsMax && kept_bytes_ < kKeptBytesMax) {
@@ -61,7 +95,7 @@ public:
     // The same when another client has the address, who must get nothing of this one's.
     void yield() {
         is_mute_ = true;
-        end(StreamEnd::kFailed, "a new handshake has begun at its address");
+        end(StreamEnd::kFailed, "another client has taken its place");
     }
 
     void start(StreamOwner& owner, std::unique_ptr<TlsSession> tls) override {
@@ -73,8 +107,8 @@ public:
         tls_ = std::move(tls);
         if (!has_left_) {
             listener_.handshaking_.insert(this);
-            if (!listener_.flights_.active()) {
-                listener_.flights_.start(kFlightsMs, kFlightsMs);
+            if (!listener_.timer_.active()) {
+                listener_.timer_.start(kFlightsMs, kFlightsMs);
             }
             deliver(ciphertext);
         }
@@ -109,12 +143,19 @@ public:
     }
 
 private:
+    // Of an unproven address.
+    struct Limit {
+        std::list<Peer*>::iterator place;
+        std::size_t bytes = 0;  // that it may still be sent
+        bool is_answered = false;
+    };
+
     // Nothing else would tell the client that its keys are of no use any more.
     void close() override {
         owner_ = nullptr;
-        if (std::string alert; tls_ != nullptr && !has_left_) {
-            tls_->shutdown(alert);
-            send(alert);
+        if (std::string alert; tls_ != nullptr) {
+            tls_->shutdown(alert);  // Without this, OpenSSL would resume the session no more.
+            send(has_left_ ? std::string_view() : alert);
         }
         leave();
         listener_.closed_.emplace_back(this);
@@ -125,9 +166,18 @@ private:
         if (!std::exchange(has_left_, true)) {
             listener_.peers_.erase(key());
             listener_.handshaking_.erase(this);
+            is_mute_ = is_mute_ || limit_.has_value();
+            end_limit();
         }
     }
     void send(std::string_view datagram) {
+        if (limit_) {
+            listener_.unanswered_ -= std::exchange(limit_->is_answered, true) ? 0 : 1;
+            if (datagram.size() > limit_->bytes) {
+                return;  // The client repeats its request, which makes room.
+            }
+            limit_->bytes -= datagram.size();
+        }
         if (!datagram.empty() && !is_mute_) {
             listener_.socket_->send(way_, datagram);
         }
@@ -184,6 +234,9 @@ private:
     UdpListener& listener_;
     UdpWay way_;
     std::string hello_random_;
+    std::uint64_t login_;  // as DatagramClaim has it
+    MonoMs heard_at_;
+    std::optional<Limit> limit_;
     StreamOwner* owner_ = nullptr;
     std::vector<std::string> kept_;
     std::size_t kept_bytes_ = 0;
@@ -193,11 +246,16 @@ private:
 };
 
 Result<std::unique_ptr<UdpListener>> UdpListener::listen(Loop& loop, const ListenOptions& options,
-                                                         Gate gate, Accept accept) {
-    std::unique_ptr<UdpListener> listener(new UdpListener(loop, gate, std::move(accept)));
+                                                         const DatagramGate& gate, Accept accept,
+                                                         Unproven unproven) {
+    std::unique_ptr<UdpListener> listener(
+        new UdpListener(loop, gate, std::move(accept), std::move(unproven)));
     auto socket = UdpSocket::open(
         loop, options, [self = listener.get()](const UdpWay& way, std::string_view datagram) {
-            self->take(way, datagram);
+            const auto known = self->peers_.find(way.bytes());
+            Peer* former = known == self->peers_.end() ? nullptr : known->second;
+            self->gate_.read == nullptr ? self->take_secure(way, datagram, former)
+                                        : self->take_clear(way, datagram, former);
         });
     if (!socket) {
         return tl::unexpected(socket.error());
@@ -207,11 +265,12 @@ Result<std::unique_ptr<UdpListener>> UdpListener::listen(Loop& loop, const Liste
     return listener;
 }
 
-UdpListener::UdpListener(Loop& loop, Gate gate, Accept accept)
+UdpListener::UdpListener(Loop& loop, const DatagramGate& gate, Accept accept, Unproven unproven)
     : loop_(loop),
       gate_(gate),
       accept_(std::move(accept)),
-      flights_(loop, [this] { repeat_flights(); }) {
+      tell_unproven_(std::move(unproven)),
+      timer_(loop, [this] { on_timer(); }) {
     CW_CHECK(RAND_bytes(secret_.data(), static_cast<int>(secret_.size())) == 1);
 }
 
@@ -233,35 +292,84 @@ UdpListener::Cookies UdpListener::cookies_for(const UdpWay& way, std::string_vie
     return cookies;
 }
 
-void UdpListener::take(const UdpWay& way, std::string_view datagram) {
-    const auto known = peers_.find(way.bytes());
-    Peer* former = known == peers_.end() ? nullptr : known->second;
-    const auto hello = gate_ == nullptr ? read_dtls_hello(datagram) : std::nullopt;
-    // Another hello is that of a client that has begun anew («RFC 6347» §4.2.8).
-    if (former != nullptr && (!hello || hello->random == former->hello_random())) {
-        former->take(datagram);
-        return;
+void UdpListener::reply(const UdpWay& way, std::string_view datagram, std::string_view answer) {
+    if (!answer.empty() && answer.size() <= kAmplificationMax * datagram.size()) {
+        socket_->send(way, answer);
     }
-    if (!accepting_ || (gate_ == nullptr && !hello)) {
-        return;
-    }
-    const std::string_view random = hello ? hello->random : std::string_view();
-    const Cookies cookies = cookies_for(way, random);
-    std::string reply = hello ? hello_verify_request(*hello, cookies.front()) : std::string();
-    if (hello ? std::ranges::count(cookies, hello->cookie) == 0
-              : !gate_(datagram, cookies, reply)) {
-        if (!reply.empty() && reply.size() <= kAmplificationMax * datagram.size()) {
-            socket_->send(way, reply);
-        }
-        return;
-    }
+}
+
+void UdpListener::add(std::unique_ptr<Peer> peer, std::string_view datagram, Peer* former) {
     if (former != nullptr) {
         former->yield();
     }
-    auto peer = std::make_unique<Peer>(*this, way, random);
+    if (unproven_.size() > kUnprovenMax) {
+        unproven_.front()->yield();
+    }
     peers_.emplace(peer->key(), peer.get());
     peer->take(datagram);
     accept_(AnyStreamPtr(peer.release()));
+}
+
+void UdpListener::take_secure(const UdpWay& way, std::string_view datagram, Peer* former) {
+    const auto hello = read_dtls_hello(datagram);
+    // Another hello is that of a client that has begun anew («RFC 6347» §4.2.8).
+    if (former != nullptr && (!hello || hello->random == former->hello_random())) {
+        return former->take(datagram);
+    }
+    if (!accepting_ || !hello) {
+        return;
+    }
+    const Cookies cookies = cookies_for(way, hello->random);
+    if (std::ranges::count(cookies, hello->cookie) == 0) {
+        return reply(way, datagram, hello_verify_request(*hello, cookies.front()));
+    }
+    add(std::make_unique<Peer>(*this, way, hello->random), datagram, former);
+}
+
+void UdpListener::take_clear(const UdpWay& way, std::string_view datagram, Peer* former) {
+    using Proof = DatagramGate::Proof;
+    DatagramClaim claim = gate_.read(datagram);
+    const bool is_known = former != nullptr && former->keeps_address(claim.login);
+    if (is_known && (former->is_proven() || !claim.is_request)) {
+        return former->take(datagram);
+    }
+    if (!is_known && !accepting_) {
+        return;
+    }
+    const Cookies cookies = cookies_for(way, {});
+    const bool is_proven =
+        gate_.proof == Proof::kNever || std::ranges::count(cookies, claim.cookie) != 0;
+    const bool needs_no_proof = gate_.proof == Proof::kForMuch && !claim.wants_much &&
+                                (is_known || unanswered_ < kUnansweredMax);
+    if (!claim.is_request || !(is_proven || needs_no_proof)) {
+        reply(way, datagram, gate_.turn_away(datagram, cookies.front()));
+        return claim.is_request ? ask_for_proof(way, std::move(claim.name)) : void();
+    }
+    if (is_proven && !asked_.empty()) {
+        asked_.erase(way.peer_address());
+    }
+    if (is_known) {
+        if (is_proven) {
+            former->end_limit();
+        }
+        return former->take(datagram);
+    }
+    auto peer = std::make_unique<Peer>(*this, way, std::string_view(), claim.login);
+    if (!is_proven) {
+        peer->begin_limit();
+    }
+    add(std::move(peer), datagram, former);
+}
+
+// A client that can prove its address does so at once, so only the others are told of.
+void UdpListener::ask_for_proof(const UdpWay& way, std::string name) {
+    if (asked_.size() == kAskedMax) {
+        return tell_unproven_(way.peer_address(), name);
+    }
+    asked_.try_emplace(way.peer_address(), Asked{loop_.now_ms(), std::move(name)});
+    if (!timer_.active()) {
+        timer_.start(kFlightsMs, kFlightsMs);
+    }
 }
 
 void UdpListener::end_turn() {
@@ -274,12 +382,18 @@ void UdpListener::end_turn() {
     socket_->flush();
 }
 
-void UdpListener::repeat_flights() {
+void UdpListener::on_timer() {
     for (Peer* peer : std::vector(handshaking_.begin(), handshaking_.end())) {
         peer->repeat_flight();
     }
-    if (handshaking_.empty()) {
-        flights_.stop();
+    for (auto at = asked_.begin(); at != asked_.end();) {
+        if (const auto one = at++; one->second.at + kProofMs <= loop_.now_ms()) {
+            tell_unproven_(one->first, one->second.name);
+            asked_.erase(one);
+        }
+    }
+    if (handshaking_.empty() && asked_.empty()) {
+        timer_.stop();
     }
 }
 

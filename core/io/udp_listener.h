@@ -2,14 +2,15 @@
 // one on_bytes(), and each write one datagram. Nothing is repeated or put in order, and what comes
 // for a paused stream beyond a few datagrams is dropped.
 //
-// Anybody can write any address into a datagram. So an address gets a stream only when it has shown
-// a cookie that was sent to it, and until then at most three times the bytes that came from it
-// (INV-unproven-address). With reuse_port the kernel gives each address always to the same loop.
-// Made and destroyed as a TcpListener is, and it must outlive its streams.
+// Anybody can write any address into a datagram. So until an address has shown a cookie that was
+// sent to it, it gets at most three times the bytes that came from it, and only so many of them
+// have a stream (INV-unproven-address). With reuse_port the kernel gives each address always to the
+// same loop. Made and destroyed as a TcpListener is, and it must outlive its streams.
 #pragma once
 
 #include <array>
 #include <cstdint>
+#include <list>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -18,6 +19,7 @@
 #include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>
 
+#include "core/base/datagram_gate.h"
 #include "core/io/stream.h"
 #include "core/io/timer.h"
 #include "core/io/udp_socket.h"
@@ -27,17 +29,21 @@ namespace causeway::io {
 class UdpListener {
 public:
     static constexpr std::size_t kAmplificationMax = 3;
-    // What the address is given now, and what it was given a minute ago. Both are good.
-    using Cookies = std::array<std::string, 2>;
-    // For a datagram in the clear from an address without a stream. True: it shows a cookie. Else
-    // `reply` may get what asks for one.
-    using Gate = bool (*)(std::string_view datagram, const Cookies& cookies, std::string& reply);
+    // Streams of unproven addresses. The oldest makes way for one more.
+    static constexpr std::size_t kUnprovenMax = 16'384;
+    // Those of them that have had no answer yet. One more must prove its address.
+    static constexpr std::size_t kUnansweredMax = 256;
+    // A client that is silent for so long leaves its address to one with another login.
+    static constexpr MonoMs kHeldMs = 10'000;
+    // Gets the address and the name of a client that was asked for proof, and has given none.
+    using Unproven = absl::AnyInvocable<void(const std::string& address, std::string_view name)>;
     // Gets each stream, whose first datagram comes after start().
     using Accept = absl::AnyInvocable<void(AnyStreamPtr)>;
 
-    // `gate` null: the clients speak DTLS. Errors: as of TcpListener::listen().
+    // Without the functions of `gate`, the clients speak DTLS. Errors: as of TcpListener::listen().
     static Result<std::unique_ptr<UdpListener>> listen(Loop& loop, const ListenOptions& options,
-                                                       Gate gate, Accept accept);
+                                                       const DatagramGate& gate, Accept accept,
+                                                       Unproven unproven);
     ~UdpListener();
     UdpListener(const UdpListener&) = delete;
     UdpListener& operator=(const UdpListener&) = delete;
@@ -49,23 +55,39 @@ public:
 private:
     class Peer;
 
-    UdpListener(Loop& loop, Gate gate, Accept accept);
-    void take(const UdpWay& way, std::string_view datagram);
+    // What the address is given now, and what it was given a minute ago. Both are good.
+    using Cookies = std::array<std::string, 2>;
+    struct Asked {
+        MonoMs at = 0;
+        std::string name;
+    };
+
+    UdpListener(Loop& loop, const DatagramGate& gate, Accept accept, Unproven unproven);
+    void take_secure(const UdpWay& way, std::string_view datagram, Peer* former);
+    void take_clear(const UdpWay& way, std::string_view datagram, Peer* former);
+    void ask_for_proof(const UdpWay& way, std::string name);
+    void reply(const UdpWay& way, std::string_view datagram, std::string_view answer);
+    // Effect: it has the address in the place of `former`, and begins with this datagram.
+    void add(std::unique_ptr<Peer> peer, std::string_view datagram, Peer* former);
     // `salt`: what else the cookies are for.
     [[nodiscard]] Cookies cookies_for(const UdpWay& way, std::string_view salt) const;
     void end_turn();
-    void repeat_flights();
+    void on_timer();
 
     Loop& loop_;
-    Gate gate_;
+    DatagramGate gate_;
     Accept accept_;
+    Unproven tell_unproven_;
     std::array<unsigned char, 32> secret_{};
     std::unique_ptr<UdpSocket> socket_;
     absl::flat_hash_map<std::string_view, Peer*> peers_;  // by the bytes of their ways
     absl::flat_hash_set<Peer*> handshaking_;
     std::vector<Peer*> woken_;  // They read again, and have kept datagrams.
     std::vector<std::unique_ptr<Peer>> closed_;
-    Timer flights_;
+    std::list<Peer*> unproven_;  // the oldest first
+    std::size_t unanswered_ = 0;
+    absl::flat_hash_map<std::string, Asked> asked_;  // for proof, by their addresses
+    Timer timer_;
     TurnHook hook_;
     bool accepting_ = false;
 };

@@ -127,6 +127,12 @@ causeway_e2e(coap clients 40 3 test_libcoap_in_the_other_ways test_aiocoap test_
 causeway_e2e(coap_input clients 30 2 SCRIPT coap test_datagrams_of_dtls_are_lost_and_doubled
              test_an_unproven_address_gets_no_state_and_few_bytes test_bad_requests_are_refused_and_repeats_are_known
              test_limits_of_a_client_and_of_a_device)
+causeway_e2e(coap_libraries clients 40 3 SCRIPT coap test_californium test_libraries_publish_and_upload_with_the_defaults
+             test_a_session_of_a_key_resumes_while_that_is_the_key)
+causeway_e2e(coap_state clients 80 1 THREADS SCRIPT coap test_an_observation_begins_with_the_state
+             test_a_port_goes_to_another_device_and_a_product_says_how_long_one_is_kept
+             test_a_handshake_with_round_trips_of_eleven_seconds test_by_default_unproven_addresses_publish_within_bounds)
+causeway_e2e(coap_minutes clients 330 1 SCRIPT coap test_libraries_observe_for_five_minutes)
 causeway_e2e(coap_cluster clients 40 4 SCRIPT coap test_nothing_acknowledged_is_lost_when_leaders_are_killed)
 causeway_e2e(shadows_first quick 8 2 THREADS SCRIPT shadows test_a_device_follows_what_is_desired
              test_a_command_has_one_outcome)

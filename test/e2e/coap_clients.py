@@ -2,7 +2,8 @@
 
 The libraries that the folder coap pins each run in a small program, its relay. A relay has its address and credentials
 in its environment, and reads lines `post|get|observe PATH PAYLOAD`. It writes `response CODE PAYLOAD` for each, and
-`note PAYLOAD` for a notification, with these payloads in hexadecimal.
+`note PAYLOAD` for a notification, with these payloads in hexadecimal. All but go-coap also take `race`, which posts
+two payloads at once. A tab parts them, and a comma their codes.
 """
 import collections
 import contextlib
@@ -35,6 +36,15 @@ def relay_of(name):
             if name == "go-coap":
                 return [kafka.install("coap-go", [SOURCES / file for file in ("go.mod", "go.sum", "relay.go")],
                                       "go", "build", "-buildvcs=false", "-o", "relay") / "relay"]
+            if name == "californium":
+                jars = kafka.install("coap-java", [SOURCES / "pom.xml"], "mvn", "--batch-mode", "--quiet",
+                                     "dependency:copy-dependencies")
+                return ["java", *kafka.SHORT_JAVA, "-Djdk.net.hosts.file=/etc/hosts",
+                        "-cp", f"{jars}/target/dependency/*", SOURCES / "Relay.java"]
+            if name == "node-coap":
+                files = [SOURCES / file for file in ("package.json", "package-lock.json", "relay.cjs")]
+                return ["node", kafka.install("coap-node", files, "npm", "ci", "--ignore-scripts", "--no-audit",
+                                              "--no-fund") / "relay.cjs"]
             return [sys.executable, kafka.install(
                 f"coap-python3.{sys.version_info.minor}", [SOURCES / "requirements.txt", SOURCES / "relay.py"],
                 sys.executable, "-m", "pip", "install", "--quiet", "--no-deps", "--target=.",
@@ -114,6 +124,7 @@ def open_client(name, folder, base, credentials, patience_s=PATIENCE_S):
 CON, NON, ACK, RST = range(4)
 GET, POST = 1, 2
 OBSERVE, LOCATION_PATH, URI_PATH, URI_QUERY, BLOCK1, ECHO = 6, 8, 11, 15, 27, 252
+MAX_AGE = 14
 Reply = collections.namedtuple("Reply", "type code id token options payload")
 
 

@@ -1,4 +1,4 @@
-"""Devices that speak CoAP, with libcoap, aiocoap and go-coap, and their shadows and commands by HTTP.
+"""Devices that speak CoAP, with real clients, and their shadows and commands by HTTP.
 
 Usage: coap_test.py PATH_OF_CAUSEWAY [TEST...]
 """
@@ -14,11 +14,12 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 
 import auth_clients as auth
 from auth_test import KEY as TOKEN_KEY, SECRET, act, issue, open_hub, put_device, put_product
-from coap_clients import (ACK, BLOCK1, CON, ECHO, GET, LOCATION_PATH, NON, OBSERVE, PATIENCE_S, POST, RST, Bare,
-                          NoResponse, decode, encode, open_client, relay_of)
+from coap_clients import (ACK, BLOCK1, CON, ECHO, GET, LOCATION_PATH, MAX_AGE, NON, OBSERVE, PATIENCE_S, POST, RST,
+                          URI_QUERY, Bare, NoResponse, decode, encode, open_client, relay_of)
 from device_http_test import RULE, curl
 from hub import Hub, wait_until
 from local_cluster import LocalCluster
@@ -27,6 +28,7 @@ from runner import chosen_tests, run_tests
 
 PROGRAM = sys.argv[1]
 OPENSSL, GNUTLS, AIOCOAP, GO = CLIENTS = "coap-client-openssl", "coap-client-gnutls", "aiocoap", "go-coap"
+CALIFORNIUM, NODE = "californium", "node-coap"
 KEY = "correct-horse-16"  # aiocoap's DTLS takes no longer one
 AUTH = {"identity_failures_max": 0, "address_failures_max": 0}
 UPLINK = RULE | {"sql": "SELECT payload.n AS n FROM 'thermo/+/up/#'"}
@@ -53,23 +55,24 @@ def register(api, *names):
 
 
 @contextlib.contextmanager
-def devices(*names, **more):
-    """What they publish goes into the queue `seen`. The port hub.udp proves addresses, and hub.trusting does not."""
-    hub = Hub(PROGRAM, [UPLINK], {"auth": AUTH, "limits": {"loops": 1, "connect_timeout_s": PATIENCE_S}})
+def devices(*names, timeout_s=PATIENCE_S, **more):
+    """What they publish goes into the queue `seen`. hub.udp has the defaults, and hub.strict proves all addresses."""
+    hub = Hub(PROGRAM, [UPLINK], {"auth": AUTH, "limits": {"loops": 1, "connect_timeout_s": timeout_s}})
     hub.with_tls(verify="optional", anonymous=False, auth=["x509", "psk", "password"], protocol="coap", type="dtls")
     plain = {"protocol": "coap", "type": "udp", "bind": "127.0.0.1:0", "auth": ["password"]}
     hub.config["listeners"] = [hub.config["listeners"][1] | {"client_ca": hub.certificates.ca} | more, plain,
-                               plain | {"prove_addresses": False}, plain | {"protocol": "http", "type": "tcp"}]
+                               plain | {"prove_addresses": False}, plain | {"protocol": "http", "type": "tcp"},
+                               plain | {"prove_addresses": True}]
     with hub:
         ports = json.loads((hub.data / "ports.json").read_text())["listeners"]
-        hub.dtls, hub.udp, hub.trusting, hub.http = (one["port"] for one in ports)
+        hub.dtls, hub.udp, hub.trusting, hub.http, hub.strict = (one["port"] for one in ports)
         register(hub, *names)
         yield hub
 
 
 def client_of(hub, name, credentials, port=None, **more):
     port = port or hub.dtls
-    scheme = "coap" if port in (hub.udp, hub.trusting) else "coaps"
+    scheme = "coap" if port in (hub.udp, hub.trusting, hub.strict) else "coaps"
     return open_client(name, hub.folder, f"{scheme}://127.0.0.1:{port}", credentials, **more)
 
 
@@ -155,7 +158,7 @@ def test_libcoap_with_a_key():
 
 
 def test_libcoap_in_the_other_ways():
-    use_each_way(OPENSSL, "x509", "udp")
+    use_each_way(OPENSSL, "x509", "udp", "strict")
     use_each_way(GNUTLS, "psk", "x509")
 
 
@@ -165,6 +168,106 @@ def test_aiocoap():
 
 def test_go_coap():
     use_each_way(GO, "psk", "x509", "trusting")
+
+
+def test_californium():
+    use_each_way(CALIFORNIUM, "psk", "trusting")
+
+
+def test_libraries_publish_and_upload_with_the_defaults():
+    with devices(AIOCOAP, GO, CALIFORNIUM, NODE) as hub:
+        for name in AIOCOAP, GO, CALIFORNIUM, NODE:
+            with client_of(hub, name, by_password(name), hub.udp) as client:
+                path = f"thermo/{name}/up/t"
+                assert client.request("post", path, '{"n": 1}')[0] == "2.04" and seen(hub) == [1], name
+                if name == GO:
+                    continue
+                values = ["a" * 3000, "b" * 3000]
+                codes = client.request("race", path, "\t".join(json.dumps({"n": one}) for one in values))[0].split(",")
+                taken = [one for one, code in zip(values, codes) if code == "2.04"]
+                assert taken and sorted(seen(hub)) == taken, (name, codes)
+                code, words = client.request("observe", f"thermo/{name}/down")
+                assert code == "4.01" and "prove_addresses" in words, (name, code, words)
+        wait_until("the operator is told", lambda: "Echo" in cli(hub, "client", "why", f"thermo/{NODE}"))
+        assert "prove_addresses" in hub.log_text()
+
+
+def test_libraries_observe_for_five_minutes():
+    ways = [(CALIFORNIUM, "psk"), (CALIFORNIUM, "trusting"), (AIOCOAP, "psk"), (NODE, "trusting")]
+    with devices(*map("-".join, ways)) as hub, contextlib.ExitStack() as stack:
+        clients = {}
+        for name, way in ways:
+            device = f"{name}-{way}"
+            client = clients[device] = stack.enter_context(client_of(
+                hub, name, by_key(device) if way == "psk" else by_password(device), getattr(hub, way, None)))
+            tell(hub, f"thermo/{device}/down", "kept", retain=True)
+            assert client.request("observe", f"thermo/{device}/down") == ("2.05", "kept"), device
+            assert client.request("observe", f"thermo/{device}/$shadow") == ("2.05", "{}"), device
+        time.sleep(310)  # beyond Max-Age, and beyond the hub's ping
+        for device, client in clients.items():
+            assert [] not in client.relay.lines("note") and not client.relay.lines("end"), device
+            tell(hub, f"thermo/{device}/down", "later")
+            hub.send("PATCH", f"/v1/devices/thermo/{device}/shadow", {"state": {"desired": {"t": 20}}})
+            wait_until(f"{device} hears both", lambda: "later" in client.heard() and '"delta"' in client.heard())
+
+
+def test_an_observation_begins_with_the_state():
+    with devices("d1") as hub, bare(hub) as device:
+        def observe(path):
+            reply = device.ask(GET, f"thermo/d1/{path}", options=[(OBSERVE, b"")])
+            assert (reply.code, reply.options[MAX_AGE]) == ("2.05", [(300).to_bytes(2, "big")]), reply
+            return reply.payload
+        tell(hub, "thermo/d1/down", "kept", retain=True)
+        assert [observe(path) for path in ("down", "down", "empty", "$shadow")] == [b"kept", b"kept", b"", b"{}"]
+        shadow = "/v1/devices/thermo/d1/shadow"
+        hub.send("PATCH", shadow, {"state": {"desired": {"t": 20}}})
+        assert json.loads(device.response().payload)["state"]["delta"] == {"t": 20}
+        assert json.loads(observe("$shadow"))["version"] == 1
+        hub.send("DELETE", shadow)
+        assert device.response().payload == b"{}"
+        assert json.loads(observe("$commands"))["commands"] == []
+        hub.post("/v1/devices/thermo/d1/commands", {"name": "reboot", "wait_s": 0})
+        assert [one["name"] for one in json.loads(device.response().payload)["commands"]] == ["reboot"]
+
+
+def test_a_port_goes_to_another_device_and_a_product_says_how_long_one_is_kept():
+    with devices("d1", "d2") as hub, Bare(hub.udp, by_password("d1")["QUERY"]) as port, bare(hub, "d2") as other:
+        assert port.ask(POST, "thermo/d1/up/t", '{"n": 1}').code == "2.04"
+        port.login = other.login
+        assert port.ask(POST, "thermo/d2/up/t", '{"n": 0}').code == "4.01", "the first may still be there"
+        put_product(hub, limits={"coap_idle_s": 2})
+        wait_until("its port is free", lambda: port.ask(POST, "thermo/d2/up/t", '{"n": 2}').code == "2.04", 60, 1)
+        assert seen(hub) == [1, 2]
+        wait_until("it is forgotten", lambda: hub.metrics()["causeway_connections"] == 0, 60)
+
+
+def openssl_session(hub, key, *words):
+    """What s_client says of its handshake."""
+    return subprocess.run(["openssl", "s_client", "-dtls1_2", "-connect", f"127.0.0.1:{hub.dtls}",
+                           "-psk_identity", "thermo/d1", "-psk", key.encode().hex(), *words],
+                          input="", capture_output=True, text=True, timeout=PATIENCE_S).stdout
+
+
+def test_a_session_of_a_key_resumes_while_that_is_the_key():
+    with devices("d1") as hub:
+        for form in [], ["-no_ticket"]:
+            put_device(hub, "d1", secrets=[KEY])
+            file = str(hub.folder / "session")
+            assert "New, " in openssl_session(hub, KEY, "-sess_out", file, *form)
+            for _ in range(2):
+                assert "Reused, " in openssl_session(hub, "not asked for", "-sess_in", file, *form), form
+            put_device(hub, "d1", secrets=["another-horse-16"])
+            assert "Reused, " not in openssl_session(hub, KEY, "-sess_in", file, *form)
+            assert "New, " in openssl_session(hub, "another-horse-16", "-sess_in", file, *form)
+        with client_of(hub, CALIFORNIUM, by_key("d1") | {"KEY": "another-horse-16"}) as client:
+            assert [client.request(how, "thermo/d1/up/t", '{"n": 1}')[0] for how in ("post", "resume")] == ["2.04"] * 2
+            wait_until("all are counted", lambda: hub.metrics()["causeway_tls_resumed_total"] == 5)
+
+
+def test_a_handshake_with_round_trips_of_eleven_seconds():
+    with devices("d1", timeout_s=10) as hub, bad_line(hub.dtls, None, 11) as port, \
+            client_of(hub, GO, by_key("d1"), port, patience_s=120) as client:
+        assert client.request("post", "thermo/d1/up/t", '{"n": 1}')[0] == "2.04"
 
 
 def test_a_shadow_and_a_command_by_http():
@@ -224,14 +327,17 @@ def test_who_gets_in_and_what_the_operator_sees():
 
 
 @contextlib.contextmanager
-def bad_line(port, lost):
+def bad_line(port, lost, round_trip_s=0):
     """Gives a port for one client. The datagram with this number is lost, and the hub gets every other twice."""
     with Bare(port) as far, socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as near:
         near.bind(("127.0.0.1", 0))
         over, numbers = threading.Event(), itertools.count()
 
         def carry():
+            line = []
             while not over.is_set():
+                while line and line[0][0] <= time.monotonic():
+                    near.sendto(*line.pop(0)[1:])
                 for ready in select.select([near, far], [], [], 0.05)[0]:
                     datagram, source = ready.recvfrom(2048)
                     if next(numbers) == lost:
@@ -241,7 +347,7 @@ def bad_line(port, lost):
                         far.send(datagram)
                         far.send(datagram)
                     else:
-                        near.sendto(datagram, client)
+                        line.append((time.monotonic() + round_trip_s, datagram, client))
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             carrying = pool.submit(carry)
             try:
@@ -272,7 +378,7 @@ def client_hello(cookie=b""):
 
 
 def test_an_unproven_address_gets_no_state_and_few_bytes():
-    with devices("d1") as hub, Bare(hub.udp, by_password("d1")["QUERY"]) as one, Bare(hub.udp) as other, \
+    with devices("d1") as hub, Bare(hub.strict, by_password("d1")["QUERY"]) as one, Bare(hub.strict) as other, \
             Bare(hub.dtls) as secure, Bare(hub.dtls) as thief:
         def accepted():
             return hub.metrics()["causeway_connections_accepted_total"]
@@ -296,6 +402,30 @@ def test_an_unproven_address_gets_no_state_and_few_bytes():
         assert reply_to(secure, client_hello(request[28:]))[13] == 2, "a ServerHello"
         assert one.ask(POST, "thermo/d1/up/t", '{"n": 1}', echo).code == "2.04"
         wait_until("both are counted", lambda: accepted() == 2)
+
+
+def test_by_default_unproven_addresses_publish_within_bounds():
+    with devices("d1") as hub, Bare(hub.udp, by_password("d1")["QUERY"]) as one:
+        assert one.ask(POST, "thermo/d1/up/t", '{"n": 1}').code == "2.04"
+        tell(hub, "thermo/d1/down", LARGE, retain=True)
+        for much in one.make(GET, "thermo/d1/down", options=[(OBSERVE, b"")]), one.make(POST, "thermo/d1/$shadow/get"):
+            [reply] = one.replies_to(much)
+            assert decode(reply).code == "4.01" and len(reply) <= 3 * len(much)
+        echo = (ECHO, *decode(reply).options[ECHO])
+        assert one.ask(GET, "thermo/d1/down", options=[(OBSERVE, b""), echo]).payload == LARGE[:1024].encode()
+        assert one.ask(GET, "thermo/d1/$commands").code == "2.05", "the proof lasts"
+        short = encode(CON, POST, 1, options=[(URI_QUERY, b"x")])  # Its refusal has many words.
+        for number in range(16_500):
+            with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as stranger:
+                stranger.bind((f"127.1.{number // 250}.{number % 250 + 1}", 0))
+                stranger.sendto(short, ("127.0.0.1", hub.udp))
+            if number % 100 == 0:
+                one.replies_to()
+        with Bare(hub.udp) as stranger:
+            for _ in range(3):
+                assert sum(map(len, stranger.replies_to(short))) <= 3 * len(short)
+        assert hub.metrics()["causeway_connections"] <= 16_385
+        assert one.ask(GET, "thermo/d1/$commands").code == "2.05", "a proven client stays"
 
 
 def test_bad_requests_are_refused_and_repeats_are_known():

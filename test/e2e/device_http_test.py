@@ -5,6 +5,7 @@ Usage: device_http_test.py PATH_OF_CAUSEWAY [TEST...]
 import base64
 import concurrent.futures
 import contextlib
+import gzip
 import http.client
 import itertools
 import json
@@ -131,6 +132,21 @@ def test_clients_that_do_not_wait_or_do_not_finish():
         large.write_bytes(b" " * (3 << 20))
         assert curl(hub.doors[1], "/topics/t", "--data-binary", f"@{large}")[0] == 413
         wait_until("all have gone", lambda: hub.metrics()["causeway_connections"] == 0)
+
+
+def test_line_ends_behind_bodies_and_packed_bodies():
+    with devices() as hub:
+        connection = http.client.HTTPConnection("127.0.0.1", hub.doors[1], timeout=PATIENCE_S)
+        path, packed = "/topics/thermo/d1/up/t", LOGIN | {"Content-Encoding": "gzip"}
+        for number in 0, 1:
+            assert post(connection, path, json.dumps({"n": number}))[0] == 200
+            connection.sock.sendall(b"\r\n")
+        assert post(connection, path, gzip.compress(b'{"n": 2}'), packed)[0] == 200
+        batch = json.dumps([{"topic": "thermo/d1/up/t", "payload": '{"n": 3}'}])
+        assert post(connection, "/batch", gzip.compress(batch.encode()), packed)[0] == 200
+        assert seen(hub) == [0, 1, 2, 3]
+        assert post(connection, path, gzip.compress(bytes(100 << 20)), packed)[0] == 413
+        assert post(connection, path, b"{}", packed)[0] == 400
 
 
 def test_nothing_acknowledged_is_lost_when_leaders_are_killed():

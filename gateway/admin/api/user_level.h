@@ -38,6 +38,10 @@ inline std::string product_below_level(const auth::Product& product, std::uint32
         return "limits.refuse_when_full needs level 13: run version 1.12 on every node, then "
                "`causeway cluster upgrade finish`";
     }
+    if (product.limits.coap_idle_s != 0 && level < kLevelOfParking) {
+        return "limits.coap_idle_s needs level 14: run version 1.13 on every node, then "
+               "`causeway cluster upgrade finish`";
+    }
     if (product.standby && level < kLevelOfCovers) {
         return "standby needs level 10: run version 1.9 on every node, then `causeway cluster "
                "upgrade finish`";

@@ -49,6 +49,7 @@ std::string read_limits(const Json& json, ProductLimits& out) {
     ObjectReader reader(json, "limits");
     reader.number("connections_max", out.connections_max);
     reader.number("inflight_bytes_max", out.inflight_bytes_max);
+    reader.number("coap_idle_s", out.coap_idle_s);
     reader.flag("refuse_when_full", out.refuse_when_full);
     reader.number("sessions_max", out.sessions_max);
     read_device_limits(reader, out.device);
@@ -174,6 +175,9 @@ std::string to_json(const Product& product, Secrets secrets) {
         json["limits"] = {{"connections_max", product.limits.connections_max},
                           {"publish_rate_max", product.limits.device.publish_rate_max},
                           {"publish_bytes_rate_max", product.limits.device.publish_bytes_rate_max}};
+    }
+    if (product.limits.coap_idle_s != 0) {  // programs up to 1.12 refuse the key
+        json["limits"]["coap_idle_s"] = product.limits.coap_idle_s;
     }
     if (product.limits.refuse_when_full) {  // programs up to 1.11 refuse the key
         json["limits"]["refuse_when_full"] = true;

@@ -45,6 +45,7 @@ struct ProductLimits {
     std::uint32_t connections_max = 0;     // of its devices on one node; 0: no limit
     DeviceLimits device;                   // of each device that has none of its own
     std::uint32_t inflight_bytes_max = 0;  // unacknowledged by one connection; 0: it sets none
+    std::uint32_t coap_idle_s = 0;         // for which a silent client is kept; 0: the default
     bool refuse_when_full = false;         // a full inbox refuses publishers, and drops nothing
     std::uint32_t sessions_max = kUserSessionsDefault;  // of one user in one set; 0: no limit
 

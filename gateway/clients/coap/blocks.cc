@@ -1,5 +1,6 @@
 #include "gateway/clients/coap/blocks.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
@@ -14,26 +15,62 @@ Message too_large(std::size_t bytes_max) {
     return response;
 }
 
-std::optional<Message> Upload::take(Request& request, const Block& part, std::size_t bytes_max) {
-    std::string whole = std::exchange(payload_, {});
-    const std::string& piece = request.message.payload;
-    if (part.number == 0) {
-        whole.clear();
-        topic_ = request.message.topic;
+std::size_t Uploads::bytes() const {
+    std::size_t bytes = 0;
+    for (const Upload& one : all_) {
+        bytes += one.payload.size();
     }
-    if (part.offset() != whole.size() || topic_ != request.message.topic) {
+    return bytes;
+}
+
+std::optional<Message> Uploads::take(Request& request, const Block& part, std::size_t bytes_max,
+                                     MonoMs now) {
+    Upload upload{request.message.topic, request.tags, request.token};
+    const auto open = std::ranges::find_if(all_, [&](const Upload& one) {
+        return one.topic == upload.topic && one.tags == upload.tags;
+    });
+    if (open != all_.end() && (part.more || part.number != 0)) {
+        const MonoMs until = open->at + kNextBlockMs;
+        if (upload.tags.empty() && now < until &&
+            (part.number == 0 || (open->rival == upload.token && open->token != upload.token))) {
+            open->rival = upload.token;
+            Message busy = response_to(
+                {503,
+                 "another payload is under way to this topic: wait for it, or send Request-Tag"});
+            busy.add(Option::kMaxAge, static_cast<std::uint32_t>((until - now + 999) / 1000));
+            return busy;
+        }
+        if (part.number != 0) {
+            upload.payload = std::move(open->payload);
+            upload.rival = std::move(open->rival);
+        }
+        all_.erase(open);
+    }
+    const std::string& piece = request.message.payload;
+    if (part.offset() != upload.payload.size()) {
         return response_to({408, concat("block ", part.number, " is out of order: begin at 0")});
     }
     if (part.more ? piece.size() != part.size() : piece.size() > part.size()) {
         return response_to({400, "a block has another size than its option says"});
     }
-    if (request.announced_bytes > bytes_max || whole.size() + piece.size() > bytes_max) {
+    if (request.announced_bytes > bytes_max || upload.payload.size() + piece.size() > bytes_max) {
         return too_large(bytes_max);
     }
-    (part.more ? payload_ : request.message.payload) = std::move(whole.append(piece));
+    upload.payload.append(piece);
     if (!part.more) {
+        request.message.payload = std::move(upload.payload);
         return std::nullopt;
     }
+    // One that is still under way must stay, or its blocks could join a later payload.
+    while (all_.size() == kMax || bytes() + upload.payload.size() > 2 * bytes_max) {
+        if (now < all_.front().at + kNextBlockMs) {
+            return response_to(
+                {429, "too many payloads are under way: begin this one again later"});
+        }
+        all_.erase(all_.begin());
+    }
+    upload.at = now;
+    all_.push_back(std::move(upload));
     Message response{.code = kContinue};
     response.add(Option::kBlock1, part.value());
     return response;

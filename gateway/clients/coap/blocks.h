@@ -6,22 +6,38 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "core/base/time.h"
 #include "gateway/clients/coap/requests.h"
 
 namespace causeway::coap {
 
-// The one payload that a client is sending.
-class Upload {
+// The payloads that a client is sending. Their blocks are told apart by the topic and the option
+// Request-Tag («RFC 9175» §3). Without a tag, a topic has one payload at a time.
+class Uploads {
 public:
+    static constexpr std::size_t kMax = 8;
+    // A client repeats a block for so long («RFC 7252» §4.8.2).
+    static constexpr MonoMs kNextBlockMs = 93'000;
+
     // Nothing: that was the last block, and the request has the whole payload now. Else the
     // response. After one that refuses, the client must begin again.
-    std::optional<Message> take(Request& request, const Block& part, std::size_t bytes_max);
-    [[nodiscard]] std::size_t bytes() const { return payload_.size(); }
+    std::optional<Message> take(Request& request, const Block& part, std::size_t bytes_max,
+                                MonoMs now);
+    [[nodiscard]] std::size_t bytes() const;
 
 private:
-    std::string topic_;
-    std::string payload_;
+    struct Upload {
+        std::string topic;
+        std::string tags;
+        std::string token;  // of its last block
+        std::string payload{};
+        MonoMs at = 0;
+        std::optional<std::string> rival{};  // the token of a first block that was refused for it
+    };
+
+    std::vector<Upload> all_;  // The one that has waited longest is first.
 };
 
 // A response whose later blocks the client is still to ask for, with any token.

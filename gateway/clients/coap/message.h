@@ -44,6 +44,7 @@ enum class Option : std::uint16_t {
     kSize1 = 60,
     kEcho = 252,        // «RFC 9175»
     kNoResponse = 258,  // «RFC 7967»
+    kRequestTag = 292,  // «RFC 9175»
 };
 
 struct Message {

@@ -1,9 +1,11 @@
 #include "gateway/clients/coap/requests.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "core/base/concat.h"
+#include "core/base/hash.h"
 
 namespace causeway::coap {
 namespace {
@@ -63,6 +65,9 @@ std::optional<Refusal> read_options(const Message& message, Request& request) {
                                    "retain=true|false and expiry_s=SECONDS"};
                 }
                 break;
+            case Option::kRequestTag:
+                append_all(request.tags, value.size(), ":", value);
+                break;
             case Option::kProxyUri:
             case Option::kProxyScheme:
                 return Refusal{505, "this is no proxy"};
@@ -84,7 +89,7 @@ std::optional<Refusal> read_options(const Message& message, Request& request) {
 }  // namespace
 
 tl::expected<Request, Refusal> request_of(Message& message) {
-    Request request;
+    Request request{.token = message.token};
     if (auto refusal = read_options(message, request)) {
         return tl::unexpected(std::move(*refusal));
     }
@@ -127,26 +132,41 @@ std::optional<std::uint32_t> format_of(std::string_view content_type) {
     return std::nullopt;
 }
 
-bool trust_address(std::string_view datagram, const std::array<std::string, 2>& /*cookies*/,
-                   std::string& reply) {
+DatagramClaim claim_of(std::string_view datagram) {
     const auto message = decode(datagram);
-    reply = rejection_of(datagram);
-    return message && message->is_request();
+    if (!message || !message->is_request()) {
+        return {};
+    }
+    DatagramClaim claim{.is_request = true, .wants_much = message->code == kGet};
+    for (const auto& [option, value] : message->options) {
+        if (option == Option::kUriPath) {  // A shadow answers with its state.
+            claim.wants_much =
+                claim.wants_much || value.starts_with('$') || value.find("/$") != std::string::npos;
+        } else if (option == Option::kEcho) {
+            claim.cookie = value;
+        } else if (option == Option::kUriQuery &&
+                   (value.starts_with("u=") || value.starts_with("p="))) {
+            claim.login = (claim.login + hash64(value)) | 1U;
+            claim.name = value.starts_with('u') ? value.substr(2) : claim.name;
+        }
+    }
+    return claim;
 }
 
-bool prove_address(std::string_view datagram, const std::array<std::string, 2>& cookies,
-                   std::string& reply) {
+std::string turn_away(std::string_view datagram, std::string_view cookie) {
     const auto request = decode(datagram);
     if (!request || !request->is_request()) {
-        reply = rejection_of(datagram);
-        return false;
+        return rejection_of(datagram);
     }
-    const std::string* echo = request->find(Option::kEcho);
     Message challenge{request->type == Type::kConfirmable ? Type::kAck : Type::kNonConfirmable,
                       code_of(401), request->id, request->token};
-    challenge.add(Option::kEcho, cookies.front());
-    reply = encode(challenge);
-    return echo != nullptr && std::ranges::count(cookies, *echo) != 0;
+    challenge.add(Option::kEcho, cookie);
+    // Without these words it is small enough for any request.
+    if (constexpr std::string_view kWords = "needs Echo, DTLS or prove_addresses=false";
+        2 * datagram.size() > kWords.size() + cookie.size() + 4) {
+        challenge.payload = kWords;
+    }
+    return encode(challenge);
 }
 
 }  // namespace causeway::coap

@@ -1,7 +1,6 @@
 // What a device's CoAP request asks for, and what it is answered (docs/coap.md). Pure.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -9,6 +8,7 @@
 
 #include <tl/expected.hpp>
 
+#include "core/base/datagram_gate.h"
 #include "gateway/clients/coap/message.h"
 #include "gateway/clients/translation/forms.h"
 
@@ -34,6 +34,8 @@ struct Request {
     std::optional<Block> part{};     // of the payload
     Block wanted{};                  // of the response
     std::uint32_t announced_bytes = 0;
+    std::string token{};
+    std::string tags{};  // its options Request-Tag, each behind its size
 };
 // Effect: the payload is moved out.
 tl::expected<Request, translation::Refusal> request_of(Message& message);
@@ -44,11 +46,8 @@ tl::expected<Request, translation::Refusal> request_of(Message& message);
 [[nodiscard]] std::optional<std::uint32_t> format_of(std::string_view content_type);
 inline constexpr std::uint32_t kJsonFormat = 50;
 
-// As io::UdpListener::Gate. The first asks by the option Echo («RFC 9175» §2.4). The second takes
-// any request at its word.
-bool prove_address(std::string_view datagram, const std::array<std::string, 2>& cookies,
-                   std::string& reply);
-bool trust_address(std::string_view datagram, const std::array<std::string, 2>& cookies,
-                   std::string& reply);
+// The functions of a DatagramGate. A cookie travels in the option Echo («RFC 9175» §2.4).
+[[nodiscard]] DatagramClaim claim_of(std::string_view datagram);
+[[nodiscard]] std::string turn_away(std::string_view datagram, std::string_view cookie);
 
 }  // namespace causeway::coap

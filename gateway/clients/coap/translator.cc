@@ -34,6 +34,7 @@ void Translator::take(std::string_view datagram, MonoMs now, Output& out) {
         const auto tag = confirmables_.on_reply(message->id, now, out.replies);
         if (tag == Observations::kTag) {
             observations_.on_reply(message->type == Type::kReset, now, out);
+            go_on(now, out);
         }
         // Against «RFC 7252» §4.2, go-coap puts its request for the next block into its ACK.
         if (!tag || !reads_ || message->type != Type::kAck || message->code == kEmpty ||
@@ -54,7 +55,19 @@ void Translator::take(std::string_view datagram, MonoMs now, Output& out) {
         } else if (response) {
             exchanges_.respond(*exchange, std::move(*response), now, out.replies);
         }
-        observations_.go_on(now, out);
+        go_on(now, out);
+    }
+}
+
+void Translator::go_on(MonoMs now, Output& out) {
+    observations_.go_on(now, out);
+    while (auto next = observations_.next_reading()) {
+        const std::uint16_t packet_id = take_packet_id();
+        const auto reading = translation::reading_of(next->path);
+        CW_CHECK(reading && mqtt::encode(translation::publish_of(*reading, packet_id),
+                                         mqtt::Version::k5, out.packets),
+                 "a path is short");
+        waiting_.push_back({packet_id, 0, next->identifier, true});
     }
 }
 
@@ -92,15 +105,14 @@ std::optional<Message> Translator::perform(Message& message, Exchanges::Number e
                                       : response_to({408, "ask for block 0 first"});
     }
     if (request->kind == Request::Kind::kStopObserving) {
-        observations_.stop(message.token, out);
+        observations_.stop(message.token, now, out);
         return Message{.code = kContent};
     }
-    return request->kind == Request::Kind::kObserve
-               ? observe(*request, message.token, exchange, out)
-               : publish(*request, exchange, out);
+    return request->kind == Request::Kind::kObserve ? observe(*request, exchange, now, out)
+                                                    : publish(*request, exchange, now, out);
 }
 
-std::optional<Message> Translator::publish(Request& request, Exchanges::Number exchange,
+std::optional<Message> Translator::publish(Request& request, Exchanges::Number exchange, MonoMs now,
                                            Output& out) {
     const std::string& path = request.message.topic;
     const bool only_reads = request.kind == Request::Kind::kRead;
@@ -112,7 +124,7 @@ std::optional<Message> Translator::publish(Request& request, Exchanges::Number e
         return response_to({400, std::string(translation::kBadTopic)});
     }
     if (request.part) {
-        if (auto response = upload_.take(request, *request.part, packet_bytes_max_)) {
+        if (auto response = uploads_.take(request, *request.part, packet_bytes_max_, now)) {
             return response;
         }
     }
@@ -129,14 +141,14 @@ std::optional<Message> Translator::publish(Request& request, Exchanges::Number e
     return std::nullopt;
 }
 
-std::optional<Message> Translator::observe(const Request& request, std::string_view token,
-                                           Exchanges::Number exchange, Output& out) {
+std::optional<Message> Translator::observe(const Request& request, Exchanges::Number exchange,
+                                           MonoMs now, Output& out) {
     const std::string& filter = request.message.topic;
     if (!valid_topic_filter(filter) || is_shared_filter(filter) || is_queue_filter(filter)) {
         return response_to({400, "the path must be a topic filter, and neither $share nor $queue"});
     }
     const std::uint16_t packet_id = take_packet_id();
-    const std::uint32_t observation = observations_.add(request, token, packet_id, out);
+    const std::uint32_t observation = observations_.add(request, packet_id, now, out);
     if (observation == 0) {
         return response_to({429, "a client observes at most 16 filters"});
     }
@@ -157,6 +169,7 @@ void Translator::answer(std::string_view packets, MonoMs now, Output& out) {
         packets.remove_prefix(decoded->consumed);
         take(decoded->packet, now, out);
     }
+    go_on(now, out);
 }
 
 void Translator::take(const mqtt::Packet& packet, MonoMs now, Output& out) {
@@ -164,7 +177,6 @@ void Translator::take(const mqtt::Packet& packet, MonoMs now, Output& out) {
         conclude(puback->packet_id, puback->reason_code, now, out);
     } else if (const auto* suback = std::get_if<mqtt::Suback>(&packet)) {
         conclude(suback->packet_id, suback->reason_codes.front(), now, out);
-        observations_.go_on(now, out);
     } else if (const auto* publish = std::get_if<mqtt::Publish>(&packet)) {
         answer_ = translation::answer_in(*publish);
         observations_.deliver(*publish, now, out);
@@ -199,23 +211,34 @@ void Translator::conclude(std::uint16_t packet_id, mqtt::ReasonCode code, MonoMs
     if (found == waiting_.end()) {
         return;
     }
-    Message response{.code = found->only_reads ? kContent : kChanged};
-    if (found->observation != 0) {
-        response = observations_.confirm(found->observation, code);
-    } else if (const auto refusal = translation::refusal_of(fate, found->only_reads)) {
+    const Waiting request = std::move(*found);
+    waiting_.erase(found);
+    if (request.observation != 0 && !request.only_reads) {
+        return observations_.confirm(request.observation, code, request.exchange, now, out);
+    }
+    // A shadow can be observed before it exists.
+    if (request.observation != 0 && fate.answer && fate.answer->status == 404) {
+        fate.answer = {200, "{}"};
+    }
+    Message response{.code = request.only_reads ? kContent : kChanged};
+    if (const auto refusal = translation::refusal_of(fate, request.only_reads)) {
         response = response_to(*refusal);
     } else if (fate.answer) {
         response.code =
             fate.answer->status < 400 ? response.code : response_to({fate.answer->status, {}}).code;
         response.payload = std::move(fate.answer->json);
         response.add(Option::kContentFormat, kJsonFormat);
-        response = download_.begin(found->path, std::move(response), found->wanted);
     }
-    if (const std::optional<Block>& part = found->part) {
-        response.add(Option::kBlock1, part->value());
+    if (request.observation != 0) {
+        return observations_.take_state(request.observation, std::move(response), now, out);
     }
-    exchanges_.respond(found->exchange, std::move(response), now, out.replies);
-    waiting_.erase(found);
+    if (fate.answer) {
+        response = download_.begin(request.path, std::move(response), request.wanted);
+    }
+    if (request.part) {
+        response.add(Option::kBlock1, request.part->value());
+    }
+    exchanges_.respond(request.exchange, std::move(response), now, out.replies);
 }
 
 void Translator::refuse(translation::Refusal refusal, Output& out) {
@@ -226,15 +249,24 @@ void Translator::end_with(const Message& response, Output& out) {
     while (!exchanges_.unanswered().empty()) {
         exchanges_.respond(exchanges_.unanswered().front(), response, 0, out.replies, true);
     }
-    observations_.end_all(out);
+    observations_.end_all(false, 0, out);
     waiting_.clear();
     behind_login_.clear();
     reads_ = false;
 }
 
+void Translator::keep_for(std::uint32_t seconds) {
+    if (seconds != 0) {
+        idle_ms_ = MonoMs{seconds} * 1000;
+        observations_.set_max_age(seconds);
+    }
+}
+
 MonoMs Translator::idle_at() const {
     const bool waits = heard_at_ == 0 || !reads_ || confirmables_.size() != 0;
-    return waits ? 0 : heard_at_ + (!login_ && is_proven_ ? kLoginMs : kIdleMs);
+    const MonoMs idle_ms =
+        observations_.empty() ? idle_ms_ : MonoMs{observations_.max_age_s()} * 1000;
+    return waits ? 0 : heard_at_ + (!login_ && is_proven_ ? kLoginMs : idle_ms);
 }
 
 MonoMs Translator::deadline() const {
@@ -246,9 +278,13 @@ MonoMs Translator::deadline() const {
 
 void Translator::on_timer(MonoMs now, Output& out) {
     exchanges_.on_timer(now, out.replies);
-    observations_.go_on(now, out);
+    go_on(now, out);
     if (!confirmables_.on_timer(now, out.replies)) {
-        reads_ = false;
+        // A device that sleeps keeps its keys, and observes again when it wakes.
+        reads_ = reads_ && is_secure_;
+        if (reads_) {
+            observations_.end_all(true, now, out);
+        }
     }
     if (keep_alive_ms_ != 0 && now >= pinged_at_ + keep_alive_ms_ / 2) {
         pinged_at_ = now;
@@ -268,7 +304,7 @@ void Translator::on_timer(MonoMs now, Output& out) {
 
 // Observers are the last to go.
 MonoMs Translator::rank() const {
-    return reads_ ? 1 + heard_at_ + (observations_.empty() ? 0 : 2 * kIdleMs) : 0;
+    return reads_ ? 1 + heard_at_ + (observations_.empty() ? 0 : MonoMs{1} << 60U) : 0;
 }
 
 }  // namespace causeway::coap

@@ -22,6 +22,8 @@ public:
     // A client that is silent for so long is forgotten, or pinged if it observes. Its requests
     // cannot be repeated any more by then.
     static constexpr MonoMs kIdleMs = 300'000;
+    // The same for one that speaks DTLS and does not observe, since a handshake costs it much.
+    static constexpr MonoMs kSecureIdleMs = 3'600'000;
     // A client that DTLS has proven is logged in after so long even without a request.
     static constexpr MonoMs kLoginMs = 2'000;
     using Output = translation::Output;
@@ -40,6 +42,7 @@ public:
         heard_at_ = now;
         is_proven_ = true;
     }
+    void keep_for(std::uint32_t seconds) override;
     void on_timer(MonoMs now, Output& out) override;
     [[nodiscard]] MonoMs deadline() const override;
 
@@ -47,7 +50,7 @@ public:
         return !reads_ && exchanges_.unanswered().empty();
     }
     [[nodiscard]] std::string_view fault() const override { return {}; }
-    [[nodiscard]] std::size_t held_bytes() const override { return upload_.bytes(); }
+    [[nodiscard]] std::size_t held_bytes() const override { return uploads_.bytes(); }
     [[nodiscard]] std::size_t queued_bytes() const override { return observations_.queued_bytes(); }
     [[nodiscard]] MonoMs rank() const override;
 
@@ -56,7 +59,7 @@ private:
     struct Waiting {
         std::uint16_t packet_id = 0;
         Exchanges::Number exchange = 0;
-        std::uint32_t observation = 0;  // 0: it is a publish
+        std::uint32_t observation = 0;  // 0: it is a publish; with only_reads, no request waits
         bool only_reads = false;
         std::string path{};
         std::optional<Block> part{};
@@ -66,9 +69,12 @@ private:
     // Of these three, nothing: the response comes later.
     std::optional<Message> perform(Message& message, Exchanges::Number exchange, MonoMs now,
                                    Output& out);
-    std::optional<Message> publish(Request& request, Exchanges::Number exchange, Output& out);
-    std::optional<Message> observe(const Request& request, std::string_view token,
-                                   Exchanges::Number exchange, Output& out);
+    std::optional<Message> publish(Request& request, Exchanges::Number exchange, MonoMs now,
+                                   Output& out);
+    std::optional<Message> observe(const Request& request, Exchanges::Number exchange, MonoMs now,
+                                   Output& out);
+    // Effect: observations go on, and the states that they need are asked for.
+    void go_on(MonoMs now, Output& out);
     // False: the address is logged in as somebody else.
     bool log_in(const translation::Login& login, Output& out);
     void take(const mqtt::Packet& packet, MonoMs now, Output& out);
@@ -84,8 +90,8 @@ private:
     std::uint64_t seed_;
     Confirmables confirmables_{seed_};
     Exchanges exchanges_{confirmables_};
-    Observations observations_{confirmables_};
-    Upload upload_;
+    Observations observations_{confirmables_, exchanges_};
+    Uploads uploads_;
     Download download_;
     std::optional<translation::Login> login_;  // nothing: no CONNECT was made yet
     std::vector<Waiting> waiting_;
@@ -93,6 +99,7 @@ private:
     std::vector<std::pair<Exchanges::Number, Message>> behind_login_;
     std::optional<shadow::Answer> answer_;  // for the next PUBACK
     MonoMs heard_at_ = 0;
+    MonoMs idle_ms_ = is_secure_ ? kSecureIdleMs : kIdleMs;
     MonoMs keep_alive_ms_ = 0;  // that the session demands; 0: none
     MonoMs pinged_at_ = 0;      // the session
     std::uint16_t last_packet_id_ = 1;

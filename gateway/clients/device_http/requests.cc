@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/message/topic.h"
+#include "core/streaming/compression.h"
 
 namespace causeway::device_http {
 namespace {
@@ -157,6 +158,25 @@ tl::expected<Login, Refusal> login_of(std::string_view authorization) {
         return refuse("Authorization must be Basic with USER:PASSWORD in base64, or Bearer", 401);
     }
     return Login{user_name, pair.substr(colon + 1)};
+}
+
+bool is_gzip(std::string_view encoding) {
+    return io::equals_ignoring_case(encoding, "gzip") ||
+           io::equals_ignoring_case(encoding, "x-gzip");
+}
+
+tl::expected<void, Refusal> unpack(io::HttpRequest& request, std::size_t bytes_max) {
+    if (request.body.empty() || !is_gzip(request.header("Content-Encoding").value_or(""))) {
+        return {};
+    }
+    auto body = streaming::inflated(streaming::Compression::kGzip, request.body, bytes_max);
+    if (!body) {
+        return body.error() == streaming::BatchError::kTooLarge
+                   ? refuse("the body is too large when it is unpacked", 413)
+                   : refuse("Content-Encoding says gzip, but the body is not that");
+    }
+    request.body = std::move(*body);
+    return {};
 }
 
 tl::expected<Messages, Refusal> messages_of(io::HttpRequest& request) {

@@ -35,4 +35,9 @@ io::HttpResponse response_to(const mqtt::Connack& connack, bool has_login);
 // `fates`: of a request's messages. `only_reads`: as its one message has it.
 io::HttpResponse response_to(std::span<const translation::Fate> fates, bool batch, bool only_reads);
 
+// Of a Content-Encoding.
+[[nodiscard]] bool is_gzip(std::string_view encoding);
+// Effect: a body that is packed with gzip is unpacked.
+tl::expected<void, Refusal> unpack(io::HttpRequest& request, std::size_t bytes_max);
+
 }  // namespace causeway::device_http

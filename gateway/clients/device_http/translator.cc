@@ -14,6 +14,7 @@ namespace causeway::device_http {
 namespace {
 
 constexpr std::uint64_t kPacketIds = 65'535;
+constexpr std::size_t kUnpackedAtOnce = 2;  // packets of the largest size
 
 void append_response(const io::HttpResponse& response, bool keep_alive, translation::Output& out) {
     out.replies.push_back(io::http_response_head(response, keep_alive).append(response.body));
@@ -26,9 +27,9 @@ mqtt::Publish traced_publish_of(const Message& message, std::uint16_t packet_id,
     mqtt::ForwardProperties& forward = publish.properties.forward;
     // A batch would repeat it for each message, so a long one is left out.
     constexpr std::size_t kContextBytesMax = 512;
-    for (const std::string_view name : {"traceparent", "tracestate"}) {
+    for (const std::string_view name : {"traceparent", "tracestate", "content-encoding"}) {
         if (const auto value = request.header(name);
-            value && value->size() <= kContextBytesMax && valid_utf8(*value)) {
+            value && !is_gzip(*value) && value->size() <= kContextBytesMax && valid_utf8(*value)) {
             forward.user_properties.push_back({name, *value});
         }
     }
@@ -45,6 +46,10 @@ void Translator::take(std::string_view bytes, MonoMs /*now*/, Output& out) {
     held_bytes_ += bytes.size();
     while (reads_ && !input_.empty()) {
         if (!parser_) {
+            // Some clients end a body with a line end («RFC 9112» §2.2).
+            if (input_.erase(0, input_.find_first_not_of("\r\n")).empty()) {
+                break;
+            }
             parser_.emplace(io::HttpLimits{.body_bytes_max = packet_bytes_max_});
         }
         const io::HttpParser::Status status = parser_->parse(input_);
@@ -88,6 +93,14 @@ tl::expected<void, Refusal> Translator::log_in(const io::HttpRequest& request,
 }
 
 tl::expected<void, Refusal> Translator::translate(io::HttpRequest request, std::string& packets) {
+    if (request.header("Content-Encoding") &&
+        packets.size() > kUnpackedAtOnce * packet_bytes_max_) {
+        return tl::unexpected(
+            Refusal{429, "too many packed bodies came at once: wait for responses"});
+    }
+    if (auto unpacked = unpack(request, packet_bytes_max_); !unpacked) {
+        return unpacked;
+    }
     const auto messages = messages_of(request);
     if (!messages) {
         return tl::unexpected(messages.error());

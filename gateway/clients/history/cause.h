@@ -38,6 +38,7 @@ enum class Cause : std::uint8_t {
     kNodeFull,
     kAddressRate,
     kProxyHeader,
+    kUnprovenAddress,
     kTls,
     kPsk,
     kWebsocket,

@@ -16,6 +16,9 @@ namespace {
 using history::Cause;
 
 constexpr std::string_view kSubprotocols[] = {"mqtt", "mqttv3.1"};  // the second: MQTT 3.1's
+// Beside limits.connect_timeout_s. A round trip of a mobile network for small devices can take 10
+// s.
+constexpr MonoMs kSlowHandshakeMs = 50'000;
 
 session::Admission admission_of(identity::Grant grant, identity::Authenticator& authenticator) {
     session::Admission admission;
@@ -91,6 +94,10 @@ void bound_connections_of(Connection& connection, Connection::Shared& shared) {
     if (device.empty() || !connection.channel().listener().options.policy.replaces_idle) {
         return;
     }
+    const identity::Membership* membership = connection.channel().membership();
+    if (membership != nullptr && connection.open()) {
+        shared.translators.keep_for(connection.channel(), membership->product->limits.coap_idle_s);
+    }
     std::vector<std::uint64_t> nonces;
     for (const Connection* one : shared.roster.of_device(device, 16 * Translators::kSilentMax)) {
         nonces.push_back(one->nonce());
@@ -117,11 +124,13 @@ Connection::Connection(Shared& shared, std::uint64_t nonce, transport::Lobby::Gu
     : shared_(shared),
       channel_(*this, *guest.listener, nonce, std::move(guest.stream), kSubprotocols),
       waited_(guest.waited),
-      session_(nonce,
-               session::Peer{std::move(guest.host),
-                             auth::may_connect(guest.listener->options.policy, false),
-                             !guest.listener->options.translated.empty()},
-               shared.options.limits, shared.status.sessions, random, shared.loop.now_ms()) {
+      session_(
+          nonce,
+          session::Peer{std::move(guest.host),
+                        auth::may_connect(guest.listener->options.policy, false),
+                        !guest.listener->options.translated.empty()},
+          shared.options.limits, shared.status.sessions, random,
+          shared.loop.now_ms() + (channel_.listener().options.datagrams ? kSlowHandshakeMs : 0)) {
     if (!channel_.listener().options.translated.empty()) {
         translates_ = true;
         shared.translators.add(channel_, shared.options.limits.packet_bytes_max, random);

@@ -8,12 +8,16 @@
 
 namespace causeway::net {
 
-void set_protocol(std::string_view name, bool proves_addresses,
+void set_protocol(std::string_view name, std::optional<bool> proves_addresses,
                   transport::ListenerOptions& options) {
     options.translated = name;
     options.datagrams = options.policy.replaces_idle = name == "coap";
     if (options.datagrams && options.tls == nullptr) {
-        options.gate = proves_addresses ? coap::prove_address : coap::trust_address;
+        using Proof = DatagramGate::Proof;
+        options.gate = {coap::claim_of, coap::turn_away,
+                        !proves_addresses   ? Proof::kForMuch
+                        : *proves_addresses ? Proof::kAlways
+                                            : Proof::kNever};
     }
 }
 
@@ -97,6 +101,12 @@ void Translators::on_proven(transport::Channel& channel) {
     perform(channel, entry, false);
 }
 
+void Translators::keep_for(transport::Channel& channel, std::uint32_t seconds) {
+    Entry& entry = all_.at(channel.nonce());
+    entry.translator->keep_for(seconds);
+    perform(channel, entry, false);
+}
+
 void Translators::end_input(const transport::Channel& channel) {
     all_.at(channel.nonce()).translator->end_input();
 }
@@ -115,7 +125,10 @@ void Translators::bound(const std::vector<std::uint64_t>& nonces) {
         }
     }
     std::ranges::sort(ranked, std::greater());
-    for (std::size_t i = kSilentMax; i < ranked.size(); ++i) {
+    for (std::size_t i = 0; i < ranked.size(); ++i) {
+        if (i < kSilentMax && ranked[i].first + coap::Translator::kIdleMs > loop_.now_ms()) {
+            continue;
+        }
         Entry& entry = all_.at(ranked[i].second);
         entry.translator->end_input();
         arm(ranked[i].second, entry, 1);

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,8 +23,8 @@ namespace causeway::net {
 inline constexpr std::uint32_t kEarlySmall = 16U << 10;
 
 // Effect: the listener's clients speak "http" or "coap". `proves_addresses` is for UDP in the
-// clear.
-void set_protocol(std::string_view name, bool proves_addresses,
+// clear, and without it only some requests need the proof.
+void set_protocol(std::string_view name, std::optional<bool> proves_addresses,
                   transport::ListenerOptions& options);
 
 class Translators {
@@ -43,6 +44,7 @@ public:
     [[nodiscard]] std::string on_timer(transport::Channel& channel);
     void answer(transport::Channel& channel, std::string_view packets);
     void on_proven(transport::Channel& channel);
+    void keep_for(transport::Channel& channel, std::uint32_t seconds);
     void end_input(const transport::Channel& channel);
     [[nodiscard]] std::size_t queued_bytes(const transport::Channel& channel) const;
 
@@ -50,7 +52,8 @@ public:
     [[nodiscard]] bool ends(std::uint64_t nonce, session::Session& session, session::Effects& out) {
         return !all_.empty() && end_if_over(nonce, session, out);
     }
-    // The connections of one device. Effect: those beyond kSilentMax end soon, the lowest first.
+    // The connections of one device. Effect: those beyond kSilentMax end soon, the lowest first. So
+    // do those that have been silent for long, since the device has come anew.
     void bound(const std::vector<std::uint64_t>& nonces);
 
 private:

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,6 +34,8 @@ public:
     virtual void end_input() = 0;
     // TLS has told who the client is.
     virtual void on_proven(MonoMs /*now*/) {}
+    // Its product says for how long it may be silent; 0: it does not say.
+    virtual void keep_for(std::uint32_t /*seconds*/) {}
     virtual void on_timer(MonoMs /*now*/, Output& /*out*/) {}
     // When on_timer() is wanted; 0: never.
     [[nodiscard]] virtual MonoMs deadline() const { return 0; }

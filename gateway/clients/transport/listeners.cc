@@ -1,6 +1,7 @@
 #include "gateway/clients/transport/listeners.h"
 
 #include "core/io/address.h"
+#include "core/io/clock.h"
 
 namespace causeway::transport {
 namespace {
@@ -14,6 +15,12 @@ std::string listener_name(const ListenerOptions& options, std::uint16_t port) {
     const bool v6 = options.host.find(':') != std::string::npos;
     return type + "://" + (v6 ? "[" + options.host + "]" : options.host) + ":" +
            std::to_string(port);
+}
+
+// Of "host:port" or "[host]:port".
+std::string host_in(const std::string& address) {
+    const std::string host = address.substr(0, address.rfind(':'));
+    return host.starts_with('[') ? io::normal_address(host).value_or(host) : host;
 }
 
 }  // namespace
@@ -47,15 +54,38 @@ Result<std::uint16_t> Listeners::listen_tcp(const io::ListenOptions& options) {
 }
 
 Result<std::uint16_t> Listeners::listen_udp(const io::ListenOptions& options,
-                                            io::UdpListener::Gate gate) {
-    auto socket = io::UdpListener::listen(services_.loop, options, gate,
-                                          [this, at = listeners_.size()](io::AnyStreamPtr stream) {
-                                              accept_(std::move(stream), listeners_[at], true);
-                                          });
+                                            const DatagramGate& gate) {
+    auto socket = io::UdpListener::listen(
+        services_.loop, options, gate,
+        [this, at = listeners_.size()](io::AnyStreamPtr stream) {
+            accept_(std::move(stream), listeners_[at], true);
+        },
+        [this, at = listeners_.size()](const std::string& address, std::string_view name) {
+            tell_unproven(listeners_[at], address, name);
+        });
     if (!socket) {
         return tl::unexpected(socket.error());
     }
     return udp_.emplace_back(std::move(*socket))->port();
+}
+
+void Listeners::tell_unproven(const Listener& listener, const std::string& address,
+                              std::string_view name) const {
+    constexpr history::Cause kCause = history::Cause::kUnprovenAddress;
+    const std::string host = host_in(address);
+    // A user name that names no product may be a token.
+    const std::string_view device =
+        services_.authenticator.memberships().is_device_client_id(name) ? name : std::string_view();
+    if (services_.refusals != nullptr) {
+        services_.refusals->refused(host, device, history::reason(kCause, {}),
+                                    history::remedy(kCause, {}), services_.loop.now_ms());
+    }
+    services_.note({.cause = kCause,
+                    .client_id = device,
+                    .name = device,
+                    .address = host,
+                    .listener = listener.name,
+                    .time_ms = io::SystemClock().wall_ms()});
 }
 
 void Listeners::close() {
@@ -84,10 +114,6 @@ void Listeners::set_accepting(bool accepting) {
     }
 }
 
-std::string host_of(const io::Stream& stream) {
-    const std::string address = stream.peer_address();  // "host:port", "[host]:port"
-    const std::string host = address.substr(0, address.rfind(':'));
-    return host.starts_with('[') ? io::normal_address(host).value_or(host) : host;
-}
+std::string host_of(const io::Stream& stream) { return host_in(stream.peer_address()); }
 
 }  // namespace causeway::transport

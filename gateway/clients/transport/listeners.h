@@ -12,6 +12,7 @@
 
 #include "core/io/tcp_listener.h"
 #include "core/io/udp_listener.h"
+#include "gateway/clients/history/history.h"
 #include "gateway/clients/identity/authenticator.h"
 #include "gateway/clients/transport/admission.h"
 #include "gateway/clients/transport/options.h"
@@ -29,6 +30,7 @@ struct Services {
     identity::RefusalLog* refusals;  // null: nothing is logged
     ChannelStatus& status;
     std::function<Channel*(std::uint64_t nonce)> find;  // null: it is not open any more
+    std::function<void(const history::Note& note)> note{};  // of a client that has no channel
 };
 
 struct Listener {
@@ -57,7 +59,9 @@ public:
 
 private:
     Result<std::uint16_t> listen_tcp(const io::ListenOptions& options);
-    Result<std::uint16_t> listen_udp(const io::ListenOptions& options, io::UdpListener::Gate gate);
+    Result<std::uint16_t> listen_udp(const io::ListenOptions& options, const DatagramGate& gate);
+    void tell_unproven(const Listener& listener, const std::string& address,
+                       std::string_view name) const;
 
     Services services_;
     Accept accept_;

@@ -1,13 +1,13 @@
 // What can be set about listeners, and about who gets in when many come at once.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "core/base/datagram_gate.h"
 #include "gateway/clients/auth/admit.h"
 
 struct ssl_ctx_st;
@@ -53,8 +53,7 @@ struct ListenerOptions {
     OutputLimits output{};
     bool websocket = false;  // the protocol in WebSocket frames (MQTT 5.0 §6)
     bool datagrams = false;  // UDP, or with `tls` DTLS
-    // Of datagrams in the clear, as io::UdpListener::Gate.
-    bool (*gate)(std::string_view, const std::array<std::string, 2>&, std::string&) = nullptr;
+    DatagramGate gate{};     // of datagrams in the clear
     std::string translated{};     // what its clients speak in the place of MQTT: "http", "coap"
     bool proxy_protocol = false;  // a load balancer says first who the client is
     bool first = true;            // false: another loop of this gateway has the port already

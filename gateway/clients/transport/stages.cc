@@ -95,6 +95,7 @@ public:
         at.named = std::make_unique<TlsIdentity>();
         at.named->psk_identity = psk.name;
         at.guesses = true;
+        channel_.psk_file_key_ = 0;  // A session that could not be resumed has named one before.
         ++services_.status.tls_psk;
         const std::string* known =
             options_.psks == nullptr ? nullptr : options_.psks->find(psk.name);

@@ -47,7 +47,7 @@ struct ListenerConfig {
     bool kafka = false;
     std::string translated;  // "http" or "coap"; with neither it is MQTT
     bool datagrams = false;
-    bool prove_addresses = true;
+    std::optional<bool> prove_addresses;
     Endpoint advertise{"", 0};  // to Kafka's clients; without a port the hub chooses
     bool tls = false;
     bool websocket = false;

@@ -183,8 +183,10 @@ void read_listener_protocol(Section& section, ListenerConfig& out) {
 }
 
 void read_listener_datagrams(Section& section, ListenerConfig& out) {
-    section.flag("prove_addresses", out.prove_addresses);
-    if (!out.prove_addresses && (!out.datagrams || out.tls)) {
+    if (section.take("prove_addresses") != nullptr) {
+        section.flag("prove_addresses", out.prove_addresses.emplace(true));
+    }
+    if (out.prove_addresses == false && (!out.datagrams || out.tls)) {
         section.fault("prove_addresses", "belongs to a listener of type udp");
     }
     for (const char* key :

@@ -22,6 +22,12 @@ async def main():
     followers = []
     while line := await asyncio.to_thread(sys.stdin.readline):
         method, path, payload = line.rstrip("\n").split(" ", 2)
+        if method == "race":
+            both = await asyncio.gather(*(
+                context.request(aiocoap.Message(code=aiocoap.POST, uri=f"{BASE}/{path}", payload=one.encode())).response
+                for one in payload.split("\t")))
+            print("response", ",".join(one.code.dotted for one in both), flush=True)
+            continue
         request = context.request(aiocoap.Message(
             code=aiocoap.POST if method == "post" else aiocoap.GET, uri=f"{BASE}/{path}", payload=payload.encode(),
             observe=0 if method == "observe" else None))

@@ -24,8 +24,8 @@ using namespace causeway;  // NOLINT(google-build-using-namespace)
 void read_alone(std::string_view datagram) {
     const auto message = coap::decode(datagram);
     CW_CHECK(!message || coap::encode(*message) == datagram);
-    std::string reply;
-    coap::prove_address(datagram, {"12345678", "x"}, reply);
+    CW_CHECK(coap::claim_of(datagram).is_request == (message && message->is_request()));
+    const std::string reply = coap::turn_away(datagram, "12345678");
     CW_CHECK(reply.empty() || coap::decode(reply).has_value());
     if (const auto hello = io::read_dtls_hello(datagram)) {
         CW_CHECK(io::hello_verify_request(*hello, "12345678").size() <= datagram.size());

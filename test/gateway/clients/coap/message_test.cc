@@ -68,24 +68,19 @@ TEST(CoapMessage, WhatIsMalformedGetsAResetIfItIsConfirmable) {
 }
 
 TEST(CoapGate, OnlyTheEchoOfACookieProvesAnAddress) {
-    const std::array<std::string, 2> cookies = {"cookie-1", "cookie-0"};
-    const auto proves = [&cookies](std::string_view echo) {
-        Message request{Type::kConfirmable, kPost, 7, "t"};
-        request.add(Option::kEcho, echo);
-        std::string reply;
-        return prove_address(encode(request), cookies, reply);
-    };
-    EXPECT_TRUE(proves("cookie-1") && proves("cookie-0"));
-    EXPECT_FALSE(proves("cookie-2") || proves(""));
-
+    Message request{Type::kConfirmable, kPost, 7, "t"};
     Message challenge{Type::kAck, code_of(401), 7, "t"};
     challenge.add(Option::kEcho, "cookie-1");
-    std::string reply;
-    EXPECT_FALSE(prove_address(encode({Type::kConfirmable, kPost, 7, "t"}), cookies, reply));
-    EXPECT_EQ(decode(reply), challenge);
+    EXPECT_EQ(claim_of(encode(request)).cookie, "");
+    EXPECT_EQ(decode(turn_away(encode(request), "cookie-1")), challenge);
+    request.add(Option::kEcho, "cookie-1");
+    EXPECT_EQ(claim_of(encode(request)).cookie, "cookie-1");
     // Two hubs must not answer each other for ever.
-    EXPECT_FALSE(prove_address(encode(challenge), cookies, reply));
-    EXPECT_EQ(reply, "");
+    EXPECT_FALSE(claim_of(encode(challenge)).is_request);
+    EXPECT_EQ(turn_away(encode(challenge), "cookie-1"), "");
+    for (; request.payload.size() < 60; request.payload += 'x') {
+        EXPECT_LE(turn_away(encode(request), "cookie-1").size(), 3 * encode(request).size());
+    }
 }
 
 }  // namespace

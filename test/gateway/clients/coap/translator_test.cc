@@ -74,7 +74,8 @@ protected:
     }
     Lines observe(std::string_view filter) {
         send(request(kGet, filter, "", {{Option::kObserve, 0}}));
-        return grant();
+        Lines granted = grant();
+        return granted.empty() ? at_deadline() : granted;
     }
     // For the first observation.
     Lines deliver(std::uint16_t id, std::string_view payload) {
@@ -129,7 +130,9 @@ protected:
         return lines;
     }
 
-    Translator coap{100, false, 1};
+    explicit CoapTranslator(bool is_secure = false) : coap(100, is_secure, 1) {}
+
+    Translator coap;
     translation::Output out;
     MonoMs now = 1'000;
     Message last;  // that the client got
@@ -250,7 +253,6 @@ TEST_F(CoapTranslator, AWrongBlockEndsItsPayload) {
     const std::string piece(16, 'a');
     publish_one();
     const std::pair<Message, std::string> cases[] = {{part(2, false, "x"), "ACK 408"},
-                                                     {part(1, false, "x", "other"), "ACK 408"},
                                                      {part(1, true, "x"), "ACK 400"},
                                                      {part(1, false, piece + "x"), "ACK 400"}};
     for (const auto& [message, reply] : cases) {
@@ -264,6 +266,85 @@ TEST_F(CoapTranslator, AWrongBlockEndsItsPayload) {
     }
     EXPECT_EQ(last.number(Option::kSize1), 100U);
     EXPECT_EQ(coap.held_bytes(), 0U);
+}
+
+TEST_F(CoapTranslator, PayloadsWithTagsOrTopicsOfTheirOwnAreKeptApart) {
+    publish_one();
+    const auto tagged = [this](std::uint32_t number, char tag, std::string_view path) {
+        Message message = part(number, number == 0, std::string(16, tag), path);
+        message.add(Option::kRequestTag, std::string(1, tag));
+        return send(message);
+    };
+    for (const auto& [tag, path] : {std::pair('a', "t"), {'b', "t"}, {'a', "u"}}) {
+        EXPECT_THAT(tagged(0, tag, path), ElementsAre("ACK 231"));
+    }
+    for (const auto& [tag, path] : {std::pair('b', "t"), {'a', "u"}, {'a', "t"}}) {
+        EXPECT_THAT(tagged(1, tag, path), ElementsAre(concat(path, "=", std::string(32, tag))));
+    }
+    for (char tag = 'a'; tag <= 'i'; ++tag) {
+        EXPECT_THAT(tagged(0, tag, "t"), ElementsAre(tag < 'i' ? "ACK 231" : "ACK 429"));
+    }
+}
+
+TEST_F(CoapTranslator, WithoutTagsATopicHasOnePayloadAtATime) {
+    publish_one();
+    const std::string first(16, 'a');
+    const std::string second(16, 'b');
+    send(part(0, true, first));
+    EXPECT_THAT(send(part(0, true, second)), ElementsAre("ACK 503"));
+    EXPECT_EQ(last.number(Option::kMaxAge), 93U);
+    Message heedless = part(1, false, "b");
+    heedless.token = last.token;
+    EXPECT_THAT(send(heedless), ElementsAre("ACK 503"));
+    EXPECT_THAT(send(part(1, false, "a")), ElementsAre("t=" + first + "a"));
+    send(part(0, true, first));
+    now += Uploads::kNextBlockMs;
+    EXPECT_THAT(send(part(0, true, second)), ElementsAre("ACK 231")) << "the first was given up";
+}
+
+TEST_F(CoapTranslator, ARenewalIsAnsweredWithTheRetainedMessage) {
+    Message get = request(kGet, "a/b", "", {{Option::kObserve, 0}});
+    mqtt::Publish retained{"a/b", 7, 1, true};
+    retained.payload = "kept";
+    retained.properties.subscription_identifiers.push_back(1);
+    for (; get.id < 3; ++get.id) {
+        send(get);
+        EXPECT_THAT(grant(), IsEmpty());
+        EXPECT_THAT(hear(retained), ElementsAre("puback 7", "ACK 205 kept"));
+        EXPECT_EQ(last.number(Option::kMaxAge), 300U);
+        EXPECT_TRUE(last.number(Option::kObserve));
+    }
+}
+
+TEST_F(CoapTranslator, AShadowIsReadOnceForAllChangesThatCameMeanwhile) {
+    EXPECT_THAT(observe("p/d/$shadow"), ElementsAre("p/d/$shadow/get="));
+    EXPECT_THAT(deliver(1, ""), ElementsAre("puback 1"));
+    EXPECT_THAT(deliver(2, ""), ElementsAre("puback 2"));
+    EXPECT_THAT(answer(404, "none"), ElementsAre("p/d/$shadow/get=", "ACK 205 {}"));
+    EXPECT_THAT(answer(200, "new"), ElementsAre("CON 205 new"));
+    EXPECT_THAT(acknowledge(), IsEmpty());
+    deliver(3, "");
+    EXPECT_THAT(hear(mqtt::Puback{packet_id}),
+                ElementsAre("unsubscribe p/d/$shadow/+/accepted", "CON 503"));
+}
+
+class SecureCoapTranslator : public CoapTranslator {
+protected:
+    SecureCoapTranslator() : CoapTranslator(true) {}
+};
+
+TEST_F(SecureCoapTranslator, AClientThatSleepsLosesItsObservationsAndKeepsItsKeys) {
+    observe("a/+");
+    const MonoMs heard_at = now;
+    deliver(1, "x");
+    for (int repeats = 0; repeats < 4; ++repeats) {
+        at_deadline();
+    }
+    EXPECT_THAT(at_deadline(), ElementsAre("unsubscribe a/+", "puback 1", "NON 503"));
+    EXPECT_EQ(coap.deadline(), heard_at + Translator::kSecureIdleMs);
+    coap.keep_for(86'400);
+    EXPECT_EQ(coap.deadline(), heard_at + 86'400'000);
+    EXPECT_FALSE(coap.is_over());
 }
 
 TEST_F(CoapTranslator, AShadowComesInTheResponseAndInBlocks) {
