@@ -326,6 +326,7 @@ TlsStatus TlsSession::give_psk(std::string_view key, Sink sink, std::string& out
         const std::string hello = std::exchange(psk_->held, {});
         if (was_made_with(ssl_, key)) {
             out += flight;
+            psk_->resumes = true;
         } else if (const auto fresh = server(SSL_get_SSL_CTX(ssl_))) {
             std::swap(ssl_, (*fresh)->ssl_);
             SSL_set_app_data(ssl_, this);
@@ -365,9 +366,6 @@ bool TlsSession::handshake(std::string& out) {
     const std::string_view in = call.in;
     const int result =
         is_dtls && SSL_in_before(ssl_) != 0 ? begin_dtls(ssl_) : SSL_do_handshake(ssl_);
-    if (is_dtls && hold_resumption(ssl_, in, out, sent_before)) {
-        return false;
-    }
     if (hand_over_ != nullptr) {
         hand_over_->note_sent(std::string_view(out).substr(sent_before));
     }
@@ -395,6 +393,8 @@ bool TlsSession::handshake(std::string& out) {
     }
     if (error != SSL_ERROR_WANT_READ) {
         fail_with(error);
+    } else if (is_dtls && hold_resumption(ssl_, in, out, sent_before)) {
+        return false;
     } else if (has_finished && SSL_get_state(ssl_) == TLS_ST_SR_CHANGE) {
         // DTLS drops what it cannot open, so a wrong key would be neither counted nor told.
         status_ = TlsStatus::kFailed;

@@ -85,7 +85,9 @@ int on_client_hello(SSL* ssl, int*, void*) {
     }
     const unsigned char* data = nullptr;
     std::size_t size = 0;
-    if (SSL_client_hello_get0_ext(ssl, TLSEXT_TYPE_psk, &data, &size) != 1) {
+    // DTLS 1.2 ignores this extension, so nothing would prove an identity in it.
+    if (SSL_is_dtls(ssl) != 0 ||
+        SSL_client_hello_get0_ext(ssl, TLSEXT_TYPE_psk, &data, &size) != 1) {
         return SSL_CLIENT_HELLO_SUCCESS;
     }
     const std::string_view identity = offered_identity({reinterpret_cast<const char*>(data), size});
@@ -215,7 +217,7 @@ bool expects_psk_identity(const ssl_st* ssl) {
 bool used_psk(const ssl_st* ssl) {
     return SSL_version(ssl) != TLS1_3_VERSION
                ? is_psk(SSL_get_current_cipher(ssl)) &&
-                     (SSL_session_reused(ssl) == 0 || SSL_is_dtls(ssl) != 0)
+                     (SSL_session_reused(ssl) == 0 || psk_handshake_of(ssl)->resumes)
                : bears(ssl, {kMark, sizeof(kMark)});
 }
 

@@ -36,6 +36,7 @@ struct PskHandshake {
     std::string held;      // Bytes of the peer that wait for the key.
     std::string flight;    // Ours, which resumes a session once its key is confirmed.
     bool waiting = false;  // give_psk() is due.
+    bool resumes = false;  // The session that is resumed was made with this identity's key.
     bool decided = false;  // The key is here, or none is needed.
 };
 

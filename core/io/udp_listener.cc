@@ -19,6 +19,7 @@ constexpr std::size_t kCookieBytes = 8;
 constexpr std::size_t kKeptBytesMax = 32U << 10;
 constexpr std::size_t kKeptDatagramsMax = 32;
 constexpr MonoMs kFlightsMs = 500;
+constexpr MonoMs kAnswerMs = 1'000;
 constexpr MonoMs kProofMs = 5'000;
 constexpr std::size_t kAskedMax = 256;
 
@@ -51,8 +52,15 @@ public:
     }
     [[nodiscard]] bool is_proven() const { return !limit_; }
     void begin_limit() {
-        limit_ = Limit{listener_.unproven_.insert(listener_.unproven_.end(), this)};
+        limit_ = Limit{listener_.unproven_.insert(listener_.unproven_.end(), this), heard_at_};
         ++listener_.unanswered_;
+        listener_.keep_time();
+    }
+    // Effect: it counts as answered if it has come before `time`. It may want no answer.
+    void count_as_answered(MonoMs time) {
+        if (limit_ && limit_->since <= time) {
+            listener_.unanswered_ -= std::exchange(limit_->is_answered, true) ? 0 : 1;
+        }
     }
     void end_limit() {
         if (const auto limit = std::exchange(limit_, std::nullopt)) {
@@ -107,9 +115,7 @@ public:
         tls_ = std::move(tls);
         if (!has_left_) {
             listener_.handshaking_.insert(this);
-            if (!listener_.timer_.active()) {
-                listener_.timer_.start(kFlightsMs, kFlightsMs);
-            }
+            listener_.keep_time();
             deliver(ciphertext);
         }
     }
@@ -146,6 +152,7 @@ private:
     // Of an unproven address.
     struct Limit {
         std::list<Peer*>::iterator place;
+        MonoMs since = 0;
         std::size_t bytes = 0;  // that it may still be sent
         bool is_answered = false;
     };
@@ -172,7 +179,7 @@ private:
     }
     void send(std::string_view datagram) {
         if (limit_) {
-            listener_.unanswered_ -= std::exchange(limit_->is_answered, true) ? 0 : 1;
+            count_as_answered(limit_->since);
             if (datagram.size() > limit_->bytes) {
                 return;  // The client repeats its request, which makes room.
             }
@@ -339,8 +346,10 @@ void UdpListener::take_clear(const UdpWay& way, std::string_view datagram, Peer*
     const Cookies cookies = cookies_for(way, {});
     const bool is_proven =
         gate_.proof == Proof::kNever || std::ranges::count(cookies, claim.cookie) != 0;
-    const bool needs_no_proof = gate_.proof == Proof::kForMuch && !claim.wants_much &&
-                                (is_known || unanswered_ < kUnansweredMax);
+    // A forged datagram must not end a client that has proven the address.
+    const bool has_place =
+        is_known || (unanswered_ < kUnansweredMax && (former == nullptr || !former->is_proven()));
+    const bool needs_no_proof = gate_.proof == Proof::kForMuch && !claim.wants_much && has_place;
     if (!claim.is_request || !(is_proven || needs_no_proof)) {
         reply(way, datagram, gate_.turn_away(datagram, cookies.front()));
         return claim.is_request ? ask_for_proof(way, std::move(claim.name)) : void();
@@ -367,6 +376,10 @@ void UdpListener::ask_for_proof(const UdpWay& way, std::string name) {
         return tell_unproven_(way.peer_address(), name);
     }
     asked_.try_emplace(way.peer_address(), Asked{loop_.now_ms(), std::move(name)});
+    keep_time();
+}
+
+void UdpListener::keep_time() {
     if (!timer_.active()) {
         timer_.start(kFlightsMs, kFlightsMs);
     }
@@ -392,7 +405,10 @@ void UdpListener::on_timer() {
             asked_.erase(one);
         }
     }
-    if (handshaking_.empty() && asked_.empty()) {
+    for (auto at = unproven_.rbegin(); at != unproven_.rend() && unanswered_ != 0; ++at) {
+        (*at)->count_as_answered(loop_.now_ms() - std::min(loop_.now_ms(), kAnswerMs));
+    }
+    if (handshaking_.empty() && asked_.empty() && unanswered_ == 0) {
         timer_.stop();
     }
 }

@@ -31,7 +31,8 @@ public:
     static constexpr std::size_t kAmplificationMax = 3;
     // Streams of unproven addresses. The oldest makes way for one more.
     static constexpr std::size_t kUnprovenMax = 16'384;
-    // Those of them that have had no answer yet. One more must prove its address.
+    // Those of them that came within a second and have had no answer yet. One more must prove its
+    // address.
     static constexpr std::size_t kUnansweredMax = 256;
     // A client that is silent for so long leaves its address to one with another login.
     static constexpr MonoMs kHeldMs = 10'000;
@@ -72,6 +73,7 @@ private:
     // `salt`: what else the cookies are for.
     [[nodiscard]] Cookies cookies_for(const UdpWay& way, std::string_view salt) const;
     void end_turn();
+    void keep_time();
     void on_timer();
 
     Loop& loop_;

@@ -16,6 +16,7 @@ void Suspects::add(std::uint64_t n, std::uint64_t serial, std::uint64_t probe) {
     }
     wait_from(n);
     evidence_upto_ = std::min(evidence_upto_, n - 1);
+    highest_ = std::max(highest_, n);
     all_ = {std::max(all_.upto, n), std::max(all_.serial, serial)};
     contrasted_upto_ = std::min(contrasted_upto_, n - 1);
     older_.upto = std::min(older_.upto, n - 1);
@@ -32,7 +33,7 @@ void Suspects::delivered(const Attempt& attempt) {
     if (attempt.serial > older_.serial) {
         const std::uint64_t upto = attempt.serial > all_.serial ? all_.upto : older_.upto;
         contrasted_upto_ = std::max(contrasted_upto_, upto);
-        evidence_upto_ = std::max(evidence_upto_, upto);
+        evidence_upto_ = std::max(evidence_upto_, attempt.serial > all_.serial ? highest_ : upto);
         ++contrasts_;
         older_ = all_;
     }

@@ -84,6 +84,7 @@ private:
     std::uint64_t contrasted_upto_ = 0;  // a delivery has gone in behind the refusals of these
     std::uint64_t contrasts_ = 0;        // how often that was so
     std::uint64_t evidence_upto_ = 0;    // as contrasted_upto_, but it outlasts their trial
+    std::uint64_t highest_ = 0;          // that was ever one, be it under way now
     std::uint64_t probed_upto_ = 0;
     std::uint64_t trials_ = 0;
     std::uint64_t void_upto_ = 0;  // of the trials

@@ -128,10 +128,12 @@ causeway_e2e(coap_input clients 30 2 SCRIPT coap test_datagrams_of_dtls_are_lost
              test_an_unproven_address_gets_no_state_and_few_bytes test_bad_requests_are_refused_and_repeats_are_known
              test_limits_of_a_client_and_of_a_device)
 causeway_e2e(coap_libraries clients 40 3 SCRIPT coap test_californium test_libraries_publish_and_upload_with_the_defaults
-             test_a_session_of_a_key_resumes_while_that_is_the_key)
+             test_a_session_of_a_key_resumes_while_that_is_the_key
+             test_a_resumed_session_has_its_own_identity_whatever_the_hello_names)
 causeway_e2e(coap_state clients 80 1 THREADS SCRIPT coap test_an_observation_begins_with_the_state
              test_a_port_goes_to_another_device_and_a_product_says_how_long_one_is_kept
-             test_a_handshake_with_round_trips_of_eleven_seconds test_by_default_unproven_addresses_publish_within_bounds)
+             test_a_handshake_with_round_trips_of_eleven_seconds test_by_default_unproven_addresses_publish_within_bounds
+             test_clients_that_want_no_response_leave_room_for_others)
 causeway_e2e(coap_minutes clients 330 1 SCRIPT coap test_libraries_observe_for_five_minutes)
 causeway_e2e(coap_cluster clients 40 4 SCRIPT coap test_nothing_acknowledged_is_lost_when_leaders_are_killed)
 causeway_e2e(shadows_first quick 8 2 THREADS SCRIPT shadows test_a_device_follows_what_is_desired

@@ -124,7 +124,7 @@ def open_client(name, folder, base, credentials, patience_s=PATIENCE_S):
 CON, NON, ACK, RST = range(4)
 GET, POST = 1, 2
 OBSERVE, LOCATION_PATH, URI_PATH, URI_QUERY, BLOCK1, ECHO = 6, 8, 11, 15, 27, 252
-MAX_AGE = 14
+MAX_AGE, NO_RESPONSE = 14, 258
 Reply = collections.namedtuple("Reply", "type code id token options payload")
 
 

@@ -7,6 +7,7 @@ import contextlib
 import itertools
 import json
 import os
+import re
 import select
 import signal
 import socket
@@ -18,8 +19,8 @@ import time
 
 import auth_clients as auth
 from auth_test import KEY as TOKEN_KEY, SECRET, act, issue, open_hub, put_device, put_product
-from coap_clients import (ACK, BLOCK1, CON, ECHO, GET, LOCATION_PATH, MAX_AGE, NON, OBSERVE, PATIENCE_S, POST, RST,
-                          URI_QUERY, Bare, NoResponse, decode, encode, open_client, relay_of)
+from coap_clients import (ACK, BLOCK1, CON, ECHO, GET, LOCATION_PATH, MAX_AGE, NO_RESPONSE, NON, OBSERVE, PATIENCE_S,
+                          POST, RST, URI_QUERY, Bare, NoResponse, decode, encode, open_client, relay_of)
 from device_http_test import RULE, curl
 from hub import Hub, wait_until
 from local_cluster import LocalCluster
@@ -62,10 +63,11 @@ def devices(*names, timeout_s=PATIENCE_S, **more):
     plain = {"protocol": "coap", "type": "udp", "bind": "127.0.0.1:0", "auth": ["password"]}
     hub.config["listeners"] = [hub.config["listeners"][1] | {"client_ca": hub.certificates.ca} | more, plain,
                                plain | {"prove_addresses": False}, plain | {"protocol": "http", "type": "tcp"},
-                               plain | {"prove_addresses": True}]
+                               plain | {"prove_addresses": True},
+                               {"protocol": "coap", "type": "udp", "bind": "127.0.0.1:0", "anonymous": True}]
     with hub:
         ports = json.loads((hub.data / "ports.json").read_text())["listeners"]
-        hub.dtls, hub.udp, hub.trusting, hub.http, hub.strict = (one["port"] for one in ports)
+        hub.dtls, hub.udp, hub.trusting, hub.http, hub.strict, hub.open = (one["port"] for one in ports)
         register(hub, *names)
         yield hub
 
@@ -186,7 +188,7 @@ def test_libraries_publish_and_upload_with_the_defaults():
                 codes = client.request("race", path, "\t".join(json.dumps({"n": one}) for one in values))[0].split(",")
                 taken = [one for one, code in zip(values, codes) if code == "2.04"]
                 assert taken and sorted(seen(hub)) == taken, (name, codes)
-                code, words = client.request("observe", f"thermo/{name}/down")
+                code, words = client.request("observe", f"thermo/{name}/down/a")
                 assert code == "4.01" and "prove_addresses" in words, (name, code, words)
         wait_until("the operator is told", lambda: "Echo" in cli(hub, "client", "why", f"thermo/{NODE}"))
         assert "prove_addresses" in hub.log_text()
@@ -200,13 +202,13 @@ def test_libraries_observe_for_five_minutes():
             device = f"{name}-{way}"
             client = clients[device] = stack.enter_context(client_of(
                 hub, name, by_key(device) if way == "psk" else by_password(device), getattr(hub, way, None)))
-            tell(hub, f"thermo/{device}/down", "kept", retain=True)
-            assert client.request("observe", f"thermo/{device}/down") == ("2.05", "kept"), device
+            tell(hub, f"thermo/{device}/down/a", "kept", retain=True)
+            assert client.request("observe", f"thermo/{device}/down/a") == ("2.05", "kept"), device
             assert client.request("observe", f"thermo/{device}/$shadow") == ("2.05", "{}"), device
         time.sleep(310)  # beyond Max-Age, and beyond the hub's ping
         for device, client in clients.items():
             assert [] not in client.relay.lines("note") and not client.relay.lines("end"), device
-            tell(hub, f"thermo/{device}/down", "later")
+            tell(hub, f"thermo/{device}/down/a", "later")
             hub.send("PATCH", f"/v1/devices/thermo/{device}/shadow", {"state": {"desired": {"t": 20}}})
             wait_until(f"{device} hears both", lambda: "later" in client.heard() and '"delta"' in client.heard())
 
@@ -217,13 +219,13 @@ def test_an_observation_begins_with_the_state():
             reply = device.ask(GET, f"thermo/d1/{path}", options=[(OBSERVE, b"")])
             assert (reply.code, reply.options[MAX_AGE]) == ("2.05", [(300).to_bytes(2, "big")]), reply
             return reply.payload
-        tell(hub, "thermo/d1/down", "kept", retain=True)
-        assert [observe(path) for path in ("down", "down", "empty", "$shadow")] == [b"kept", b"kept", b"", b"{}"]
+        tell(hub, "thermo/d1/down/a", "kept", retain=True)
+        assert [observe(path) for path in ("down/a", "down/a", "down/b", "$shadow")] == [b"kept", b"kept", b"", b"{}"]
         shadow = "/v1/devices/thermo/d1/shadow"
         hub.send("PATCH", shadow, {"state": {"desired": {"t": 20}}})
         assert json.loads(device.response().payload)["state"]["delta"] == {"t": 20}
         assert json.loads(observe("$shadow"))["version"] == 1
-        hub.send("DELETE", shadow)
+        hub.send("DELETE", shadow, None)
         assert device.response().payload == b"{}"
         assert json.loads(observe("$commands"))["commands"] == []
         hub.post("/v1/devices/thermo/d1/commands", {"name": "reboot", "wait_s": 0})
@@ -262,6 +264,28 @@ def test_a_session_of_a_key_resumes_while_that_is_the_key():
         with client_of(hub, CALIFORNIUM, by_key("d1") | {"KEY": "another-horse-16"}) as client:
             assert [client.request(how, "thermo/d1/up/t", '{"n": 1}')[0] for how in ("post", "resume")] == ["2.04"] * 2
             wait_until("all are counted", lambda: hub.metrics()["causeway_tls_resumed_total"] == 5)
+
+
+def test_a_resumed_session_has_its_own_identity_whatever_the_hello_names():
+    with devices("d1", "d2") as hub:
+        put_device(hub, "d2", secrets=["another-horse-16"])
+        file = str(hub.folder / "session")
+        assert "New, " in openssl_session(hub, KEY, "-sess_out", file, "-no_ticket")
+        text = subprocess.check_output(["openssl", "sess_id", "-in", file, "-text", "-noout"], text=True)
+        session = bytes.fromhex(re.search(r"Session-ID: (\w+)", text)[1])
+        suite = {"ECDHE-PSK-CHACHA20-POLY1305": b"\xcc\xac"}[re.search(r"Cipher +: (\S+)", text)[1]]
+        identities = b"\0\x09thermo/d2" + bytes(4)
+        named = len(identities).to_bytes(2, "big") + identities + b"\0\x21\x20" + bytes(32)
+        extensions = b"\0\x17\0\0" + b"\0\x2d\0\2\1\1" + b"\0\x29" + len(named).to_bytes(2, "big") + named
+
+        def is_resumed():
+            with Bare(hub.dtls) as client:
+                client.send(client_hello(b"", session, suite, extensions))
+                client.send(client_hello(client.recv(2048)[28:], session, suite, extensions))
+                return session in client.recv(2048)
+        assert is_resumed()
+        put_device(hub, "d1", secrets=["a-third-horse-16"])
+        assert not is_resumed(), "the key of d2 must not stand in for that of d1"
 
 
 def test_a_handshake_with_round_trips_of_eleven_seconds():
@@ -370,8 +394,9 @@ def test_datagrams_of_dtls_are_lost_and_doubled():
         assert list(pool.map(publish, range(len(cases)))) == sorted(seen(hub))
 
 
-def client_hello(cookie=b""):
-    body = b"\xfe\xfd" + bytes(33) + bytes([len(cookie)]) + cookie + b"\0\2\xc0\xa8\1\0"
+def client_hello(cookie=b"", session=b"", suite=b"\xc0\xa8", extensions=b""):
+    body = b"\xfe\xfd" + bytes(32) + bytes([len(session)]) + session + bytes([len(cookie)]) + cookie
+    body += b"\0\2" + suite + b"\1\0" + (len(extensions).to_bytes(2, "big") + extensions if extensions else b"")
     size = len(body).to_bytes(3, "big")
     message = b"\1" + size + bytes([0, bool(cookie)]) + bytes(3) + size + body
     return b"\x16\xfe\xfd" + bytes(7) + bytes([bool(cookie)]) + len(message).to_bytes(2, "big") + message
@@ -407,25 +432,36 @@ def test_an_unproven_address_gets_no_state_and_few_bytes():
 def test_by_default_unproven_addresses_publish_within_bounds():
     with devices("d1") as hub, Bare(hub.udp, by_password("d1")["QUERY"]) as one:
         assert one.ask(POST, "thermo/d1/up/t", '{"n": 1}').code == "2.04"
-        tell(hub, "thermo/d1/down", LARGE, retain=True)
-        for much in one.make(GET, "thermo/d1/down", options=[(OBSERVE, b"")]), one.make(POST, "thermo/d1/$shadow/get"):
+        tell(hub, "thermo/d1/down/a", LARGE, retain=True)
+        for much in one.make(GET, "thermo/d1/down/a", options=[(OBSERVE, b"")]), one.make(POST, "thermo/d1/$shadow/get"):
             [reply] = one.replies_to(much)
             assert decode(reply).code == "4.01" and len(reply) <= 3 * len(much)
         echo = (ECHO, *decode(reply).options[ECHO])
-        assert one.ask(GET, "thermo/d1/down", options=[(OBSERVE, b""), echo]).payload == LARGE[:1024].encode()
+        assert one.ask(GET, "thermo/d1/down/a", options=[(OBSERVE, b""), echo]).payload == LARGE[:1024].encode()
         assert one.ask(GET, "thermo/d1/$commands").code == "2.05", "the proof lasts"
         short = encode(CON, POST, 1, options=[(URI_QUERY, b"x")])  # Its refusal has many words.
-        for number in range(16_500):
-            with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as stranger:
-                stranger.bind((f"127.1.{number // 250}.{number % 250 + 1}", 0))
-                stranger.sendto(short, ("127.0.0.1", hub.udp))
-            if number % 100 == 0:
-                one.replies_to()
         with Bare(hub.udp) as stranger:
-            for _ in range(3):
-                assert sum(map(len, stranger.replies_to(short))) <= 3 * len(short)
-        assert hub.metrics()["causeway_connections"] <= 16_385
-        assert one.ask(GET, "thermo/d1/$commands").code == "2.05", "a proven client stays"
+            stranger.send(short)
+            assert not select.select([stranger], [], [], 1)[0]
+        with Bare(hub.open) as first:
+            for number in range(16_500):
+                with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as stranger:
+                    stranger.bind((f"127.1.{number // 250}.{number % 250 + 1}", 0))
+                    stranger.sendto(first.make(POST, "t"), ("127.0.0.1", hub.open))
+                if number % 100 == 99:
+                    assert first.ask(POST, "t").code == "2.04"
+        wait_until("the oldest have gone", lambda: 16_000 < hub.metrics()["causeway_connections"] <= 16_385)
+
+
+def test_clients_that_want_no_response_leave_room_for_others():
+    with devices() as hub, contextlib.ExitStack() as stack:
+        for number in range(300):
+            quiet = stack.enter_context(Bare(hub.open))
+            quiet.send(quiet.make(POST, "t", options=[(NO_RESPONSE, b"\2")], kind=NON))
+            if number % 50 == 0:
+                quiet.replies_to()
+        last = stack.enter_context(Bare(hub.open))
+        wait_until("another gets in", lambda: last.ask(POST, "t").code == "2.04")
 
 
 def test_bad_requests_are_refused_and_repeats_are_known():

@@ -308,11 +308,11 @@ def test_an_upsert_by_the_clock_or_by_a_number_takes_no_row_for_newer_than_it_is
             publish(hub, [("plant/7/up", {"device": "a"} | reading)])
             drained(hub, "clocked")
         assert (drained(hub, "counted")["dead_lettered"], held(hub, parking)) == (1, 1)
-        version = hub.read("/v1/rules")["active"]
         clocked[1]["sql"] = clocked[1]["sql"].replace("payload.n + 0", "int(payload.n)")
         (hub.rules / "rules.json").write_text(json.dumps(clocked + counted))
-        wait_until("the mended rule", lambda: hub.read("/v1/rules")["active"] != version)
-        redrive(hub, parking)
+        while held(hub, parking):  # It is parked again until the hub has read the file.
+            redrive(hub, parking)
+            time.sleep(0.5)
         await_sink(hub, "clocked", lambda said: said["delivered"] == 3)
     assert sql("SELECT n FROM clocked") == sql("SELECT n FROM counted") == [["3"]]
 

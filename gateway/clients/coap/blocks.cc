@@ -1,6 +1,7 @@
 #include "gateway/clients/coap/blocks.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "core/base/check.h"
@@ -23,32 +24,51 @@ std::size_t Uploads::bytes() const {
     return bytes;
 }
 
-std::optional<Message> Uploads::take(Request& request, const Block& part, std::size_t bytes_max,
+unsigned Uploads::taken_sizes(const Upload& upload, MonoMs now) const {
+    unsigned sizes = 0;
+    for (const Upload& one : all_) {
+        const bool counts = one.is_ended && now < one.at + kNextBlockMs && upload.tags.empty();
+        sizes |= counts && one.topic == upload.topic ? one.sizes : 0;
+    }
+    return sizes;
+}
+
+// One whose next block may still come must stay, or that block could join a later payload.
+bool Uploads::keep(Upload upload, std::size_t bytes_max, MonoMs now) {
+    while (all_.size() == kMax || bytes() + upload.payload.size() > 2 * bytes_max) {
+        const auto oldest = std::ranges::min_element(all_, {}, &Upload::at);
+        if (now < oldest->at + kNextBlockMs) {
+            return false;
+        }
+        all_.erase(oldest);
+    }
+    upload.at = now;
+    all_.push_back(std::move(upload));
+    return true;
+}
+
+std::optional<Message> Uploads::take(Request& request, Block part, std::size_t bytes_max,
                                      MonoMs now) {
-    Upload upload{request.message.topic, request.tags, request.token};
+    Upload upload{request.message.topic, request.tags};
+    const bool is_stray = part.number != 0 && (taken_sizes(upload, now) >> part.exponent & 1U) != 0;
     const auto open = std::ranges::find_if(all_, [&](const Upload& one) {
-        return one.topic == upload.topic && one.tags == upload.tags;
+        return !one.is_ended && one.topic == upload.topic && one.tags == upload.tags;
     });
-    if (open != all_.end() && (part.more || part.number != 0)) {
-        const MonoMs until = open->at + kNextBlockMs;
-        if (upload.tags.empty() && now < until &&
-            (part.number == 0 || (open->rival == upload.token && open->token != upload.token))) {
-            open->rival = upload.token;
-            Message busy = response_to(
-                {503,
-                 "another payload is under way to this topic: wait for it, or send Request-Tag"});
-            busy.add(Option::kMaxAge, static_cast<std::uint32_t>((until - now + 999) / 1000));
-            return busy;
-        }
-        if (part.number != 0) {
-            upload.payload = std::move(open->payload);
-            upload.rival = std::move(open->rival);
-        }
+    if (open != all_.end() && !is_stray && part.number != 0) {
+        upload = std::move(*open);
         all_.erase(open);
+    } else if (open != all_.end() && part.number == 0 && part.more) {
+        open->payload = std::string();
+        open->is_ended = true;
+        if (!upload.tags.empty()) {  // A client uses a tag again only when its payload is over.
+            all_.erase(open);
+        }
     }
     const std::string& piece = request.message.payload;
     if (part.offset() != upload.payload.size()) {
-        return response_to({408, concat("block ", part.number, " is out of order: begin at 0")});
+        return response_to(
+            {408, is_stray ? "another payload for this topic has begun: send Request-Tag"
+                           : concat("block ", part.number, " is out of order: begin at 0")});
     }
     if (part.more ? piece.size() != part.size() : piece.size() > part.size()) {
         return response_to({400, "a block has another size than its option says"});
@@ -61,16 +81,18 @@ std::optional<Message> Uploads::take(Request& request, const Block& part, std::s
         request.message.payload = std::move(upload.payload);
         return std::nullopt;
     }
-    // One that is still under way must stay, or its blocks could join a later payload.
-    while (all_.size() == kMax || bytes() + upload.payload.size() > 2 * bytes_max) {
-        if (now < all_.front().at + kNextBlockMs) {
-            return response_to(
-                {429, "too many payloads are under way: begin this one again later"});
-        }
-        all_.erase(all_.begin());
+    upload.sizes |= 1U << part.exponent;
+    const unsigned free_sizes = ~taken_sizes(upload, now) & ((2U << part.exponent) - 1);
+    if (free_sizes != 0) {
+        part.exponent = static_cast<std::uint8_t>(std::bit_width(free_sizes) - 1);
+        upload.sizes |= 1U << part.exponent;
     }
-    upload.at = now;
-    all_.push_back(std::move(upload));
+    if (free_sizes == 0 || !keep(std::move(upload), bytes_max, now)) {
+        Message busy =
+            response_to({429, "too many payloads are under way: begin this one again later"});
+        busy.add(Option::kMaxAge, static_cast<std::uint32_t>(kNextBlockMs / 1000));
+        return busy;
+    }
     Message response{.code = kContinue};
     response.add(Option::kBlock1, part.value());
     return response;

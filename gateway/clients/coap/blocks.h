@@ -14,30 +14,35 @@
 namespace causeway::coap {
 
 // The payloads that a client is sending. Their blocks are told apart by the topic and the option
-// Request-Tag («RFC 9175» §3). Without a tag, a topic has one payload at a time.
+// Request-Tag («RFC 9175» §3). Without a tag, a new payload ends the one before. It
+// is asked for in blocks of another size, so that none of the former can pass for its own.
 class Uploads {
 public:
-    static constexpr std::size_t kMax = 8;
+    static constexpr std::size_t kMax = 16;
     // A client repeats a block for so long («RFC 7252» §4.8.2).
     static constexpr MonoMs kNextBlockMs = 93'000;
 
     // Nothing: that was the last block, and the request has the whole payload now. Else the
     // response. After one that refuses, the client must begin again.
-    std::optional<Message> take(Request& request, const Block& part, std::size_t bytes_max,
-                                MonoMs now);
+    std::optional<Message> take(Request& request, Block part, std::size_t bytes_max, MonoMs now);
     [[nodiscard]] std::size_t bytes() const;
 
 private:
     struct Upload {
         std::string topic;
         std::string tags;
-        std::string token;  // of its last block
         std::string payload{};
         MonoMs at = 0;
-        std::optional<std::string> rival{};  // the token of a first block that was refused for it
+        unsigned sizes = 0;     // a bit for each exponent that its blocks may have
+        bool is_ended = false;  // Its next block may still come.
     };
 
-    std::vector<Upload> all_;  // The one that has waited longest is first.
+    // The sizes of the ended payloads that this one cannot be told from.
+    [[nodiscard]] unsigned taken_sizes(const Upload& upload, MonoMs now) const;
+    // False: there is no room for it.
+    bool keep(Upload upload, std::size_t bytes_max, MonoMs now);
+
+    std::vector<Upload> all_;
 };
 
 // A response whose later blocks the client is still to ask for, with any token.

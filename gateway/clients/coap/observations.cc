@@ -76,11 +76,15 @@ void Observations::stop(std::string_view token, MonoMs now, Output& out) {
     }
 }
 
+void Observations::tell_end(const Observation& observation, Output& out) {
+    out.replies.push_back(
+        encode({Type::kNonConfirmable, code_of(503), confirmables_.take_id(), observation.token}));
+}
+
 void Observations::end_all(bool has_session, MonoMs now, Output& out) {
     for (const Observation& observation : all_) {
         if (observation.is_confirmed && !observation.request) {
-            out.replies.push_back(encode(
-                {Type::kNonConfirmable, code_of(503), confirmables_.take_id(), observation.token}));
+            tell_end(observation, out);
         }
     }
     while (has_session && !all_.empty()) {
@@ -103,6 +107,10 @@ std::uint32_t Observations::add(const Request& request, std::uint16_t packet_id,
     made.identifier =
         renews ? same->identifier : (last_identifier_ = last_identifier_ % kIdentifiersMax + 1);
     if (same != all_.end()) {
+        made.is_renewed = renews && (same->is_renewed || (same->is_confirmed && !same->request));
+        if (same->path != made.path && same->token != token && !same->request) {
+            tell_end(*same, out);
+        }
         made.is_being_read = renews && same->is_being_read;
         respond(*same, renews ? numbered({.code = kContent}) : Message{.code = kContent}, now, out);
         all_.erase(same);
@@ -215,14 +223,15 @@ void Observations::finish_first(Output& out) {
 }
 
 void Observations::send_first(Observation& observation, MonoMs now, Output& out) {
-    if (observation.request && !line_.front().is_state) {
+    const bool is_state = line_.front().is_state;
+    if (observation.request && !is_state && !observation.is_renewed) {
         respond(observation, numbered({.code = kContent}), now, out);
     }
     Message first = numbered(
         download_.begin(observation.path, std::move(line_.front().message), observation.wanted));
     observation.is_being_read = false;
     is_sent_ = true;
-    if (observation.request) {
+    if (observation.request && is_state) {
         respond(observation, std::move(first), now, out);
         is_acknowledged_ = true;  // The client asks again if the response is lost.
         blocks_until_ = now + kBlocksMs;

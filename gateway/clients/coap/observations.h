@@ -74,6 +74,7 @@ private:
         std::uint32_t identifier = 0;
         Block wanted;
         bool is_confirmed = false;
+        bool is_renewed = false;
         std::optional<Exchanges::Number> request{};  // that waits for the state
         MonoMs respond_at = 0;                       // without one; 0: it will come
         bool is_stale = false;
@@ -91,6 +92,7 @@ private:
     // Effect: if its request waits, that gets this response.
     void respond(Observation& observation, Message response, MonoMs now, Output& out);
     void end(Observation& observation, MonoMs now, Output& out);
+    void tell_end(const Observation& observation, Output& out);
     void line_up(Notification notification);
     void send_first(Observation& observation, MonoMs now, Output& out);
     void finish_first(Output& out);

@@ -55,6 +55,8 @@ void Translator::take(std::string_view datagram, MonoMs now, Output& out) {
         } else if (response) {
             exchanges_.respond(*exchange, std::move(*response), now, out.replies);
         }
+        // Nothing else would end it soon, and its address may be forged.
+        reads_ = reads_ && (login_ || is_secure_);
         go_on(now, out);
     }
 }
@@ -282,9 +284,7 @@ void Translator::on_timer(MonoMs now, Output& out) {
     if (!confirmables_.on_timer(now, out.replies)) {
         // A device that sleeps keeps its keys, and observes again when it wakes.
         reads_ = reads_ && is_secure_;
-        if (reads_) {
-            observations_.end_all(true, now, out);
-        }
+        observations_.end_all(true, now, out);
     }
     if (keep_alive_ms_ != 0 && now >= pinged_at_ + keep_alive_ms_ / 2) {
         pinged_at_ = now;

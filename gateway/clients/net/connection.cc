@@ -18,7 +18,9 @@ using history::Cause;
 constexpr std::string_view kSubprotocols[] = {"mqtt", "mqttv3.1"};  // the second: MQTT 3.1's
 // Beside limits.connect_timeout_s. A round trip of a mobile network for small devices can take 10
 // s.
-constexpr MonoMs kSlowHandshakeMs = 50'000;
+MonoMs patience_of(const transport::ListenerOptions& listener) {
+    return listener.datagrams && listener.tls != nullptr ? 50'000 : 0;
+}
 
 session::Admission admission_of(identity::Grant grant, identity::Authenticator& authenticator) {
     session::Admission admission;
@@ -124,13 +126,12 @@ Connection::Connection(Shared& shared, std::uint64_t nonce, transport::Lobby::Gu
     : shared_(shared),
       channel_(*this, *guest.listener, nonce, std::move(guest.stream), kSubprotocols),
       waited_(guest.waited),
-      session_(
-          nonce,
-          session::Peer{std::move(guest.host),
-                        auth::may_connect(guest.listener->options.policy, false),
-                        !guest.listener->options.translated.empty()},
-          shared.options.limits, shared.status.sessions, random,
-          shared.loop.now_ms() + (channel_.listener().options.datagrams ? kSlowHandshakeMs : 0)) {
+      session_(nonce,
+               session::Peer{std::move(guest.host),
+                             auth::may_connect(guest.listener->options.policy, false),
+                             !guest.listener->options.translated.empty()},
+               shared.options.limits, shared.status.sessions, random,
+               shared.loop.now_ms() + patience_of(channel_.listener().options)) {
     if (!channel_.listener().options.translated.empty()) {
         translates_ = true;
         shared.translators.add(channel_, shared.options.limits.packet_bytes_max, random);

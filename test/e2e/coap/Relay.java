@@ -3,6 +3,7 @@ import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.util.HexFormat;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.eclipse.californium.core.CoapClient;
 import org.eclipse.californium.core.CoapHandler;
 import org.eclipse.californium.core.CoapResponse;
@@ -48,7 +49,8 @@ public class Relay {
                 code.complete("none");
             }
         }, payload, 50);
-        return code;
+        // Californium cancels a payload in blocks, without a word, when another begins for its path.
+        return code.completeOnTimeout("none", 10, TimeUnit.SECONDS);
     }
 
     public static void main(String[] arguments) throws Exception {

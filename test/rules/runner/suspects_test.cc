@@ -202,8 +202,9 @@ TEST_P(Refusals, GoodOnesBehindMoreBadOnesThanAreProbedGoInWithoutNewTraffic) {
 
 TEST_P(Refusals, ProbesThatAreUnderWayWhenAGoodOneGoesInAreGivenUpToo) {
     for (int turns = 0; turns < 12; ++turns) {
-        takes = [good = last + 101](std::uint64_t n) { return n == good; };
-        add(100);
+        const std::size_t bad = turns < 6 ? 100 : 1;
+        takes = [good = last + bad + 1](std::uint64_t n) { return n == good; };
+        add(bad);
         for (int left = 1'000; left > 0 && dispatcher.suspects().rounds() == 0; --left) {
             now = turn().value_or(now);
         }
@@ -214,6 +215,20 @@ TEST_P(Refusals, ProbesThatAreUnderWayWhenAGoodOneGoesInAreGivenUpToo) {
         run_for(600'000);
         ASSERT_EQ(owed.size(), 0U) << turns;
     }
+}
+
+TEST(Suspects, TheOnlyOneKeepsEvidenceThatComesWhileItIsProbed) {
+    Suspects suspects;
+    suspects.add(1, 1);
+    suspects.probe_at(0);
+    suspects.plan(0);
+    const std::uint64_t probe = suspects.recall()->probe;
+    suspects.recall()->after = 1;
+    suspects.end_recall();
+    suspects.delivered({2});
+    suspects.add(1, 3, probe);
+    suspects.plan(0);
+    EXPECT_TRUE(suspects.recall() != nullptr && suspects.recall()->trial != 0);
 }
 
 TEST(Suspects, QuickRefusalsDoNotOutrunSlowDeliveries) {

@@ -281,25 +281,28 @@ TEST_F(CoapTranslator, PayloadsWithTagsOrTopicsOfTheirOwnAreKeptApart) {
     for (const auto& [tag, path] : {std::pair('b', "t"), {'a', "u"}, {'a', "t"}}) {
         EXPECT_THAT(tagged(1, tag, path), ElementsAre(concat(path, "=", std::string(32, tag))));
     }
-    for (char tag = 'a'; tag <= 'i'; ++tag) {
-        EXPECT_THAT(tagged(0, tag, "t"), ElementsAre(tag < 'i' ? "ACK 231" : "ACK 429"));
+    for (char tag = 'a'; tag <= 'm'; ++tag) {
+        EXPECT_THAT(tagged(0, tag, "t"), ElementsAre(tag < 'm' ? "ACK 231" : "ACK 429"));
     }
 }
 
-TEST_F(CoapTranslator, WithoutTagsATopicHasOnePayloadAtATime) {
+TEST_F(CoapTranslator, WithoutTagsANewPayloadEndsTheOneBeforeAndGetsAnotherSize) {
     publish_one();
-    const std::string first(16, 'a');
-    const std::string second(16, 'b');
-    send(part(0, true, first));
-    EXPECT_THAT(send(part(0, true, second)), ElementsAre("ACK 503"));
-    EXPECT_EQ(last.number(Option::kMaxAge), 93U);
-    Message heedless = part(1, false, "b");
-    heedless.token = last.token;
-    EXPECT_THAT(send(heedless), ElementsAre("ACK 503"));
-    EXPECT_THAT(send(part(1, false, "a")), ElementsAre("t=" + first + "a"));
-    send(part(0, true, first));
+    const auto large = [this](std::uint32_t number, char letter) {
+        return send(request(kPut, "t", std::string(32, letter),
+                            {{Option::kBlock1, Block{number, number == 0, 1}.value()}}));
+    };
+    large(0, 'a');
+    EXPECT_THAT(large(0, 'b'), ElementsAre("ACK 231"));
+    EXPECT_EQ(last.number(Option::kBlock1), (Block{0, true, 0}.value()));
+    EXPECT_THAT(large(1, 'a'), ElementsAre("ACK 408"));
+    EXPECT_THAT(send(part(2, false, "b")), ElementsAre("t=" + std::string(33, 'b')));
+    large(0, 'c');
+    EXPECT_THAT(large(0, 'd'), ElementsAre("ACK 429")) << "no size is left";
+    EXPECT_THAT(send(part(2, false, "c")), ElementsAre("ACK 408"));
     now += Uploads::kNextBlockMs;
-    EXPECT_THAT(send(part(0, true, second)), ElementsAre("ACK 231")) << "the first was given up";
+    large(0, 'e');
+    EXPECT_THAT(large(1, 'e'), ElementsAre("t=" + std::string(64, 'e')));
 }
 
 TEST_F(CoapTranslator, ARenewalIsAnsweredWithTheRetainedMessage) {
@@ -326,6 +329,22 @@ TEST_F(CoapTranslator, AShadowIsReadOnceForAllChangesThatCameMeanwhile) {
     deliver(3, "");
     EXPECT_THAT(hear(mqtt::Puback{packet_id}),
                 ElementsAre("unsubscribe p/d/$shadow/+/accepted", "CON 503"));
+}
+
+TEST_F(CoapTranslator, AnAddressThatBeginsNoLoginIsNotKept) {
+    EXPECT_THAT(send(request(kPost, "t", "", {{Option::kUriQuery, 'x'}})), ElementsAre("ACK 400"));
+    EXPECT_TRUE(coap.is_over());
+}
+
+TEST_F(CoapTranslator, ARequestBehindALostNotificationKeepsNoClientForEver) {
+    observe("a/b");
+    deliver(1, "x");
+    observe("p/d/$shadow");
+    answer(200, "{}");
+    for (int timers = 0; timers < 10 && !coap.is_over(); ++timers) {
+        at_deadline();
+    }
+    EXPECT_TRUE(coap.is_over());
 }
 
 class SecureCoapTranslator : public CoapTranslator {
