@@ -134,7 +134,7 @@ causeway_e2e(coap_state clients 80 1 THREADS SCRIPT coap test_an_observation_beg
              test_a_port_goes_to_another_device_and_a_product_says_how_long_one_is_kept
              test_a_handshake_with_round_trips_of_eleven_seconds test_by_default_unproven_addresses_publish_within_bounds
              test_clients_that_want_no_response_leave_room_for_others)
-causeway_e2e(coap_minutes clients 330 1 SCRIPT coap test_libraries_observe_for_five_minutes)
+causeway_e2e(coap_observers clients 60 2 SCRIPT coap test_libraries_observe_beyond_max_age)
 causeway_e2e(coap_cluster clients 40 4 SCRIPT coap test_nothing_acknowledged_is_lost_when_leaders_are_killed)
 causeway_e2e(shadows_first quick 8 2 THREADS SCRIPT shadows test_a_device_follows_what_is_desired
              test_a_command_has_one_outcome)

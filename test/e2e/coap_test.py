@@ -194,9 +194,12 @@ def test_libraries_publish_and_upload_with_the_defaults():
         assert "prove_addresses" in hub.log_text()
 
 
-def test_libraries_observe_for_five_minutes():
+def test_libraries_observe_beyond_max_age():
+    """With FIVE_MINUTES=1 in the environment, Max-Age is the default."""
+    max_age_s, limits = (300, {}) if os.environ.get("FIVE_MINUTES") else (20, {"coap_idle_s": 20})
     ways = [(CALIFORNIUM, "psk"), (CALIFORNIUM, "trusting"), (AIOCOAP, "psk"), (NODE, "trusting")]
     with devices(*map("-".join, ways)) as hub, contextlib.ExitStack() as stack:
+        put_product(hub, shadows=True, limits=limits)
         clients = {}
         for name, way in ways:
             device = f"{name}-{way}"
@@ -205,7 +208,7 @@ def test_libraries_observe_for_five_minutes():
             tell(hub, f"thermo/{device}/down/a", "kept", retain=True)
             assert client.request("observe", f"thermo/{device}/down/a") == ("2.05", "kept"), device
             assert client.request("observe", f"thermo/{device}/$shadow") == ("2.05", "{}"), device
-        time.sleep(310)  # beyond Max-Age, and beyond the hub's ping
+        time.sleep(max_age_s + 10)  # The hub pings meanwhile, and Californium renews.
         for device, client in clients.items():
             assert [] not in client.relay.lines("note") and not client.relay.lines("end"), device
             tell(hub, f"thermo/{device}/down/a", "later")
@@ -433,7 +436,8 @@ def test_by_default_unproven_addresses_publish_within_bounds():
     with devices("d1") as hub, Bare(hub.udp, by_password("d1")["QUERY"]) as one:
         assert one.ask(POST, "thermo/d1/up/t", '{"n": 1}').code == "2.04"
         tell(hub, "thermo/d1/down/a", LARGE, retain=True)
-        for much in one.make(GET, "thermo/d1/down/a", options=[(OBSERVE, b"")]), one.make(POST, "thermo/d1/$shadow/get"):
+        observation = one.make(GET, "thermo/d1/down/a", options=[(OBSERVE, b"")])
+        for much in observation, one.make(POST, "thermo/d1/$shadow/get"):
             [reply] = one.replies_to(much)
             assert decode(reply).code == "4.01" and len(reply) <= 3 * len(much)
         echo = (ECHO, *decode(reply).options[ECHO])

@@ -58,6 +58,17 @@ def expect(hub, good, bad=0):
     assert (held(hub, PARKING), losses(hub)) == (parked, {})
 
 
+def go_on_until_all_are_judged(hub, first, bad):
+    """A refusal is blamed on its message when a later one goes in, so the devices go on. Returns what they sent."""
+    sent = []
+
+    def is_over():
+        sent.extend(send(hub, range(first + len(sent), first + len(sent) + DEVICES)))
+        return OTHER.backlog_queue or await_sink(hub, "s", lambda _: True)["dead_lettered"] == bad
+    wait_until("the bad ones' end", is_over, 150, 2)
+    return sent
+
+
 def a_month_later(hub):
     assert hub.stop()[0] == 0
     hub.environment["FAKETIME"] = "+0d"
@@ -78,7 +89,7 @@ def test_all_refused_and_then_mended():
 def test_one_bad_among_good():
     OTHER.renew()
     with hub_of() as hub:
-        sent = send(hub, range(200), bad=[50])
+        sent = send(hub, range(200), bad=[50]) + go_on_until_all_are_judged(hub, 200, 1)
         expect(hub, set(sent) - {50}, bad=1)
         if not OTHER.backlog_queue:
             wait_until("the alarm", lambda: f"parked/{PARKING}" in alarms(hub))
@@ -92,6 +103,8 @@ def test_many_bad_in_a_row():
     OTHER.renew()
     with hub_of() as hub:
         sent = send(hub, range(1100), bad=range(1000))
+        wait_until("the good ones behind them", lambda: set(OTHER.arrived()) == set(sent[1000:]), 150, 0.3)
+        sent += go_on_until_all_are_judged(hub, 1100, 1000)
         expect(hub, sent[1000:], bad=1000)
 
 
@@ -129,7 +142,7 @@ def test_a_month_switched_off():
 def test_full_parking_stops_no_good_message():
     OTHER.renew()
     with hub_of(sets=1, parked_bytes_max=100_000) as hub:
-        sent = send(hub, range(1100), bad=range(1000))
+        sent = send(hub, range(1100), bad=range(1000)) + go_on_until_all_are_judged(hub, 1100, 1000)
         wait_until("the end", lambda: backlog(hub) == 0, 150)
         wait_until("the alarms", lambda: {"messages_lost", "parking_full/1"} <= alarms(hub))
         wait_until("the count", lambda: losses(hub) == {"parking_full": 1000 - held(hub, PARKING)})

@@ -24,7 +24,7 @@ VERSION_2 = {"database": None, "user": None, "password": None, "bucket": "a b", 
 
 
 def example(server, **settings):
-    return manual_example("InfluxDB", **{"url": server.url} | settings)
+    return manual_example("InfluxDB", **{"url": server.url, "dead_letter": "bad-points"} | settings)
 
 
 def login(server):

@@ -11,6 +11,7 @@ import pathlib
 import signal
 import subprocess
 import tempfile
+import time
 import threading
 
 from client import Client
@@ -133,7 +134,10 @@ class Influx(Store):
                 {"id": "r", "sql": SQL, "actions": [{"influxdb": {"sink": "s", "measurement": self.place}}]}]
 
     def refuse_all(self):
-        self.server.read("/write?db=plant", f'{self.place} n="text"'.encode())
+        # A field's type is fixed in each shard, and some tests begin a month ago.
+        times = [int(time.time()) - days * 86_400 + later_s for days in (0, 31) for later_s in (0, 600)]
+        self.server.read("/write?db=plant&precision=s",
+                         "\n".join(f'{self.place} n="text" {at}' for at in times).encode())
 
     def mend(self):
         self.server.query(f"DROP MEASUREMENT {self.place}")

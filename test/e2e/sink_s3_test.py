@@ -38,7 +38,8 @@ def with_bucket(name):
 
 
 def example(server, **settings):
-    return manual_example("S3", **{"url": server.url, "bucket": server.bucket, "batch": {"wait_ms": 200}} | settings)
+    defaults = {"url": server.url, "bucket": server.bucket, "batch": {"wait_ms": 200}, "dead_letter": "bad-lines"}
+    return manual_example("S3", **defaults | settings)
 
 
 def login(server):

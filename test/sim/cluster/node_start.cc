@@ -24,18 +24,21 @@ replica::ReplicaOptions SimNode::replica_options(GroupId group) {
 bool SimNode::open_log() {
     fill_disk(false);  // without room there is no start
     auto log = wal::Log::open(*disk_, log_options());
+    // A damaged last batch looks torn. If it had made an older segment needless, the log can only
+    // tell that it lacks the entries of that one.
     if (!log && damage_ && log.error().fault == wal::LogFault::kCorrupt &&
-        log.error().file == damage_->file) {
+        (log.error().file == damage_->file || log.error().text().ends_with("is in no segment"))) {
         world_.note("node " + std::to_string(id_.value()) + " stops: " + log.error().text());
         ++totals.damaged_stops;
         process_.reset();
         return false;
     }
     if (!log || damage_) {
-        world_.fail(damage_ ? "INV-whole-recovery: node " + std::to_string(id_.value()) +
-                                  " does not notice that its log is damaged"
-                            : "INV-whole-recovery: node " + std::to_string(id_.value()) +
-                                  " cannot use its log: " + log.error().text());
+        world_.fail(absl::StrCat(
+            "INV-whole-recovery: node ", id_.value(),
+            log ? " opens its log" : " cannot use its log: " + log.error().text(),
+            damage_ ? absl::StrCat("; it is damaged in ", damage_->file, " at ", damage_->offset)
+                    : ""));
         return false;
     }
     process_->log = std::move(*log);
