@@ -132,7 +132,8 @@ causeway_e2e(coap_libraries clients 40 3 SCRIPT coap test_californium test_libra
              test_a_resumed_session_has_its_own_identity_whatever_the_hello_names)
 causeway_e2e(coap_state clients 80 1 THREADS SCRIPT coap test_an_observation_begins_with_the_state
              test_a_port_goes_to_another_device_and_a_product_says_how_long_one_is_kept
-             test_a_handshake_with_round_trips_of_eleven_seconds test_by_default_unproven_addresses_publish_within_bounds
+             test_a_handshake_with_round_trips_of_eleven_seconds)
+causeway_e2e(coap_unproven clients 40 4 SCRIPT coap test_by_default_unproven_addresses_publish_within_bounds
              test_clients_that_want_no_response_leave_room_for_others)
 causeway_e2e(coap_observers clients 60 2 SCRIPT coap test_libraries_observe_beyond_max_age)
 causeway_e2e(coap_cluster clients 40 4 SCRIPT coap test_nothing_acknowledged_is_lost_when_leaders_are_killed)

@@ -151,8 +151,9 @@ def decode(datagram):
 class Bare(socket.socket):
     """One address, which repeats nothing by itself."""
 
-    def __init__(self, port, query=""):
+    def __init__(self, port, query="", source="127.0.0.1"):
         super().__init__(socket.AF_INET, socket.SOCK_DGRAM)
+        self.bind((source, 0))
         self.settimeout(PATIENCE_S)
         self.connect(("127.0.0.1", port))
         self.login = [(URI_QUERY, one.encode()) for one in re.findall("[^?&]+", query)]

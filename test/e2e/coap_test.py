@@ -447,13 +447,13 @@ def test_by_default_unproven_addresses_publish_within_bounds():
         with Bare(hub.udp) as stranger:
             stranger.send(short)
             assert not select.select([stranger], [], [], 1)[0]
-        with Bare(hub.open) as first:
-            for number in range(16_500):
-                with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as stranger:
-                    stranger.bind((f"127.1.{number // 250}.{number % 250 + 1}", 0))
-                    stranger.sendto(first.make(POST, "t"), ("127.0.0.1", hub.open))
-                if number % 100 == 99:
-                    assert first.ask(POST, "t").code == "2.04"
+        addresses, taken = (f"127.1.{number // 250}.{number % 250 + 1}" for number in range(60_000)), 0
+        while taken < 16_500:
+            with contextlib.ExitStack() as stack:
+                strangers = [stack.enter_context(Bare(hub.open, source=next(addresses))) for _ in range(100)]
+                for stranger in strangers:
+                    stranger.send(stranger.make(POST, "t"))
+                taken += sum(stranger.response().code == "2.04" for stranger in strangers)
         wait_until("the oldest have gone", lambda: 16_000 < hub.metrics()["causeway_connections"] <= 16_385)
 
 

@@ -465,7 +465,7 @@ def test_publish_and_subscribe(walk, page):
 
 def test_a_loss_is_shown_and_cleared(walk, page):
     before = walk.api("GET", "/v1/rules")["active"]
-    rules = [{"sink": "picky", "url": Hook(lambda _: 400).url, "retry": {"max_attempts": 1}},
+    rules = [{"sink": "picky", "url": Hook(lambda _: 503).url, "retry": {"max_age_s": 1}},
              {"id": "lose", "sql": "SELECT * FROM 'lose'", "actions": [{"http": {"sink": "picky"}}]}]
     files = [{"name": "lose.json", "text": json.dumps(rules)}]
     walk.rules_run(walk.api("PUT", "/v1/rules", {"files": files})["active"])

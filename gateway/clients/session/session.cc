@@ -435,6 +435,13 @@ void Session::on_shutdown(mqtt::ReasonCode code, Effects& out, Cause cause) {
         if (phase_ == Phase::kOpening) {
             out.withdraw = make_token(Ticket::kOpen, 0);
         }
+        if (peer_.translated) {  // A request of its protocol waits for a response.
+            const bool denied =
+                code == ReasonCode::kAdministrativeAction || code == ReasonCode::kNotAuthorized;
+            version_ = Version::k5;
+            return refuse_connect(
+                denied ? ReasonCode::kNotAuthorized : ReasonCode::kServerUnavailable, out, cause);
+        }
         finish(End::kNow, "closed by the server", out, cause);
     }
 }

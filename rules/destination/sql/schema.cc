@@ -37,7 +37,7 @@ std::string create_table_statement(const RuleSet& set, const SinkConfig& sink) {
     for (const SinkField& field : fields) {
         const std::string name = quoted_name(dialect, field.name);
         const bool in_key = std::ranges::count(use.key, field.name) != 0;
-        key += !in_key ? "" : (key.empty() ? "" : ", ") + name;
+        key += in_key ? ", " + name : "";
         // MySQL has no index over a whole text, and would take "a" for "A".
         line(name).append(" ").append(
             mysql && in_key && field.type == FieldType::kText
@@ -48,7 +48,7 @@ std::string create_table_statement(const RuleSet& set, const SinkConfig& sink) {
                    : "";
     }
     if (upsert) {
-        line("PRIMARY KEY (" + key + ")");
+        line("PRIMARY KEY (" + key.erase(0, 2) + ")");
     }
     return sql + (mysql ? "\n) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4;\n" : "\n);\n");
 }

@@ -103,8 +103,8 @@ TEST_F(RuleParking, AMendThatMovesTheElementsLosesNone) {
 TEST_F(RuleParking, BridgesThatTakeAllRoomLeaveSomeToPark) {
     std::string objects;
     for (const std::string id : {"a", "b", "c", "d"}) {
-        objects += R"({"type": "mqtt", "host": "h", "out": [{"filter": "t"}], "sink": ")" + id +
-                   R"(", "client_id": ")" + id + R"("},)";
+        objects.append(R"({"type": "mqtt", "host": "h", "out": [{"filter": "t"}], "sink": ")");
+        objects.append(id).append(R"(", "client_id": ")").append(id).append(R"("},)");
     }
     use(objects + rule("SELECT payload * 2 AS n FROM 't'", queue("q", "${n}")));
     for (const std::size_t bytes : {1'000'000, 1'048'576, 2'000'000}) {

@@ -437,6 +437,14 @@ TEST_P(EachVersion, AClientThatLeavesBeforeItsOpenIsSentWasNeverThere) {
     EXPECT_TRUE(device.session.finished());
 }
 
+TEST(Connect, ATranslatorIsToldWhenItsLoginIsCutShort) {
+    Device device({}, Peer{"192.0.2.1", true, true});
+    device.connect(connect_of(Version::k5));
+    device.shutdown(ReasonCode::kAdministrativeAction);
+    EXPECT_EQ(device.take<mqtt::Connack>().reason_code, ReasonCode::kNotAuthorized);
+    EXPECT_EQ(device.end, End::kFlush);
+}
+
 TEST_P(EachVersion, ShuttingDownWhileOpenIsUnderWay) {
     Device device;
     device.connect(connect_of(GetParam()));
