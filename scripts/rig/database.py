@@ -17,6 +17,7 @@ class Database(abc.ABC):
     """`with Postgres() as server`: it serves on loopback meanwhile, with a user `causeway` and a database `plant`."""
     kind: str  # the type of a sink for it
     last_signal: int  # ends it quickly, and frees what it has outside its folder
+    user: str | None = "nobody"  # who runs it in the place of root
     password = "the s3cret 'word\" \\ of plant"
 
     def __init__(self) -> None:
@@ -51,7 +52,7 @@ class Database(abc.ABC):
     def _spawn(self, command: list[str]) -> subprocess.Popen[bytes]:
         with open(self.folder / "log", "a") as log:
             return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd=self.folder,
-                                    user="nobody" if os.geteuid() == 0 else None)
+                                    user=self.user if os.geteuid() == 0 else None)
 
     def _prepare(self, command: list[str]) -> None:
         require(self._spawn(command).wait() == 0, f"{command[0]} failed: {self.log_text()[-2000:]}")

@@ -10,9 +10,15 @@ class Mariadb(Database):
     kind = "mysql"
     last_signal = signal.SIGKILL
 
-    def _found(self) -> None:
+    def _program(self) -> list[str]:
+        return ["/usr/sbin/mariadbd", "--no-defaults", *SMALL]
+
+    def _make_data(self) -> None:
         self._prepare(["mariadb-install-db", "--no-defaults", f"--datadir={self.folder}/data", "--skip-test-db",
                        "--auth-root-authentication-method=normal", "--skip-name-resolve", *SMALL])
+
+    def _found(self) -> None:
+        self._make_data()
         self.start()
         password = self.password.replace("\\", "\\\\").replace("'", "''")
         self.sql(f"DROP USER IF EXISTS root@'127.0.0.1', root@'::1'; CREATE USER causeway IDENTIFIED BY '{password}';"
@@ -21,7 +27,7 @@ class Mariadb(Database):
     def _server(self) -> list[str]:
         options = {"datadir": self.folder / "data", "socket": self.folder / "socket", "tmpdir": self.folder,
                    "bind_address": "127.0.0.1", "port": self.port, "skip_name_resolve": 1, **self.options}
-        return ["/usr/sbin/mariadbd", "--no-defaults", *SMALL, *(f"--{key}={value}" for key, value in options.items())]
+        return [*self._program(), *(f"--{key}={value}" for key, value in options.items())]
 
     def client(self, database: str | None = "plant") -> list[str]:
         return ["mariadb", "--no-defaults", f"--socket={self.folder}/socket", "--user=root", "--batch", "--raw",

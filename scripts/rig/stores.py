@@ -1,4 +1,4 @@
-"""Real servers for the sinks that speak HTTP: InfluxDB 1, VictoriaMetrics, and SeaweedFS as S3.
+"""Real servers for the sinks that speak HTTP: InfluxDB 1, VictoriaMetrics, and MinIO and SeaweedFS as S3.
 
 Each listens on 127.0.0.1 only, reports to nobody, and has the same ports and data at each start.
 """
@@ -17,9 +17,10 @@ from xml.etree import ElementTree
 
 from rig.direct_http import open_url
 from rig.kafka import install
-from rig.process import require, wait_until
+from rig.process import output_of, require, wait_until
 from rig.report import Json
 
+MINIO = "minio-server=2025.01.20.14.49.07"
 SEAWEEDFS = "seaweedfs=4.18"
 
 
@@ -146,13 +147,49 @@ class VictoriaMetrics(Store):
         return [json.loads(line) for line in self.read("/api/v1/export", b'match[]={__name__!=""}').splitlines()]
 
 
-class SeaweedFs(Store):
+class Buckets(Store):
+    """A server of S3 whose `bucket` anybody may read."""
+    bucket = ""
+    access_key = "AKIAPLANT"
+
+    def keys(self) -> list[str]:
+        listing = ElementTree.fromstring(self.read(f"/{self.bucket}?list-type=2&max-keys=10000"))
+        require(listing.findtext("{*}IsTruncated") == "false", "there are too many objects")
+        return [key.text or "" for key in listing.findall("{*}Contents/{*}Key")]
+
+    def content(self, key: str) -> bytes:
+        """Just after a start, the server has not found its volumes yet."""
+        url = f"{self.url}/{self.bucket}/{urllib.parse.quote(key)}"
+        return bytes(wait_until(key, lambda: (answer := self.ask(url))[0] == 200 and answer[1], 60, 0.2))
+
+
+class Minio(Buckets):
+    """It is installed with micromamba."""
+    ready_path = "/minio/health/cluster"
+
+    def command(self) -> list[object]:
+        home = install(MINIO.replace("=", "-"), [], "micromamba", "create", "--yes", "--quiet", "--prefix", "./env",
+                       "--channel", "conda-forge", MINIO)
+        return ["env", f"MINIO_ROOT_USER={self.access_key}", f"MINIO_ROOT_PASSWORD={self.secret}", "MINIO_UPDATE=off",
+                "MINIO_BROWSER=off", home / "env/bin/minio", "server", "--address", f"127.0.0.1:{self.ports[0]}", "data"]
+
+    def use_new_bucket(self, name: str) -> None:
+        self.bucket = name
+        policy = {"Version": "2012-10-17", "Statement": [{
+            "Effect": "Allow", "Principal": "*", "Action": ["s3:GetObject", "s3:ListBucket"],
+            "Resource": [f"arn:aws:s3:::{name}", f"arn:aws:s3:::{name}/*"]}]}
+        for query, body in ("", ""), ("?policy=", json.dumps(policy)):
+            output_of("curl", "-fsS", "--noproxy", "*", "-X", "PUT", "--aws-sigv4", "aws:amz:us-east-1:s3",
+                      "-u", f"{self.access_key}:{self.secret}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
+                      "-d", body, f"{self.url}/{name}{query}")
+
+
+class SeaweedFs(Buckets):
     """It has `bucket`, also as a host below localhost. Anybody may read, but only `access_key` may write.
 
     It is installed with micromamba. After each start it holds back writes for about 20 s.
     """
     ready_path = "/status"
-    access_key = "AKIAPLANT"
 
     def command(self) -> list[object]:
         home = install(SEAWEEDFS.replace("=", "-"), [], "micromamba", "create", "--yes", "--quiet", "--prefix", "./env",
@@ -176,16 +213,6 @@ class SeaweedFs(Store):
         self.bucket, self.headers = name, {"Content-Type": ""}
         status, answer = self.ask(f"http://127.0.0.1:{self.ports[1]}/buckets/{name}/", b"")
         require(status == 201, f"no bucket: {status} {answer!r}")
-
-    def keys(self) -> list[str]:
-        listing = ElementTree.fromstring(self.read(f"/{self.bucket}?list-type=2&max-keys=10000"))
-        require(listing.findtext("{*}IsTruncated") == "false", "there are too many objects")
-        return [key.text or "" for key in listing.findall("{*}Contents/{*}Key")]
-
-    def content(self, key: str) -> bytes:
-        """Just after a start, the server has not found its volumes yet."""
-        url = f"{self.url}/{self.bucket}/{urllib.parse.quote(key)}"
-        return bytes(wait_until(key, lambda: (answer := self.ask(url))[0] == 200 and answer[1], 60, 0.2))
 
     def __exit__(self, *_: object) -> None:
         self.kill()

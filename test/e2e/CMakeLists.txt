@@ -255,7 +255,10 @@ causeway_e2e(sink_postgres_first quick 15 3 THREADS SCRIPT sql_sinks postgres te
              test_text_stays_text test_a_bad_row_is_given_up_alone_and_comes_back test_fields_that_come_and_go)
 causeway_e2e(sink_postgres sinks 140 6 SCRIPT sql_sinks postgres)
 causeway_e2e(sink_mysql sinks 100 4 SCRIPT sql_sinks mysql)
-foreach(kind http push file postgres mysql mqtt kafka influxdb s3)
+causeway_e2e(sink_oracle_mysql sinks 40 3 SCRIPT sql_sinks oracle oracle_has_a_certificate_without_a_name
+             test_an_upsert_keeps_the_newest_row_of_each_key test_plain_inserts_and_times_in_seconds
+             test_an_upsert_by_the_clock_or_by_a_number_takes_no_row_for_newer_than_it_is)
+foreach(kind http push file postgres mariadb mysql mqtt kafka influxdb s3)
   causeway_e2e(sink_contract_${kind} sinks 80 2 SCRIPT sink_contract ${kind})
 endforeach()
 causeway_e2e(sink_influxdb sinks 90 4)

@@ -7,11 +7,12 @@ import base64
 import contextlib
 import os
 import pathlib
+import shutil
 import sys
 
 from hub import Hub, wait_until
 from released.deployment import ASAN_WITH_FAKETIME
-from runner import run_tests
+from runner import run_tests, skip
 from sink_receivers import FAST, RECEIVERS
 from sink_rig import alarms, await_sink, held, losses, publish_all, redrive
 
@@ -172,6 +173,8 @@ NOT_FOR = {"file": ("bad", "line", "quota", "parking"), "push": ("parking",)}
 if __name__ == "__main__":
     tests = {name: test for name, test in globals().items()
              if name.startswith("test_") and not any(word in name for word in NOT_FOR.get(KIND, ()))}
+    if KIND in ("mysql", "s3") and not shutil.which("micromamba"):
+        skip("it needs micromamba to install the server")
     with OTHER:
         OTHER.open()
         run_tests([tests[name] for name in sys.argv[3:] or tests])

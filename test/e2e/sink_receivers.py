@@ -22,9 +22,10 @@ from quota_broker import QuotaBroker
 from rig import kafka
 from rig.mariadb import Mariadb
 from rig.mosquitto import Mosquitto
+from rig.mysql import Mysql
 from rig.postgres import Postgres
 from rig.process import output_of
-from rig.stores import InfluxDb, SeaweedFs
+from rig.stores import InfluxDb, Minio
 from sink_rig import Front
 from slow_line import SlowLine
 
@@ -149,7 +150,7 @@ class Influx(Store):
 
 class S3(Store):
     """Objects are closed after 200 ms, since the default of a minute would only make each case longer."""
-    kind = SeaweedFs
+    kind = Minio
 
     def prepare(self):
         self.server.use_new_bucket(self.place)
@@ -217,10 +218,14 @@ class OfPostgres(Database):
     limited, unlimited = "ALTER ROLE causeway CONNECTION LIMIT 0", "ALTER ROLE causeway CONNECTION LIMIT -1"
 
 
-class OfMysql(Database):
+class OfMariadb(Database):
     kind = Mariadb
     limited = "ALTER USER causeway WITH MAX_UPDATES_PER_HOUR 1"
     unlimited = "ALTER USER causeway WITH MAX_UPDATES_PER_HOUR 0"
+
+
+class OfMysql(OfMariadb):
+    kind = Mysql
 
 
 class Bridge(Receiver):
@@ -351,5 +356,5 @@ class File(Receiver):
         return [json.loads(line)["n"] for line in lines]
 
 
-RECEIVERS = {"http": Http, "push": Push, "postgres": OfPostgres, "mysql": OfMysql, "mqtt": Bridge, "kafka": Kafka,
-             "influxdb": Influx, "s3": S3, "file": File}
+RECEIVERS = {"http": Http, "push": Push, "postgres": OfPostgres, "mariadb": OfMariadb, "mysql": OfMysql,
+             "mqtt": Bridge, "kafka": Kafka, "influxdb": Influx, "s3": S3, "file": File}

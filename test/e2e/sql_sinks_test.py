@@ -1,4 +1,7 @@
-"""The sinks for PostgreSQL and MySQL against real servers: sql_sinks_test.py PROGRAM postgres|mysql [TEST...]."""
+"""The sinks for PostgreSQL and MySQL against real servers: sql_sinks_test.py PROGRAM postgres|mysql|oracle [TEST...].
+
+The server of `mysql` is MariaDB, and that of `oracle` is MySQL itself.
+"""
 import contextlib
 import datetime
 import json
@@ -17,6 +20,7 @@ from faults_test import fill, small_disk
 from hub import Certificates, Hook, Hub, wait_until
 from ports import reserved_port
 from rig.mariadb import Mariadb
+from rig.mysql import Mysql
 from rig.postgres import Postgres
 from runner import run_tests, skip
 from sink_rig import (assert_arrived, await_sink, dead_letters, held, manual_example, publish_through_kills,
@@ -26,7 +30,8 @@ from splits_test import grow
 
 PROGRAM, KIND = sys.argv[1:3]
 POSTGRES = KIND == "postgres"
-SERVER = Postgres() if POSTGRES else Mariadb()
+SERVER = {"postgres": Postgres, "mysql": Mariadb, "oracle": Mysql}[KIND]()
+KIND = SERVER.kind
 SOON = {"retry": {"initial_ms": 50, "max_ms": 200}, "dead_letter": "bad"}
 NUMBERED = "seq bigserial" if POSTGRES else "seq bigint AUTO_INCREMENT UNIQUE"
 ID = "delivery_id varchar(29) PRIMARY KEY"
@@ -451,6 +456,16 @@ def test_tls_and_another_certificate():
     assert_arrived(published, arrivals("secure"), once=True)
 
 
+def oracle_has_a_certificate_without_a_name():
+    plain_table("own")
+    tls = {"ca_file": str(SERVER.folder / "data/ca.pem")}
+    trial(into("own", tls=tls), 1, "FAILED TLS", "verify_name")
+    with hub_for(into("own", tls=tls, verify_name=False)) as hub:
+        published = count_up(hub, range(10))
+        drained(hub, "own")
+    assert_arrived(published, arrivals("own"), once=True)
+
+
 def test_a_server_that_is_read_only():
     plain_table("later")
     switch = "ALTER SYSTEM SET default_transaction_read_only = {}; SELECT pg_reload_conf()" if POSTGRES else \
@@ -671,5 +686,7 @@ def test_postgres_two_restores_and_two_hubs():
 if __name__ == "__main__":
     tests = {name: test for name, test in globals().items()
              if name.startswith("test_") and not name.startswith("test_mysql" if POSTGRES else "test_postgres")}
+    if isinstance(SERVER, Mysql) and not shutil.which("micromamba"):
+        skip("it needs micromamba to install MySQL")
     with SERVER:
-        run_tests([tests[name] for name in sys.argv[3:] or tests])
+        run_tests([globals()[name] for name in sys.argv[3:] or tests])
