@@ -47,7 +47,7 @@ private:
     io::Timer timer_;
     CURLM* multi_;
     Ended ended_;
-    std::vector<std::pair<CURL*, CURLcode>> done_;  // not yet reported
+    std::vector<std::pair<CURL*, CURLcode>> done_;       // not yet reported
     absl::flat_hash_map<CURL*, curl_socket_t> sockets_;  // the one that each waited for last
 };
 

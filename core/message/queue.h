@@ -126,10 +126,10 @@ struct Message {
     // The hub fills the rest. `uid` and `first_sent_at` stay when it moves to another queue.
     std::uint64_t uid = 0;
     SetMs first_sent_at = 0;
-    std::string_view reason;    // why it is a dead letter
-    std::string_view source;    // of a dead letter: where it was
-    std::string_view attempts;  // that failed, oldest first: attempts_of()
-    bool from_event = false;    // made by a rule of an event: makes no event itself
+    std::string_view reason;      // why it is a dead letter
+    std::string_view source;      // of a dead letter: where it was
+    std::string_view attempts;    // that failed, oldest first: attempts_of()
+    bool from_event = false;      // made by a rule of an event: makes no event itself
     std::string_view original{};  // parking.h; a redrive runs its rule again
 
     // What it counts against Settings::bytes_max.

@@ -69,10 +69,10 @@ struct Output {
     std::vector<std::uint64_t> trail;  // republish: pass on in MessageView
     // Republish: user properties. HTTP: headers. A destination: see Record::properties.
     std::vector<Property> properties;
-    std::string method;                // http
-    std::string path;                  // http: appended to the sink's url; percent-encoded
-    std::string forwarded;             // stream: the message's MQTT properties, encoded
-    std::string original;              // of a delivery whose sink keeps that (original.h)
+    std::string method;                   // http
+    std::string path;                     // http: appended to the sink's url; percent-encoded
+    std::string forwarded;                // stream: the message's MQTT properties, encoded
+    std::string original;                 // of a delivery whose sink keeps that (original.h)
     std::uint32_t gives_way_after_s = 0;  // of a delivery: SinkConfig::gives_way_after_s()
 };
 

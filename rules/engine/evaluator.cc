@@ -87,7 +87,7 @@ struct Evaluator::Impl {
     Machine machine;
     std::vector<std::uint32_t> matches;
     std::vector<Pending> pending;
-    std::vector<Value> values;  // what the rule that runs made
+    std::vector<Value> values;            // what the rule that runs made
     std::vector<std::uint32_t> elements;  // of FOREACH that they were made of, from 1
     std::vector<UserProperty> user_properties;
     keyed::Observation observation;

@@ -89,8 +89,8 @@ struct SinkStatus {
     DispatchCounters counters;  // since the runner was made
     RecentAttempts recent;
     bool leading = false;
-    bool has_suspects = false;  // refused deliveries wait in the outbox
-    std::size_t stuck = 0;      // deliveries that wait after three attempts or more
+    bool has_suspects = false;        // refused deliveries wait in the outbox
+    std::size_t stuck = 0;            // deliveries that wait after three attempts or more
     std::uint64_t oldest_age_ms = 0;  // only from survey_sinks(); see oldest_age()
 };
 

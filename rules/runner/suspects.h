@@ -34,7 +34,7 @@ public:
         std::size_t left = SIZE_MAX;
         std::uint64_t trial = 0;
         std::uint64_t probe = 0;  // of probes: the number of the next contrast
-        bool asked = false;  // the read that is under way is for this one
+        bool asked = false;       // the read that is under way is for this one
     };
 
     // The refusal of this attempt shows that its delivery is at fault.

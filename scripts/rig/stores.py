@@ -171,7 +171,8 @@ class Minio(Buckets):
         home = install(MINIO.replace("=", "-"), [], "micromamba", "create", "--yes", "--quiet", "--prefix", "./env",
                        "--channel", "conda-forge", MINIO)
         return ["env", f"MINIO_ROOT_USER={self.access_key}", f"MINIO_ROOT_PASSWORD={self.secret}", "MINIO_UPDATE=off",
-                "MINIO_BROWSER=off", home / "env/bin/minio", "server", "--address", f"127.0.0.1:{self.ports[0]}", "data"]
+                "MINIO_BROWSER=off", home / "env/bin/minio", "server", "data",
+                "--address", f"127.0.0.1:{self.ports[0]}"]
 
     def use_new_bucket(self, name: str) -> None:
         self.bucket = name

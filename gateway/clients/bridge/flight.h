@@ -95,7 +95,7 @@ private:
     std::size_t unpinged_bytes_ = 0;
     std::optional<rules::DeliveryOutcome> halt_;  // the broker wants a message again later
     std::size_t careful_until_ = 0;
-    bool alone_ = false;  // the last message was sent so
+    bool alone_ = false;    // the last message was sent so
     bool refused_ = false;  // The last answer was a refusal,
     bool hurried_ = false;  // and so was that of the connection before this one.
     std::size_t suspect_ = 0;

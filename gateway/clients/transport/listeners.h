@@ -29,7 +29,7 @@ struct Services {
     identity::Authenticator& authenticator;
     identity::RefusalLog* refusals;  // null: nothing is logged
     ChannelStatus& status;
-    std::function<Channel*(std::uint64_t nonce)> find;  // null: it is not open any more
+    std::function<Channel*(std::uint64_t nonce)> find;      // null: it is not open any more
     std::function<void(const history::Note& note)> note{};  // of a client that has no channel
 };
 

@@ -51,9 +51,9 @@ struct ListenerOptions {
     std::shared_ptr<const certs::PskTable> psks;  // as ListenerTls
     auth::ListenerPolicy policy;
     OutputLimits output{};
-    bool websocket = false;  // the protocol in WebSocket frames (MQTT 5.0 §6)
-    bool datagrams = false;  // UDP, or with `tls` DTLS
-    DatagramGate gate{};     // of datagrams in the clear
+    bool websocket = false;       // the protocol in WebSocket frames (MQTT 5.0 §6)
+    bool datagrams = false;       // UDP, or with `tls` DTLS
+    DatagramGate gate{};          // of datagrams in the clear
     std::string translated{};     // what its clients speak in the place of MQTT: "http", "coap"
     bool proxy_protocol = false;  // a load balancer says first who the client is
     bool first = true;            // false: another loop of this gateway has the port already
