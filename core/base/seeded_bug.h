@@ -122,6 +122,8 @@ enum class SeededBug : std::uint8_t {
     kLateAnswerReplacesOutcome,  // core/state: an answer changes a command that has ended.
     kEndedCommandStaysRetained,  // core/state: a device gets the request of an ended command.
     kCursorBeforeCommands,       // core/state: a job passes a device whose command has no room.
+    kHeldRequestOffered,         // core/state: a device gets the request of a job that has stopped.
+    kStageOverfilled,            // core/state: a full stage admits a further device.
     kForgedAnswerDelivered,      // gateway: a device may publish what only the hub may.
     kRepeatPublishedTwice,       // gateway: a repeated CoAP message counts as a new one.
     // In the ways between sets and their brake, for the simulation of a fleet.

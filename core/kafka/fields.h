@@ -10,7 +10,6 @@ inline Unused<std::int32_t> throttle_time() { return Unused<std::int32_t>{0}; }
 inline Unused<std::int32_t> leader_epoch() { return Unused<std::int32_t>{-1}; }
 inline Unused<std::int32_t> replica_id() { return Unused<std::int32_t>{-1}; }
 inline Unused<std::int32_t> timeout() { return Unused<std::int32_t>{30'000}; }
-inline Unused<std::int8_t> isolation_level() { return Unused<std::int8_t>{0}; }
 inline Unused<std::vector<std::int32_t>> empty_list() {
     return Unused<std::vector<std::int32_t>>{};
 }
@@ -43,6 +42,15 @@ void fields(auto& a, flat::Is<SaslAuthenticateResponse> auto& v) {
     a.since(1, v.lifetime_ms);
 }
 
+// Streams have no UUIDs, which is what the one of zeros says.
+void topic_id(auto& a, Version first) {
+    a.since(first, Unused<std::int64_t>{0}, Unused<std::int64_t>{0});
+}
+
+void fields(auto& a, flat::Is<MetadataRequest::Named> auto& v) {
+    topic_id(a, 10);
+    a(v.name);
+}
 void fields(auto& a, flat::Is<MetadataRequest> auto& v) {
     a(v.topics);
     a.since(4, v.allow_creation);
@@ -61,6 +69,7 @@ void fields(auto& a, flat::Is<MetadataResponse::Partition> auto& v) {
 }
 void fields(auto& a, flat::Is<MetadataResponse::Described> auto& v) {
     a(v.error, v.name);
+    topic_id(a, 10);
     a.since(1, Unused{false});  // whether it is internal
     a(v.partitions);
     a.since(8, v.operations);
@@ -74,7 +83,11 @@ void fields(auto& a, flat::Is<MetadataResponse> auto& v) {
     a.since(8, v.operations);
 }
 
-void fields(auto& a, flat::Is<InitProducerIdRequest> auto& v) { a(v.transactional_id, timeout()); }
+void fields(auto& a, flat::Is<InitProducerIdRequest> auto& v) {
+    a(v.transactional_id, timeout());
+    // The id and epoch that it has. Without a transaction, Kafka gives a new id all the same.
+    a.since(3, Unused<std::int64_t>{-1}, Unused<std::int16_t>{-1});
+}
 void fields(auto& a, flat::Is<InitProducerIdResponse> auto& v) {
     a(throttle_time(), v.error, v.producer_id, v.epoch);
 }
@@ -107,7 +120,7 @@ void fields(auto& a, flat::Is<FetchRequest::Partition> auto& v) {
     a(v.bytes_max);
 }
 void fields(auto& a, flat::Is<FetchRequest> auto& v) {
-    a(replica_id(), v.wait_ms, v.bytes_min, v.bytes_max, isolation_level());
+    a(replica_id(), v.wait_ms, v.bytes_min, v.bytes_max, v.reads_committed);
     a.since(7, v.session_id, v.session_epoch);
     a(v.topics);
     a.since(7, Unused<Topics<std::int32_t>>{});  // what a session should forget
@@ -133,7 +146,7 @@ void fields(auto& a, flat::Is<ListOffsetsRequest::Partition> auto& v) {
 }
 void fields(auto& a, flat::Is<ListOffsetsRequest> auto& v) {
     a(replica_id());
-    a.since(2, isolation_level());
+    a.since(2, v.reads_committed);
     a(v.topics);
 }
 void fields(auto& a, flat::Is<ListOffsetsResponse::Partition> auto& v) {

@@ -99,7 +99,10 @@ void fields(auto& a, flat::Is<OffsetCommitResponse> auto& v) {
     a(v.topics);
 }
 
-void fields(auto& a, flat::Is<OffsetFetchRequest> auto& v) { a(v.group, v.topics); }
+void fields(auto& a, flat::Is<OffsetFetchRequest> auto& v) {
+    a(v.group, v.topics);
+    a.since(7, Unused{false});  // whether to wait for open transactions
+}
 void fields(auto& a, flat::Is<OffsetFetchResponse::Partition> auto& v) {
     a(v.index, v.offset);
     a.since(5, leader_epoch());
@@ -136,8 +139,11 @@ void fields(auto& a, flat::Is<DescribeGroupsResponse> auto& v) {
     a(v.groups);
 }
 
-void fields(auto& /*a*/, flat::Is<ListGroupsRequest> auto& /*v*/) {}
-void fields(auto& a, flat::Is<ListGroupsResponse::Group> auto& v) { a(v.group, v.protocol_type); }
+void fields(auto& a, flat::Is<ListGroupsRequest> auto& v) { a.since(4, v.states); }
+void fields(auto& a, flat::Is<ListGroupsResponse::Group> auto& v) {
+    a(v.group, v.protocol_type);
+    a.since(4, v.state);
+}
 void fields(auto& a, flat::Is<ListGroupsResponse> auto& v) {
     a.since(1, throttle_time());
     a(v.error, v.groups);

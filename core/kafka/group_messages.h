@@ -115,7 +115,7 @@ struct OffsetCommitResponse {
 };
 
 struct OffsetFetchRequest {
-    static constexpr Api kApi{9, "OffsetFetch", 1, 5};
+    static constexpr Api kApi{9, "OffsetFetch", 1, 7, 6};
     std::string group{};
     std::optional<Topics<std::int32_t>> topics{};  // null: all
 };
@@ -167,12 +167,14 @@ struct DescribeGroupsResponse {
 };
 
 struct ListGroupsRequest {
-    static constexpr Api kApi{16, "ListGroups", 0, 2};
+    static constexpr Api kApi{16, "ListGroups", 0, 4, 3};
+    std::vector<std::string> states{};  // empty: any
 };
 struct ListGroupsResponse {
     struct Group {
         std::string group{};
         std::string protocol_type{};
+        std::string state{};
     };
     Error error{};
     std::vector<Group> groups{};

@@ -63,8 +63,11 @@ struct Node {
 };
 
 struct MetadataRequest {
-    static constexpr Api kApi{3, "Metadata", 0, 8};
-    std::optional<std::vector<std::string>> topics{};  // null, or in version 0 empty: all
+    static constexpr Api kApi{3, "Metadata", 0, 10, 9};
+    struct Named {
+        std::string name{};
+    };
+    std::optional<std::vector<Named>> topics{};  // null, or in version 0 empty: all
     bool allow_creation = true;
     bool with_cluster_operations = false;
     bool with_topic_operations = false;
@@ -89,7 +92,7 @@ struct MetadataResponse {
 };
 
 struct InitProducerIdRequest {
-    static constexpr Api kApi{22, "InitProducerId", 0, 1};
+    static constexpr Api kApi{22, "InitProducerId", 0, 4, 2};
     NullableString transactional_id{};
 };
 struct InitProducerIdResponse {
@@ -139,6 +142,7 @@ struct FetchRequest {
     std::int32_t session_id = 0;
     std::int32_t session_epoch = -1;
     Topics<Partition> topics{};
+    bool reads_committed = false;
 };
 struct FetchResponse {
     struct Partition {
@@ -161,6 +165,7 @@ struct ListOffsetsRequest {
         std::int64_t timestamp = kLatest;
     };
     Topics<Partition> topics{};
+    bool reads_committed = false;
 };
 struct ListOffsetsResponse {
     struct Partition {

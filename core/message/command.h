@@ -117,6 +117,12 @@ struct WillView {
 
 inline constexpr std::uint32_t kNeverExpires = 0xFFFFFFFF;
 
+// An incarnation tells apart the devices that have had one key. The record of each that was added
+// from level 15 on has a random one, which is at least kFirstIncarnation.
+inline constexpr std::uint64_t kUnregistered = 1;
+inline constexpr std::uint64_t kUnnumbered = 2;
+inline constexpr std::uint64_t kFirstIncarnation = 3;
+
 // Who opens a session. Apply ignores it below kLevelOfUsers.
 struct Opener {
     std::string_view device{};       // its key; empty: it is no registered device
@@ -125,6 +131,9 @@ struct Opener {
     bool user = false;               // nobody else may take the session
     bool own_id = false;             // the device's record gives it this client id
     bool refuse_when_full = false;   // its full inbox refuses publishers, and drops nothing
+    // From level 15 on. Without an incarnation, neither is told.
+    std::uint64_t incarnation = 0;
+    bool takes_commands = false;
 
     [[nodiscard]] bool known() const { return !device.empty() || !readable.empty(); }
 };

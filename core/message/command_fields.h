@@ -127,6 +127,11 @@ void fields(auto& a, flat::Is<Open> auto& v) {
                                       v.opener.refuse_when_full));
             a.varint("sessions max of the user (0: no limit)", v.opener.sessions_max);
             a.string("read filter", v.opener.readable);
+            a.trailing("it is told, from level 15", v.opener.incarnation != 0, [&] {
+                a.varint("incarnation (1: it has no record, 2: its record has none)",
+                         v.opener.incarnation);
+                a.boolean("it takes commands", v.opener.takes_commands);
+            });
         });
     });
 }

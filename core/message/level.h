@@ -57,7 +57,12 @@ inline constexpr std::uint32_t kLevelOfDestinations = 12;
 inline constexpr std::uint32_t kLevelOfBackpressure = 13;
 // From this level on what a sink gives up and what a rule fails on is parked.
 inline constexpr std::uint32_t kLevelOfParking = 14;
+// From this level on a device's set confirms each request before it is written, a job's stages
+// take devices as they appear, and a session knows the incarnation of its device.
+inline constexpr std::uint32_t kLevelOfOffers = 15;
+// From this level on a partition leaps with its next record, and streams choose their partitioning.
+inline constexpr std::uint32_t kLevelOfLeaps = 15;
 // The highest level of these sources. They perform every level below it, too.
-inline constexpr std::uint32_t kLevel = 14;
+inline constexpr std::uint32_t kLevel = 15;
 
 }  // namespace causeway

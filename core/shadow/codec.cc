@@ -61,12 +61,14 @@ void encode(const Request& request, std::string& out) { flat::write(request, out
 bool decode(std::string_view in, Request& out) { return read_anew(unmarked(in), out); }
 
 void encode(const Answer& answer, std::string& out) { flat::write(answer, out); }
+void encode(const Offer& offer, std::string& out) { flat::write(offer, out); }
 void encode(const ShadowRow& row, std::string& out) { flat::write(row, out); }
 void encode(const CommandRow& row, std::string& out) { flat::write(row, out); }
 void encode(const JobRow& row, std::string& out) { flat::write(row, out); }
 void encode(const JobDeviceRow& row, std::string& out) { flat::write(row, out); }
 void encode(const Totals& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, Answer& out) { return read_anew(in, out); }
+bool decode(std::string_view in, Offer& out) { return read_anew(in, out); }
 bool decode(std::string_view in, ShadowRow& out) { return read_anew(in, out); }
 bool decode(std::string_view in, CommandRow& out) { return read_anew(in, out); }
 bool decode(std::string_view in, JobRow& out) { return read_anew(in, out); }

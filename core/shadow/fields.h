@@ -59,6 +59,23 @@ void fields(auto& a, flat::Is<Order> auto& v) {
 void fields(auto& a, flat::Is<Call> auto& v) {
     fields(a, v.order);
     a.string("job", v.job);
+    a.trailing("a job watches for silence, from level 15", v.silence_s != 0, [&] {
+        a.varint("silence in s", v.silence_s);
+        a.boolean("it only announces", v.announces);
+    });
+}
+
+void fields(auto& a, flat::Is<Take> auto& v) {
+    a.varint("after which number", v.after);
+    a.packed(flat::bits<0x01>("running ones too", v.running_too),
+             flat::bits<0x02>("wants a wake-up", v.wants_wake_up));
+}
+
+void fields(auto& a, flat::Is<Offer> auto& v) {
+    a.varint("number", v.number);
+    a.string("id", v.id);
+    a.string("request", v.request);
+    a.varint("expires at", v.expires_at);
 }
 
 void fields(auto& a, flat::Is<Reply> auto& v) {
@@ -72,6 +89,8 @@ void fields(auto& a, flat::Is<SteerCommand> auto& v) {
     a.fixed("action (1 cancel, 2 hold, 3 offer)", v.action);
     a.check("one of these", v.action >= Action::kCancel && v.action <= Action::kOffer);
     a.string("job", v.job);
+    a.trailing("it is to be confirmed, from level 15", v.stop != 0,
+               [&] { a.varint("number of the stop", v.stop); });
 }
 
 void fields(auto& a, flat::Is<Plan> auto& v) {
@@ -97,6 +116,16 @@ void fields(auto& a, flat::Is<Outcome> auto& v) {
     a.string("result", v.result);
 }
 
+void fields(auto& a, flat::Is<Report> auto& v) {
+    using Kind = Report::Kind;
+    a.string("device", v.device);
+    a.fixed("kind (1 present, 2 absent, 3 removed, 4 no room, 5 reached, 6 silent, 7 stopped)",
+            v.kind);
+    a.check("one of these", v.kind >= Kind::kPresent && v.kind <= Kind::kStopped);
+    a.varint("number of the stop", v.stop);
+    a.string("why", v.why);
+}
+
 void fields(auto& a, flat::Is<SteerJob> auto& v) {
     using Action = SteerJob::Action;
     a.fixed("action (1 start, 2 pause, 3 resume, 4 cancel, 5 delete)", v.action);
@@ -116,6 +145,8 @@ inline constexpr flat::Kinds kRequestKinds{
     flat::Kind<Enroll>(10, "enroll"),
     flat::Kind<Outcome>(11, "outcome"),
     flat::Kind<SteerJob>(12, "steer job"),
+    flat::Kind<Take>(13, "take"),
+    flat::Kind<Report>(14, "report"),
 };
 
 void fields(auto& a, flat::Is<Request> auto& v) {
@@ -158,6 +189,11 @@ void fields(auto& a, flat::Is<CommandRow> auto& v) {
     a.varint("made at", v.made_at);
     a.varint("ended at", v.ended_at);
     a.varint("number of its timer", v.timer);
+    a.trailing("a job watches for silence, from level 15", v.silence_s != 0, [&] {
+        a.varint("silence in s", v.silence_s);
+        a.varint("last heard at", v.heard_at);
+        a.boolean("is silent", v.silent);
+    });
 }
 
 void fields(auto& a, flat::Is<JobRow> auto& v) {
@@ -179,11 +215,23 @@ void fields(auto& a, flat::Is<JobRow> auto& v) {
     a.varint("excused answers", v.excused_answers);
     a.varint("excused failures", v.excused_failures);
     a.boolean("the stage is excused", v.stage_is_excused);
+    a.trailing("any of it is set, from level 15", v.rollout != Rollout{}, [&] {
+        a.string("last device of the pass", v.rollout.cursor);
+        a.varint("next pass at", v.rollout.again_at);
+        a.varint("last admission at", v.rollout.admitted_at);
+        a.varint("devices that ended without admission", v.rollout.skipped);
+        a.varint("reached devices", v.rollout.reached);
+        a.varint("silent devices", v.rollout.silent);
+        a.varint("stops", v.rollout.stops);
+        a.varint("unconfirmed devices", v.rollout.unconfirmed);
+    });
 }
 
 void fields(auto& a, flat::Is<JobDeviceRow> auto& v) {
     state_field(a, v.state);
     a.string("result", v.result);
+    a.trailing("it has one, from level 15", v.mark != JobDeviceRow::Mark::kNone,
+               [&] { a.fixed("mark (1 announced, 2 reached, 3 silent)", v.mark); });
 }
 
 void fields(auto& a, flat::Is<Totals> auto& v) {

@@ -3,6 +3,7 @@
 // decoded from. Pure; any thread.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -22,20 +23,22 @@ inline constexpr std::size_t kWaitingCommandsMax = 64;      // of a device
 inline constexpr std::size_t kPayloadBytesMax = 16U << 10;  // of a command, and of its result
 inline constexpr std::uint32_t kCommandExpiryMaxS = 30 * 86'400;
 inline constexpr SetMs kEndedCommandKeptMs = 86'400'000;
-inline constexpr std::size_t kJobsMax = 256;  // of a set
+// Of a set. From level 15 on, the jobs that have ended count towards the second number only.
+inline constexpr std::size_t kJobsMax = 256;
+inline constexpr std::size_t kEndedJobsMax = 1'024;
 inline constexpr std::size_t kStagesMax = 16;
 inline constexpr std::uint32_t kPageMax = 1'000;
 
 // Of a command, and of a job's device. Stored: never renumber.
 enum class State : std::uint8_t {
-    kQueued,  // only in a job, which has not sent its command yet
+    kQueued,  // A job has not admitted the device to a stage yet.
     kPending,
     kRunning,
     // The outcomes.
     kSucceeded,
     kFailed,
     kExpired,   // while it was pending
-    kTimedOut,  // while it was running
+    kTimedOut,  // while it was running, or after the device got the request of a job
     kCancelled,
 };
 inline constexpr std::array<std::string_view, 8> kStateNames = {
@@ -44,6 +47,9 @@ inline constexpr std::array<std::string_view, 8> kStateNames = {
     return kStateNames.at(static_cast<std::size_t>(state));
 }
 [[nodiscard]] constexpr bool is_outcome(State state) { return state >= State::kSucceeded; }
+
+// What a job's report calls a pending device that got the request and has said nothing for long.
+inline constexpr std::string_view kSilentName = "silent";
 
 // A number for each state.
 struct Counts {
@@ -82,6 +88,9 @@ struct Order {
 struct Call {
     Order order;
     std::string_view job;  // that is told the outcome; empty: none
+    // These two are only for jobs, from level 15 on.
+    std::uint32_t silence_s = 0;  // after which the job hears that the device is silent; 0: never
+    bool announces = false;       // The command is queued, and the job hears when the device asks.
 };
 struct Reply {
     State state{};            // running, succeeded or failed
@@ -94,9 +103,24 @@ struct SteerCommand {
         kOffer,  // it does again
     };
     Action action{};
-    std::string_view job;  // that is told the outcome once more, if there is one
+    std::string_view job;    // that is told the outcome once more, if there is one
+    std::uint64_t stop = 0;  // The job wants a confirmation with this number; 0: it wants none.
 };
 struct ListWaiting {};
+// A device's connection asks for the request that it may write now, from level 15 on. With a name
+// in the Request it asks for that command, and without one for the oldest. The answer is 200 with
+// an Offer in the place of its JSON, or 204.
+struct Take {
+    std::uint64_t after = 0;     // the number of the last Offer that the connection got
+    bool running_too = false;    // also a command on which the device has begun
+    bool wants_wake_up = false;  // if a further request waits
+};
+struct Offer {
+    std::uint64_t number = 0;  // It rises in the order in which the commands were offered.
+    std::string_view id;
+    std::string_view request;
+    SetMs expires_at = 0;
+};
 
 // --- what is asked of a job's set ---------------------------------------------------------------
 
@@ -112,7 +136,7 @@ struct Plan {
 
     friend bool operator==(const Plan&, const Plan&) = default;
 };
-// In all three, Request::name is the id that the job's commands have. So what was meant for an
+// In all of these, Request::name is the id that the job's commands have. So what was meant for an
 // earlier job of this name does nothing.
 struct DefineJob {
     Plan plan;
@@ -124,6 +148,23 @@ struct Outcome {
     std::string_view device;
     State state{};
     std::string_view result;
+};
+// What a device's set tells a job besides the outcome, from level 15 on.
+struct Report {
+    enum class Kind : std::uint8_t {
+        // These three are about a queued command.
+        kPresent = 1,  // The device has asked for its requests.
+        kAbsent,       // It has not asked until the command expired.
+        kRemoved,      // The command was cancelled, or the device is deleted.
+        kNoRoom,       // The command could not be made, for the reason in `why`.
+        kReached,      // The device got the request, or has spoken again.
+        kSilent,
+        kStopped,  // The stop with the number `stop` is in force for this device.
+    };
+    std::string_view device;
+    Kind kind{};
+    std::uint64_t stop = 0;
+    std::string_view why{};
 };
 struct SteerJob {
     enum class Action : std::uint8_t { kStart = 1, kPause, kResume, kCancel, kDelete };
@@ -143,8 +184,9 @@ enum class Sender : std::uint8_t {
 }
 
 struct Request {
-    using Action = std::variant<GetShadow, UpdateShadow, DeleteShadow, Malformed, Call, Reply,
-                                SteerCommand, ListWaiting, DefineJob, Enroll, Outcome, SteerJob>;
+    using Action =
+        std::variant<GetShadow, UpdateShadow, DeleteShadow, Malformed, Call, Reply, SteerCommand,
+                     ListWaiting, DefineJob, Enroll, Outcome, SteerJob, Take, Report>;
     Sender sender{};
     std::string_view subject;  // a device's key, or subject_of() a job; it decides on the set
     std::string_view name;     // of the shadow, or the id of a command
@@ -192,12 +234,35 @@ struct CommandRow {
     std::string result;
     SetMs made_at = 0;
     SetMs ended_at = 0;
-    std::uint64_t timer = 0;  // its number among the timers
+    std::uint64_t timer = 0;  // its number among the timers, and that of its Offer
+    // As Call has it. The other two count only if it is not 0.
+    std::uint32_t silence_s = 0;
+    SetMs heard_at = 0;  // when the device got the request or last spoke; 0: it has done neither
+    bool silent = false;
 
     [[nodiscard]] SetMs expires_at() const { return made_at + SetMs{order.expiry_s} * 1000; }
     [[nodiscard]] SetMs due_at() const {
-        return is_outcome(state) ? ended_at + kEndedCommandKeptMs : expires_at();
+        if (is_outcome(state)) {
+            return ended_at + kEndedCommandKeptMs;
+        }
+        return heard_at == 0 || silent ? expires_at()
+                                       : std::min(expires_at(), heard_at + SetMs{silence_s} * 1000);
     }
+};
+
+// What a job keeps from level 15 on. In a pass it goes through its queued devices in the order of
+// their keys. The last stage calls them, and an earlier one announces its command to them.
+struct Rollout {
+    std::string cursor;         // the last device of the present pass
+    SetMs again_at = 0;         // when a pass may begin for those that had no room; 0: none had
+    SetMs admitted_at = 0;      // when the last device was
+    std::uint64_t skipped = 0;  // devices that have an outcome and were never admitted
+    std::uint64_t reached = 0;  // pending devices that have the request and are not silent
+    std::uint64_t silent = 0;
+    std::uint64_t stops = 0;        // how often it has stopped
+    std::uint64_t unconfirmed = 0;  // devices whose sets have not confirmed the last stop
+
+    friend bool operator==(const Rollout&, const Rollout&) = default;
 };
 
 struct JobRow {
@@ -212,12 +277,12 @@ struct JobRow {
     Plan plan;
     std::string id;
     Phase phase{};
-    std::string reason;  // why it is stopped or cancelled
+    std::string reason;  // why it is stopped or cancelled, or waits for room
     Counts counts;       // of its devices; kRunning counts as kPending
     SetMs made_at = 0;
     SetMs due_at = 0;  // 0: nothing is to do before it hears something
     std::uint8_t stage = 0;
-    std::string sent;              // the last device that was sent its command
+    std::string sent;              // the highest key of a device that was sent anything
     std::uint64_t sent_at_us = 0;  // at the plan's rate
     bool sweeps = false;           // some of its devices are still to be told of the phase
     std::string swept;             // the last one that was
@@ -225,11 +290,20 @@ struct JobRow {
     std::uint64_t excused_answers = 0;
     std::uint64_t excused_failures = 0;
     bool stage_is_excused = false;
+    Rollout rollout;
+
+    // Some of its devices' sets may not know yet that it has stopped.
+    [[nodiscard]] bool is_stopping() const {
+        return (phase == Phase::kStopped && (sweeps || rollout.unconfirmed != 0)) ||
+               (phase == Phase::kCancelled && (sweeps || counts[State::kPending] != 0));
+    }
 };
 
 struct JobDeviceRow {
+    enum class Mark : std::uint8_t { kNone, kAnnounced, kReached, kSilent };
     State state = State::kQueued;
     std::string_view result;  // a short one of a failure
+    Mark mark{};              // from level 15 on
 };
 
 struct Totals {
@@ -251,12 +325,14 @@ void encode(const Request& request, std::string& out);
 bool decode(std::string_view in, Request& out);
 
 void encode(const Answer& answer, std::string& out);
+void encode(const Offer& offer, std::string& out);
 void encode(const ShadowRow& row, std::string& out);
 void encode(const CommandRow& row, std::string& out);
 void encode(const JobRow& row, std::string& out);
 void encode(const JobDeviceRow& row, std::string& out);
 void encode(const Totals& row, std::string& out);
 bool decode(std::string_view in, Answer& out);
+bool decode(std::string_view in, Offer& out);
 bool decode(std::string_view in, ShadowRow& out);
 bool decode(std::string_view in, CommandRow& out);
 bool decode(std::string_view in, JobRow& out);

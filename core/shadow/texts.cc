@@ -139,17 +139,19 @@ bool tells_outcome(std::string_view command) {
     return command.substr(command.rfind(',') + 1).starts_with(R"("ended_ms")");
 }
 
-std::string job_json(std::string_view name, const JobRow& job, bool with_payload) {
+std::string job_json(std::string_view name, const JobRow& job, const JobForm& form) {
     constexpr std::array<std::string_view, 6> kPhases = {"choosing",  "running",  "stopped",
                                                          "cancelled", "finished", "deleted"};
     const Plan& plan = job.plan;
     std::string out = concat(R"({"name":")", escaped(name), "\"");
-    add_text("state", kPhases.at(static_cast<std::size_t>(job.phase)), out);
+    const bool is_stopping = form.tells_stopping && job.is_stopping();
+    add_text("state", is_stopping ? "stopping" : kPhases.at(static_cast<std::size_t>(job.phase)),
+             out);
     add_text("reason", job.reason, out);
     add_text("product", plan.product, out);
     add_json("tags", plan.tags, out);
     add_text("command", plan.order.name, out);
-    add_json("payload", with_payload ? plan.order.payload : "", out);
+    add_json("payload", form.with_payload ? plan.order.payload : "", out);
     add_text("command_id", job.id, out);
     std::string stages;
     for (const std::uint8_t percent : plan.stages) {
@@ -160,9 +162,13 @@ std::string job_json(std::string_view name, const JobRow& job, bool with_payload
                plan.stage_wait_s, R"(,"failures_percent_max":)", plan.failures_percent_max,
                R"(,"answers_min":)", plan.answers_min, R"(,"created_ms":)", job.made_at,
                R"(,"devices":{"all":)", job.counts.sum());
+    Counts counts = job.counts;
+    counts[State::kPending] -= job.rollout.silent;
     for (std::size_t state = 0; state < kStateNames.size(); ++state) {
         if (state != static_cast<std::size_t>(State::kRunning)) {
-            append_all(out, ",\"", kStateNames.at(state), "\":", job.counts.all.at(state));
+            append_all(out, ",\"", kStateNames.at(state), "\":", counts.all.at(state));
+        } else if (form.with_silent) {
+            append_all(out, ",\"", kSilentName, "\":", job.rollout.silent);
         }
     }
     return out + "}}";

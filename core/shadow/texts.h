@@ -39,6 +39,11 @@ struct Stamp {
                                        const CommandRow& command);
 // Of a text that command_json() has made.
 [[nodiscard]] bool tells_outcome(std::string_view command);
-[[nodiscard]] std::string job_json(std::string_view name, const JobRow& job, bool with_payload);
+struct JobForm {
+    bool with_payload = false;
+    bool with_silent = false;  // from level 15 on, as is the next
+    bool tells_stopping = false;
+};
+[[nodiscard]] std::string job_json(std::string_view name, const JobRow& job, const JobForm& form);
 
 }  // namespace causeway::shadow

@@ -25,6 +25,14 @@ std::optional<Address> address_of(std::string_view topic) {
                    behind.substr(std::min(behind.size(), level.size() + 1))};
 }
 
+std::string_view id_of_request(const std::optional<Address>& address) {
+    if (!address || address->area != Area::kCommands) {
+        return {};
+    }
+    const std::string_view id = address->rest.substr(0, address->rest.find('/'));
+    return address->rest.substr(id.size()) == "/request" ? id : std::string_view();
+}
+
 bool is_reserved(std::string_view topic, const FeaturesOf& features_of) {
     const auto address = address_of(topic);
     return address && features_of && features_of(address->product).has(address->area);

@@ -19,6 +19,7 @@ struct Features {
     bool commands = false;
     bool devices_set_desired = false;
     Dialect dialect = Dialect::kNone;
+    bool offers = false;  // It has commands, and the cluster is at kLevelOfOffers. Never stored.
 
     [[nodiscard]] bool has(Area area) const { return area == Area::kShadow ? shadows : commands; }
     friend bool operator==(const Features&, const Features&) = default;
@@ -36,6 +37,16 @@ struct Address {
 [[nodiscard]] std::optional<Address> address_of(std::string_view topic);
 // Its product has the area turned on. Then only the hub and the device itself publish there.
 [[nodiscard]] bool is_reserved(std::string_view topic, const FeaturesOf& features_of);
+
+// Of the topic of a command's request. Empty: it is another topic.
+[[nodiscard]] std::string_view id_of_request(const std::optional<Address>& address);
+// On the topic of a request, this payload makes the device's connection ask its set what it may
+// write. No client gets it. Under the id kWakeUpId, which no command can have, it stands for all.
+inline constexpr std::string_view kWakeUp = R"({"waiting":true})";
+// The first delivery to a resumed session that has subscribed to all requests of its device.
+inline constexpr std::string_view kTakesAll = R"({"takes_all":true})";
+inline constexpr std::string_view kWakeUpId = "get";
+inline constexpr std::string_view kRequestLevel = "request";
 
 // Between a session and the translator of another protocol. As a Response Topic it says that the
 // publish must be a request. A PUBLISH to it has the encoded Answer for the PUBACK behind it.

@@ -32,6 +32,8 @@ constexpr std::uint64_t kConnectionBytes = 8U << 20;
 // Messages that make way for one: a lowered limit leaves thousands, and one command does no
 // unbounded work.
 constexpr std::size_t kEvictedMax = 256;
+// So many requests to its own device fit into a full inbox.
+constexpr std::uint64_t kRequestsBeyondMax = 64;
 // Reasons of message/dropped.
 constexpr std::string_view kExpired = "expired";
 constexpr std::string_view kInboxFull = "inbox_full";
@@ -76,7 +78,15 @@ bool Inboxes::load(Session& session) {
 
 void Inboxes::deliver(const Outgoing& message, const Recipient& to, std::uint64_t body_id) {
     if (to.durable()) {
-        append(*to.session, message, to, body_id);
+        std::string device;
+        append(*to.session, message, to, body_id, device);
+        if (const auto woken = device.empty() || !to.session->attached
+                                   ? std::nullopt
+                                   : recipient_of_wake_up(*to.session, device);
+            woken && woken->durable()) {
+            std::string again;  // This wake-up stands for any that it pushes out.
+            append(*to.session, WakeUp(device).message(), *woken, 0, again);
+        }
     } else {
         push_direct(*to.session, message, to);
     }
@@ -101,7 +111,9 @@ void Inboxes::deliver_all(const Outgoing& message, const std::vector<Recipient>&
     for (const Recipient& to : recipients) {
         copies += to.durable() ? 1 : 0;
     }
-    const std::uint64_t body_id = copies > 1 ? items_.put_body(message_of(message), copies) : 0;
+    // make_room() knows a request only by an item that holds its own message.
+    const bool shares = copies > 1 && !(may_be_request(message) && context_.since(kLevelOfOffers));
+    const std::uint64_t body_id = shares ? items_.put_body(message_of(message), copies) : 0;
     for (const Recipient& to : recipients) {
         deliver(message, to, body_id);
     }
@@ -123,6 +135,9 @@ void Inboxes::deliver_retained(Session& session, const Outgoing& message,
 }
 
 bool Inboxes::withholds(const Outgoing& message, const Recipient& to) const {
+    if (is_needless_request(context_, users_, *to.session, message)) {
+        return true;
+    }
     if (users_.may_read(*to.session, message.topic, to.qos)) {
         return false;
     }
@@ -181,7 +196,7 @@ bool Inboxes::window_open(const Session& session) const {
 
 // INV-inbox-order.
 void Inboxes::append(Session& session, const Outgoing& message, const Recipient& to,
-                     std::uint64_t body_id) {
+                     std::uint64_t body_id, std::string& woken_for) {
     Inbox& inbox = *session.inbox;
     Item item = item_of(message, to);
     item.body_id = body_id;
@@ -194,13 +209,18 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
     encode(item, record);
     const auto bytes = static_cast<std::uint32_t>(held_bytes(item, record));
     ++context_.counters().inbox_made;
-    const bool always_fits = session.expiry_s == 0 && inbox.bytes + bytes <= kConnectionBytes &&
-                             context_.since(kLevelOfBackpressure);
+    const bool is_own_request =
+        may_be_request(message) && !own_device(context_, users_, session, message.topic).empty();
+    const bool always_fits =
+        (session.expiry_s == 0 && inbox.bytes + bytes <= kConnectionBytes &&
+         context_.since(kLevelOfBackpressure)) ||
+        (is_own_request &&
+         inbox.messages < context_.meta.limits.inbox_messages_max + kRequestsBeyondMax);
     if (session.refuses_when_full) {
         if (const auto room = store_.room(session); room.messages <= 1 || room.bytes <= bytes) {
             context_.filled_inboxes.insert(session.id);
         }
-    } else if (!always_fits && !make_room(session, bytes, item.from_event)) {
+    } else if (!always_fits && !make_room(session, bytes, item.from_event, woken_for)) {
         events_.copy(EventKind::kMessageDropped, session, item, message_of(message), kInboxFull);
         steps::dropped(context_, message.body, steps::subscriber(session.client_id),
                        "its inbox is full");
@@ -235,7 +255,8 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
 }
 
 // True when the inbox can take a message of so many bytes, after evicting the oldest waiting ones.
-bool Inboxes::make_room(Session& session, std::uint64_t bytes, bool for_event) {
+bool Inboxes::make_room(Session& session, std::uint64_t bytes, bool for_event,
+                        std::string& woken_for) {
     Inbox& inbox = *session.inbox;
     const std::uint64_t messages_max = context_.meta.limits.inbox_messages_max;
     const std::uint64_t bytes_max = store_.bytes_allowed(inbox);
@@ -266,6 +287,9 @@ bool Inboxes::make_room(Session& session, std::uint64_t bytes, bool for_event) {
             oldest.push_back(
                 Oldest{n, item.body_id, held_bytes(item, record), steps::is_traced(item)});
             freed += oldest.back().bytes;
+            if (woken_for.empty() && item.body_id == 0 && may_be_request(item.message)) {
+                woken_for = own_device(context_, users_, session, item.message.topic);
+            }
         }
         return !fits() && oldest.size() < evicted_max;
     });

@@ -30,6 +30,7 @@
 #include "core/state/item.h"
 #include "core/state/outgoing.h"
 #include "core/state/recipient.h"
+#include "core/state/request_copies.h"
 #include "core/state/session_table.h"
 #include "core/state/streams.h"
 #include "core/state/users.h"
@@ -72,9 +73,9 @@ public:
     void deliver(const Outgoing& message, const Recipient& to, std::uint64_t body_id = 0);
     // The same for each recipient. A message with several durable copies is stored once.
     void deliver_all(const Outgoing& message, const std::vector<Recipient>& recipients);
-    // Effect: removes those that may not read the message.
+    // Effect: removes those that may not read the message, or have no use for a request.
     void keep_readers(const Outgoing& message, std::vector<Recipient>& recipients) const {
-        if (users_.filters_any()) {
+        if (users_.filters_any() || may_be_request(message)) {
             std::erase_if(recipients, [&](const Recipient& to) { return withholds(message, to); });
         }
     }
@@ -114,8 +115,9 @@ private:
     void watch_burst(const Outgoing& message, const Recipient& to);
     void push_direct(Session& session, const Outgoing& message, const Recipient& to);
     void append(Session& session, const Outgoing& message, const Recipient& to,
-                std::uint64_t body_id);
-    bool make_room(Session& session, std::uint64_t bytes, bool for_event);
+                std::uint64_t body_id, std::string& woken_for);
+    // `woken_for` gets the session's device if one of its requests has made way.
+    bool make_room(Session& session, std::uint64_t bytes, bool for_event, std::string& woken_for);
     // Removes the items in flight that these ranges name, and returns how many they were.
     std::uint32_t remove_acknowledged(Session& session, std::span<const AckRange> ranges);
     // Pushes so many waiting items at once, whether or not long work is pushing too.

@@ -552,18 +552,6 @@ void Machine::publish_unlogged_from_peer(const Publish& publish, const SharedByt
     parts_->publish_unlogged(publish, owner, out, true);
 }
 
-void Machine::skip_numbers(Index index, std::uint64_t count) {
-    parts_->applied = index;
-    parts_->skip_numbers(count);
-}
-
-void Machine::Parts::skip_numbers(std::uint64_t count) {
-    context.meta.next_id += count;
-    queues.skip_numbers(count);
-    queue_service.skip_numbers(count);
-    stream_service.skip_numbers(count);
-}
-
 void Machine::Parts::flush() {
     splitting.flush();
     sessions.flush();

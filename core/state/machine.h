@@ -118,7 +118,9 @@ public:
     // Effect: in the place of the entry at `index`, so many numbers of leases and of the items of
     // each queue and outbox are left out. For a restored state: the cluster it was copied from has
     // used them since, and those who saw them would take new messages for old ones.
-    void skip_numbers(Index index, std::uint64_t count);
+    // From level 15 on, partitions leap by what they can have taken until `now`, or by `offsets`.
+    void skip_numbers(Index index, std::uint64_t count, SetMs now = 0,
+                      std::optional<std::uint64_t> offsets = {});
 
     // Effect: writes what changed since the last commit, as one step with the last applied index.
     void commit();

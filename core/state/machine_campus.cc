@@ -5,11 +5,38 @@
 #include "core/base/seeded_bug.h"
 #include "core/message/queue_command.h"
 #include "core/state/machine_parts.h"
+#include "core/state/partition/leaps.h"
 #include "core/state/standby.h"
 #include "core/state/tables.h"
 #include "core/streaming/command.h"
 
 namespace causeway::state {
+namespace {
+
+void skip_offsets(const Context& context, StreamService& streams, std::uint64_t count,
+                  const LostTime& lost) {
+    if (context.since(kLevelOfLeaps)) {
+        streams.plan_leaps(lost);
+    } else {
+        streams.skip_offsets(lost.offsets.value_or(count));
+    }
+}
+
+}  // namespace
+
+void Machine::skip_numbers(Index index, std::uint64_t count, SetMs now,
+                           std::optional<std::uint64_t> offsets) {
+    parts_->applied = index;
+    parts_->skip_numbers(count);
+    skip_offsets(parts_->context, parts_->stream_service, count,
+                 {parts_->context.now(), now, offsets});
+}
+
+void Machine::Parts::skip_numbers(std::uint64_t count) {
+    context.meta.next_id += count;
+    queues.skip_numbers(count);
+    queue_service.skip_numbers(count);
+}
 
 // The streams end now, and their sessions only when the grace is over.
 void Machine::Parts::take_over(const CampusOrder& promotion) {
@@ -23,6 +50,8 @@ void Machine::Parts::take_over(const CampusOrder& promotion) {
     context.kv.erase(key_of(Table::kAnnounced));  // Each campus numbers its own alarms.
     if (promotion.action == CampusOrder::Action::kForce) {
         skip_numbers(kSkippedNumbers);
+        // The other campus may go on serving, so no time bounds what it gives.
+        skip_offsets(context, stream_service, kSkippedNumbers, {0, context.now(), kSkippedNumbers});
         context.meta.next_epoch += CAUSEWAY_BUG(kPromoteSkipsNoEpochs) ? 0 : kSkippedNumbers;
     }
 }

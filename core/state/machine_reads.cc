@@ -175,6 +175,7 @@ void Machine::survey_queues(QueueSurvey& survey) const {
             return;
         }
         survey.sets[survey.set] = set_figures(parts_->context, parts_->peers);
+        parts_->shadows.survey(survey.stopped_jobs);
         for (const QueueStatus& outbox : parts_->queues.status(QueueKind::kOutbox)) {
             std::uint64_t& full = survey.outboxes_full_percent[outbox.name];
             full = std::max({full, percent_full(outbox.messages, limits().outbox_messages_max),

@@ -56,6 +56,7 @@ struct QueueSurvey {
     std::uint64_t inboxes_from_percent = 0;  // an inbox that is this full is found; 0: none is
     std::map<std::string, std::uint64_t> inboxes_full_percent;  // the fullest, by client id
     FiguresBySet sets;
+    std::map<std::string, std::string> stopped_jobs;  // their reasons, by name
 
     // Of the set at hand.
     std::uint64_t set = 0;

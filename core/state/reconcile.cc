@@ -9,6 +9,7 @@
 
 #include "core/state/broken_split.h"
 #include "core/state/machine_parts.h"
+#include "core/state/partition/leaps.h"
 #include "core/state/queue/parts.h"
 #include "core/state/tables.h"
 
@@ -36,11 +37,14 @@ public:
         }
     }
 
-    std::vector<MissedItems> run(std::uint64_t skipped) {
+    std::vector<MissedItems> run(std::uint64_t skipped, SetMs now) {
         for (Set& set : sets_) {
             begin(set);
         }
-        skip_numbers(skipped);
+        // A set that is lost knows no level.
+        const bool leaps = std::ranges::any_of(
+            sets_, [](const Set& set) { return set.parts.context.since(kLevelOfLeaps); });
+        skip_numbers(skipped, leaps ? std::optional(now) : std::nullopt);
         for (Set& from : sets_) {
             for (Set& to : sets_) {
                 if (from.id != to.id) {
@@ -53,6 +57,9 @@ public:
         agree_on_outboxes();
         agree_on_streams();
         for (Set& set : sets_) {
+            if (leaps) {
+                set.parts.stream_service.plan_leaps_of_lost(now);
+            }
             end(set);
         }
         return std::move(missed_);
@@ -110,7 +117,7 @@ private:
 
     // The lost part of a set may have begun an outbox that another set shows. An empty set has
     // also forgotten the leaps of earlier recoveries, which are in the ids of the others.
-    void skip_numbers(std::uint64_t skipped) {
+    void skip_numbers(std::uint64_t skipped, std::optional<SetMs> leaps_until) {
         std::set<std::string> sinks;
         std::uint64_t next_id = 0;
         for (const Set& set : sets_) {
@@ -124,7 +131,13 @@ private:
             for (const std::string& sink : sinks) {
                 set.parts.queues.open(QueueKind::kOutbox, sink);
             }
-            set.machine.skip_numbers(set.machine.applied().next(), count);
+            set.parts.applied = set.machine.applied().next();
+            set.parts.skip_numbers(count);
+            if (leaps_until) {
+                set.parts.stream_service.plan_leaps({set.found_meta.time, *leaps_until});
+            } else {
+                set.parts.stream_service.skip_offsets(count);
+            }
             set.parts.context.meta.next_epoch += count;
             set.parts.records.skip_revisions(count);
         }
@@ -280,8 +293,8 @@ private:
 };
 
 std::vector<MissedItems> reconcile(const std::vector<Machine*>& sets, std::uint64_t skipped,
-                                   const SlotMap* grown) {
-    return Reconciler(sets, grown).run(skipped);
+                                   const SlotMap* grown, SetMs now) {
+    return Reconciler(sets, grown).run(skipped, now);
 }
 
 }  // namespace causeway::state

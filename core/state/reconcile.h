@@ -29,9 +29,10 @@ struct MissedItems {
 //   that its home has deleted is deleted everywhere;
 // - every set has the newest decisions on streams of records that any of them has heard;
 // - epochs, ids, revisions and the numbers in queues and outboxes are `skipped` higher at least;
+// - from level 15 on, partitions leap by what they can have taken until `now`;
 // - no packet id of a client's QoS 2 publish is held, since its PUBREL may have been lost.
 // Returns the items that no set has any more.
 std::vector<MissedItems> reconcile(const std::vector<Machine*>& sets, std::uint64_t skipped,
-                                   const SlotMap* grown = nullptr);
+                                   const SlotMap* grown = nullptr, SetMs now = 0);
 
 }  // namespace causeway::state

@@ -193,6 +193,12 @@ void fields(auto& a, flat::Is<UserRow> auto& v) {
     a.varint("tail of the inbox when the filter last changed", v.changed_at);
 }
 
+void fields(auto& a, flat::Is<OwnerRow> auto& v) {
+    a.string("key of the device", v.device);
+    a.varint("its incarnation", v.incarnation);
+    a.boolean("it takes commands", v.takes_commands);
+}
+
 void fields(auto& a, flat::Is<FormerOwnerRow> auto& v) {
     a.varint("epoch", v.epoch);
     a.varint("stream", v.stream);

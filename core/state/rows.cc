@@ -51,6 +51,8 @@ bool decode(std::string_view in, SplitRow& out) { return flat::read<kRowsRefuse>
 void encode(const MirrorRow& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, MirrorRow& out) { return flat::read<kRowsRefuse>(in, out); }
 
+void encode(const OwnerRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, OwnerRow& out) { return flat::read<kRowsRefuse>(in, out); }
 void encode(const UserRow& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, UserRow& out) { return flat::read<kRowsRefuse>(in, out); }
 

@@ -36,6 +36,14 @@ struct UserRow {
     // The inbox's tail when `readable` last changed: items up to it may be unreadable.
     std::uint64_t changed_at = 0;
 };
+// The device that last opened a persistent session, as Opener tells of it.
+struct OwnerRow {
+    std::string device;
+    std::uint64_t incarnation = 0;
+    bool takes_commands = false;
+
+    friend bool operator==(const OwnerRow&, const OwnerRow&) = default;
+};
 struct FormerOwnerRow {
     std::uint64_t epoch = 0;
     StreamId stream = 0;
@@ -93,6 +101,7 @@ void encode(const FormerOwnerRow& row, std::string& out);
 void encode(const LoginRow& row, std::string& out);
 void encode(const SplitRow& row, std::string& out);
 void encode(const MirrorRow& row, std::string& out);
+void encode(const OwnerRow& row, std::string& out);
 void encode(const UserRow& row, std::string& out);
 void encode(const RecordTotalsRow& row, std::string& out);
 void encode(const RecordRow& row, std::string& out);
@@ -118,6 +127,7 @@ bool decode(std::string_view in, FormerOwnerRow& out);
 bool decode(std::string_view in, LoginRow& out);
 bool decode(std::string_view in, SplitRow& out);
 bool decode(std::string_view in, MirrorRow& out);
+bool decode(std::string_view in, OwnerRow& out);
 bool decode(std::string_view in, UserRow& out);
 bool decode(std::string_view in, RecordTotalsRow& out);
 bool decode(std::string_view in, RecordRow& out);

@@ -107,8 +107,21 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
     }
     encode(OpenAnswer{session->epoch, session->expiry_s, session->present}, answer);
     subscriptions_.tell_queues(*session, answer);
-    if (!again && !former_owners_.awaited(session->id)) {
+    if (again) {
+        return ResultCode::kOk;
+    }
+    const std::string_view device = command.opener.device;
+    const auto to =
+        command.opener.takes_commands ? recipient_of_wake_up(*session, device) : std::nullopt;
+    if (to) {  // At QoS 0 it passes the inbox.
+        inboxes_.deliver(WakeUp(device, shadow::kTakesAll).message(),
+                         {.session = session, .ids = {}, .group = {}});
+    }
+    if (!former_owners_.awaited(session->id)) {
         inboxes_.resume(*session);
+    }
+    if (to && may_have_requests(context_, device)) {
+        inboxes_.deliver(WakeUp(device).message(), *to);
     }
     return ResultCode::kOk;
 }
@@ -122,6 +135,7 @@ void Sessions::attach(Session& session, const Open& command, StreamId stream) {
     disarm(session);  // [MQTT-4.1.0-1]
     const std::uint32_t expiry_max = context_.meta.limits.session_expiry_max_s;
     session.expiry_s = std::min(command.session_expiry_interval_s, expiry_max);
+    users_.note_owner(session, command.opener);
     session.receive_maximum = std::max<std::uint16_t>(command.receive_maximum, 1);
     wills_.attached(session, command);
     session.refuses_when_full =
@@ -178,6 +192,7 @@ void Sessions::end(Session& session) {
     disarm(session);
     wills_.fire(session);  // «MQTT 5.0 §3.1.2.5»: at the latest when the session ends
     subscriptions_.unsubscribe_all(session);
+    users_.forget_owner(session);
     store_.abandon(session);
     former_owners_.forget(session.id);
     events_.forget_login(session);

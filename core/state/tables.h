@@ -87,6 +87,7 @@ enum class Table : char {
     kShortage = '(',   // what this set and the others have no room for (shortages.h)
     kPeerWill = ')',   // set, n: the client whose will that item is
     kAskedQos0 = '*',  // filter: the other sets were told that it is wanted only at QoS 0
+    kOwner = '+',      // session id: the device that last opened it; from level 15 on
 };
 
 inline std::string key_of(Table table) { return {static_cast<char>(table)}; }

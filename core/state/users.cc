@@ -28,6 +28,9 @@ Users::Claim Users::judge(const Session* session, const Opener& opener) const {
     }
     Claim claim = Claim::kGranted;
     if (session != nullptr) {
+        if (is_of_former_owner(*session, opener)) {
+            return Claim::kEvicts;
+        }
         if (session->has_user && user_of(*session) == opener.device) {
             return Claim::kGranted;
         }
@@ -58,6 +61,46 @@ bool Users::opened(Session& session, const Opener& opener) {
 
 bool Users::set_readable(Session& session, std::string_view filter) {
     return change(session, user_of(session), filter);
+}
+
+std::optional<OwnerRow> Users::owner_of(const Session& session) const {
+    std::string bytes;
+    OwnerRow row;
+    const bool has_row = (session.of_device || session.has_user) && session.inbox &&
+                         context_.kv.get(key_of(Table::kOwner, session.id), bytes) &&
+                         decode(bytes, row);
+    return has_row ? std::optional(std::move(row)) : std::nullopt;
+}
+
+bool Users::is_of_former_owner(const Session& session, const Opener& opener) const {
+    if (opener.incarnation < kFirstIncarnation || session.expiry_s == 0) {
+        return false;
+    }
+    if (const auto owner = owner_of(session)) {
+        return owner->device == opener.device && owner->incarnation != kUnregistered &&
+               owner->incarnation != opener.incarnation;
+    }
+    // It was last opened below level 15, and so before this record was made.
+    return session.has_user ? user_of(session) == opener.device
+                            : session.of_device && opener.own_id;
+}
+
+void Users::note_owner(const Session& session, const Opener& opener) {
+    if (opener.incarnation == 0 || session.expiry_s == 0) {
+        return;
+    }
+    const OwnerRow row{std::string(opener.device), opener.incarnation, opener.takes_commands};
+    if (!session.present || owner_of(session) != row) {
+        std::string bytes;
+        encode(row, bytes);
+        context_.kv.put(key_of(Table::kOwner, session.id), bytes);
+    }
+}
+
+void Users::forget_owner(const Session& session) {
+    if (session.inbox && (session.of_device || session.has_user)) {
+        context_.kv.erase(key_of(Table::kOwner, session.id));
+    }
 }
 
 void Users::forget(Session& session) { change(session, {}, {}); }

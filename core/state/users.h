@@ -5,10 +5,13 @@
 // - A session that has a user keeps it to its end, and only that user resumes it.
 // - No user resumes or ends a session that a registered device has opened.
 // - A session has a row here exactly if Session::has_user or Session::filtered is set.
+// - No device resumes a session that an earlier incarnation of its key has left. The owner of a
+//   persistent session stands in a second row, from level 15 on, which takes no memory.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -30,7 +33,7 @@ public:
 
     enum class Claim : std::uint8_t {
         kGranted,
-        kEvicts,   // the id is the opener's own: the session of another user must end first
+        kEvicts,   // the session of another user or a former owner must end first
         kForeign,  // the session is somebody else's
         kTooMany,  // the user has as many sessions as it may
     };
@@ -40,7 +43,13 @@ public:
     // Both return whether the session's read filter has changed.
     bool opened(Session& session, const Opener& opener);
     bool set_readable(Session& session, std::string_view filter);
+    // Precondition: the session has the expiry of this OPEN.
+    void note_owner(const Session& session, const Opener& opener);
+    // Precondition: the session still has its inbox.
+    void forget_owner(const Session& session);
     void forget(Session& session);
+
+    [[nodiscard]] std::optional<OwnerRow> owner_of(const Session& session) const;
 
     // Empty: it has none.
     [[nodiscard]] std::string_view user_of(const Session& session) const;
@@ -57,6 +66,7 @@ public:
     [[nodiscard]] std::string_view readable_by(const Session& session) const;
 
 private:
+    [[nodiscard]] bool is_of_former_owner(const Session& session, const Opener& opener) const;
     void add(Session& session, UserRow row);
     void remove(Session& session);
     bool change(Session& session, std::string_view user, std::string_view filter);

@@ -259,6 +259,19 @@ void append_empty_batch(Offset last, std::string& out) {
     out += batch;
 }
 
+std::string commit_marker(Offset offset) {
+    constexpr std::string_view kCommitKey{"\0\0\0\1", 4};             // a version and the type
+    constexpr std::string_view kCoordinatorValue{"\0\0\0\0\0\0", 6};  // a version and its epoch
+    BatchBuilder builder;
+    builder.add(
+        {.timestamp = kNoTimestamp, .key = kCommitKey, .value = kCoordinatorValue, .headers = {}});
+    std::string batch = builder.finish({.producer = 0, .epoch = 0});
+    place_batch(offset, batch);
+    kHeadAttributes.set(static_cast<std::uint16_t>(kTransactionBits), batch);
+    kHeadCrc.set(crc_of(batch), batch);
+    return batch;
+}
+
 void BatchBuilder::add(const BatchRecord& record) {
     if (count_ == 0) {
         bytes_.assign(kBatchHeadBytes, '\0');

@@ -44,6 +44,8 @@ struct BatchHead {
 void place_batch(Offset base, std::string& batch);
 // Effect: appends a batch without records whose only offset is `last`.
 void append_empty_batch(Offset last, std::string& out);
+// The control batch with which Kafka commits a transaction. Consumers pass it without a record.
+[[nodiscard]] std::string commit_marker(Offset offset);
 
 struct Header {
     std::string_view name;

@@ -52,6 +52,17 @@ std::optional<Query> query_of(std::string_view record_key) {
 }
 
 void encode(const View& view, std::string& out) { flat::write(view, out); }
-bool decode(std::string_view in, View& out) { return take_fields(in, out); }
+bool decode(std::string_view in, View& out) {
+    const bool sound = take_fields(in, out);
+    auto partition = out.partitions.begin();
+    for (const View::PlacedLeap& placed : out.leaps) {  // Both lists ascend.
+        partition = std::find_if(partition, out.partitions.end(),
+                                 [&](const auto& one) { return one.id == placed.partition; });
+        if (partition != out.partitions.end()) {
+            partition->leaps.push_back(placed.leap);
+        }
+    }
+    return sound;
+}
 
 }  // namespace causeway::streaming

@@ -47,9 +47,13 @@ struct NewProducer {};
 struct Append {
     PartitionId partition;
     std::string_view batch;
+    // No earlier batch of its producer is under way or was refused on its connection. From level 15
+    // on, a partition that has lost track of the producer then takes any sequence.
+    bool is_first = false;
 };
 // Answers only the bounds. Unlike a read, it cannot be answered by a deposed leader. With a
-// timestamp, no record before the answered offset is that late.
+// timestamp, no record before the answered offset is that late. Without one, the answered offset is
+// the target of a pending leap, or 0.
 struct Locate {
     PartitionId partition;
     std::optional<std::uint64_t> timestamp{};

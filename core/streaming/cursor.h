@@ -138,7 +138,8 @@ struct View {
     std::vector<Job> jobs;
 };
 
-// How many offsets from `from` to `to` were given to records. A restore skips 10¹² of them.
+// How many offsets from `from` to `to` lie before a cursor, but for the leaps of 10¹² below
+// level 15.
 [[nodiscard]] constexpr std::uint64_t offsets_between(Offset from, Offset to) {
     return to > from ? (to - from) % 1'000'000'000'000 : 0;
 }

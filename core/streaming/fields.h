@@ -26,7 +26,9 @@ void number_if(auto& a, const char* name, auto& number) {
 
 void fields(auto& a, flat::Is<Settings> auto& v) {
     a.varint("partitions", v.partitions);
-    a.packed(flat::bits<0x01>("deletes", v.deletes), flat::bits<0x02>("compacts", v.compacts));
+    a.packed(flat::bits<0x01>("deletes", v.deletes), flat::bits<0x02>("compacts", v.compacts),
+             flat::bits<0x0C>("partition by (1 publisher, 2 topic, 3 prefix), from level 15",
+                              v.partition_by));
     number_if(a, "has a retention in ms", v.retention_ms);
     number_if(a, "has a retention in bytes", v.retention_bytes);
     a.varint("compaction lag in ms", v.compaction_lag_ms);
@@ -61,6 +63,11 @@ void fields(auto& a, flat::Is<RecordCounts> auto& v) {
     a.varint("bytes retained", v.bytes);
 }
 
+void fields(auto& a, flat::Is<Leap> auto& v) {
+    a.varint("from", v.from);
+    a.varint("to", v.to);
+}
+
 void fields(auto& a, flat::Is<PartitionStatus> auto& v) {
     fields(a, v.id);
     a.varint("start", v.start);
@@ -88,6 +95,8 @@ void fields(auto& /*a*/, flat::Is<NewProducer> auto& /*v*/) {}
 void fields(auto& a, flat::Is<Append> auto& v) {
     fields(a, v.partition);
     a.string("batch", v.batch);
+    a.trailing("it is so; ignored below level 15", v.is_first,
+               [&] { a.boolean("no earlier batch is unsettled", v.is_first); });
 }
 void fields(auto& a, flat::Is<Locate> auto& v) {
     fields(a, v.partition);
@@ -183,6 +192,10 @@ void fields(auto& a, flat::Is<Fetched> auto& v) {
     a.varint("next", v.next);
     a.list("appended at", v.appended_at, kFetchBatchesMax);
 }
+void fields(auto& a, flat::Is<View::PlacedLeap> auto& v) {
+    fields(a, v.partition);
+    fields(a, v.leap);
+}
 void fields(auto& a, flat::Is<View> auto& v) {
     a.fixed("fault", v.fault);
     a.varint("set time", v.now);
@@ -190,6 +203,8 @@ void fields(auto& a, flat::Is<View> auto& v) {
     a.list("definitions", v.definitions, flat::kAnyCount);
     a.list("partitions", v.partitions, flat::kAnyCount);
     a.list("fetched", v.fetched, flat::kAnyCount);
+    a.trailing("there are any, from level 15", !v.leaps.empty(),
+               [&] { a.list("leaps of the partitions", v.leaps, flat::kAnyCount); });
 }
 
 }  // namespace causeway::streaming

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
 #include "core/base/hash.h"
@@ -88,6 +89,16 @@ std::string problem_of(const Settings& settings) {
                             " bytes; shorten the filters or leave some settings out");
     }
     return problem_of_publish_topic(settings.publish_topic);
+}
+
+std::optional<std::uint64_t> compaction_lag_max_ms(const Settings& settings) {
+    constexpr std::uint64_t kForEverMs = 1ULL << 42;
+    const auto found =
+        std::ranges::find(settings.foreign, "max.compaction.lag.ms", &ForeignSetting::name);
+    std::uint64_t ms = 0;
+    return found != settings.foreign.end() && absl::SimpleAtoi(found->value, &ms) && ms < kForEverMs
+               ? std::optional(ms)
+               : std::nullopt;
 }
 
 Slot slot_of_partition(std::string_view name, std::uint32_t index, std::uint32_t partitions) {

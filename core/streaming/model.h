@@ -4,6 +4,8 @@
 // sets. Each partition lives in a slot, and so in the set that owns that slot. Pure; any thread.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -49,14 +51,26 @@ enum class Fault : std::uint8_t {
     kOutOfSequence,
     kUnknownProducer,
     kOldProducerEpoch,
-    // Only a gateway makes the rest, but a fetch of another set's partition is kUnavailable too.
+    // Only a gateway makes the rest, but a fetch of another set's partition is kUnavailable too,
+    // and so is a batch for a partition that is above its rate.
     kDiskFull,
     kUpgrading,    // the set is below kLevelOfStreaming
     kUnavailable,  // the set has no leader, and nothing was done
     kUnknown,      // the command may have been performed
 };
 
-// A setting of Kafka's that means nothing here. It is kept for whoever describes the stream.
+// What chooses the partition of a record that a capture, or a rule without a key, has made. The
+// numbers are part of the format.
+enum class PartitionBy : std::uint8_t {
+    kUnset,      // A stream from below level 15 goes by prefix. A command leaves it to the home.
+    kPublisher,  // the slot of the client id
+    kTopic,      // the whole topic, as a producer's key
+    kPrefix,     // the slot of the topic
+};
+inline constexpr std::array<std::string_view, 4> kPartitionByNames = {"prefix", "publisher",
+                                                                      "topic", "prefix"};
+
+// A setting of Kafka's that apply does not look at. It is kept for whoever describes the stream.
 struct ForeignSetting {
     std::string name;
     std::string value;
@@ -79,6 +93,7 @@ struct Settings {
     std::string publish_topic{};
     std::uint8_t publish_qos = 1;
     std::vector<ForeignSetting> foreign{};
+    PartitionBy partition_by{};
 
     friend bool operator==(const Settings&, const Settings&) = default;
 };
@@ -105,15 +120,29 @@ struct RecordCounts {
     friend bool operator==(const RecordCounts&, const RecordCounts&) = default;
 };
 
+// Offsets that a partition leaves out, because a hub that was lost may have given them. While its
+// end is still at `from`, the leap is pending, and comes with its next record.
+struct Leap {
+    Offset from = 0;
+    Offset to = 0;
+};
+inline constexpr std::size_t kLeapsMax = 8;  // The newest are remembered.
+
 struct PartitionStatus {
     PartitionId id;
     Offset start = 0;
-    Offset end = 0;                 // the offset of the next record
+    Offset end = 0;                 // behind the last record
     Offset clean = 0;               // compaction has looked at all before this
     std::uint64_t dirty_bytes = 0;  // appended since then
     SetMs oldest_at = 0;            // when the oldest batch was appended; 0: there is none
     SetMs newest_at = 0;
     RecordCounts counts;
+    std::vector<Leap> leaps{};  // ascending; from level 15 on
+
+    // The offset that the next record gets.
+    [[nodiscard]] Offset next() const {
+        return leaps.empty() ? end : std::max(end, leaps.back().to);
+    }
 };
 
 // Of one set, or summed. made + arrived = routed + forwarded + waiting + dropped.
@@ -136,6 +165,13 @@ struct Totals {
 [[nodiscard]] bool is_stream_name(std::string_view name);
 // Says in one line what is wrong and what is allowed. Empty: nothing is.
 [[nodiscard]] std::string problem_of(const Settings& settings);
+
+// It reaches MQTT's topics, which only operators decide on.
+[[nodiscard]] inline bool is_linked(const Settings& settings) {
+    return !settings.captures.empty() || !settings.publish_topic.empty();
+}
+// Kafka's max.compaction.lag.ms. Nothing: there is no bound.
+[[nodiscard]] std::optional<std::uint64_t> compaction_lag_max_ms(const Settings& settings);
 
 // The slots are cut into one range for each partition, and the name picks a slot in the range.
 [[nodiscard]] Slot slot_of_partition(std::string_view name, std::uint32_t index,

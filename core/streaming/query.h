@@ -52,6 +52,7 @@ struct Fetched {
     // Whole batches in a row. The first may begin before the offset. If no record is left between
     // the offset and the end, this is an empty batch that leads a consumer to the end.
     std::string batches;
+    Offset leaps_to = 0;  // if a leap is pending; a gateway takes it from View::leaps
 };
 
 struct View {
@@ -61,6 +62,13 @@ struct View {
     std::vector<Definition> definitions;
     std::vector<PartitionStatus> partitions;
     std::vector<Fetched> fetched;  // in the order of the Fetch
+    // An item of a list cannot grow, so the leaps of `partitions` and the pending ones of
+    // `fetched` travel here.
+    struct PlacedLeap {
+        PartitionId partition;
+        Leap leap;
+    };
+    std::vector<PlacedLeap> leaps;
 };
 
 [[nodiscard]] std::string record_key_of(const Query& query);

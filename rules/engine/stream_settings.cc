@@ -1,5 +1,6 @@
 #include "rules/engine/stream_settings.h"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -11,7 +12,7 @@ namespace {
 constexpr auto kStreamKeys = std::to_array<std::string_view>(
     {"stream", "description", "partitions", "delete", "compact", "retention_ms", "retention_bytes",
      "compaction_lag_ms", "tombstone_retention_ms", "max_batch_bytes", "captures", "publish_topic",
-     "publish_qos"});
+     "publish_qos", "partition_by"});
 constexpr std::size_t kStreamKeysOfFiles = 2;  // the first ones
 
 void read_captures(const FileReader& file, const JsonNode* list, std::vector<std::string>& out) {
@@ -24,6 +25,20 @@ void read_captures(const FileReader& file, const JsonNode* list, std::vector<std
             out.push_back(filter.text);
         }
     }
+}
+
+void read_partition_by(const FileReader& file, const JsonNode* node, streaming::PartitionBy& out) {
+    if (node == nullptr || !file.want(*node, JsonNode::Kind::kString, "'partition_by'")) {
+        return;
+    }
+    const auto& names = streaming::kPartitionByNames;
+    const auto* found = std::find(names.begin() + 1, names.end(), node->text);
+    if (found == names.end()) {
+        file.report(node->offset, "'partition_by' must be publisher, topic or prefix");
+        return;
+    }
+    out = static_cast<streaming::PartitionBy>(found - names.begin());
+    file.novel(node->offset, "'partition_by'", kLevelOfLeaps);
 }
 
 void read_settings(const FileReader& file, const JsonNode& object, streaming::Settings& out) {
@@ -58,6 +73,7 @@ void read_settings(const FileReader& file, const JsonNode& object, streaming::Se
     read_captures(file, object.find("captures"), out.captures);
     out.publish_topic = file.string(object, "publish_topic", out.publish_topic);
     number("publish_qos", out.publish_qos, 0, 2);
+    read_partition_by(file, object.find("partition_by"), out.partition_by);
     if (std::string problem = streaming::problem_of(out); !problem.empty()) {
         file.report(object.offset, std::move(problem));
     }

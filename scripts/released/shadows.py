@@ -65,6 +65,10 @@ def fill(hub: Deployment) -> Json:
     _fill_commands(hub)
     hub.ask("PUT", JOB, {"product": "pump", "tags": {"site": "a"}, "command": "update", "payload": {"to": 2},
                          "stages": [50, 100], "stage_wait_s": DAY_S, "failures_percent_max": 50})
+    for device in FLEET[:4]:  # The first stage admits those that appear.
+        with hub.connect(device, password=PASSWORD) as connection:
+            connection.subscribe(f"{device}/$commands/+/request", 1)
+            report.wait(lambda: connection.poll().messages)
     for device, outcome in zip(FLEET, ("succeeded", "failed")):
         _answer_job(hub, report, device, outcome)
     _await_job(hub, report, queued=4, pending=2, succeeded=1, failed=1)
@@ -89,7 +93,7 @@ def check(hub: Deployment, expected: Json, report: Report) -> None:
     report.expect_each("commands", _commands(hub, ONE), expected["commands"])
     with hub.connect(ONE, password=PASSWORD) as device:
         device.subscribe(f"{ONE}/$commands/+/request", 1)
-        report.expect_soon("retained requests", lambda: sorted(one["topic"] for one in device.poll().messages),
+        report.expect_soon("retained requests", lambda: sorted({one["topic"] for one in device.poll().messages}),
                            [f"{ONE}/$commands/{name}/request" for name in ("expires", "pending", "running")])
         device.publish(f"{ONE}/$commands/pending/succeeded", b"7")
     report.expect("an answer", hub.ask("GET", f"devices/{ONE}/commands/pending"), {"state": "succeeded", "result": 7})

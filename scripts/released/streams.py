@@ -12,7 +12,8 @@ from released.report import Json, Report, shown
 PRODUCE, JOIN_GROUP, HEARTBEAT, SYNC_GROUP, INIT_PRODUCER_ID = 0, 11, 12, 14, 22
 SESSION_MS = 30 * 60_000  # longer than the data is old when it is checked
 SETTINGS: dict[str, Json] = {
-    "captured": {"partitions": 3, "captures": ["captured/#", "+/captured"], "retention_ms": None},
+    "captured": {"partitions": 3, "captures": ["captured/#", "+/captured"], "retention_ms": None,
+                 "partition_by": "topic"},
     "large": {"partitions": 2, "retention_bytes": 1 << 30, "max_batch_bytes": 2 << 20},
     "keyed": {"partitions": 1, "delete": False, "compact": True, "compaction_lag_ms": 10**10,
               "tombstone_retention_ms": 10**11},

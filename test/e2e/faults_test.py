@@ -330,6 +330,26 @@ def start_on_full_disk(hub):
     return hub.process.poll() is None
 
 
+def test_a_stream_has_a_share_of_the_disk_and_gives_it_back_when_that_is_full():
+    def held():
+        return sum(file.stat().st_size for file in (hub.data / "store").iterdir())
+    with small_disk("700m") as disk, hub_on(disk) as hub:
+        wait_until("the stream", lambda: hub.send("PUT", "/v1/streams/films", {"captures": ["camera/#"]})[0] < 300)
+        camera = Wire(hub.tcp).connect(5, "camera")
+        for _ in range(1_600):
+            if camera.publish(5, "camera/1/up", os.urandom(250_000).hex(), 1).read()[1][2:3] == b"\x97":
+                break
+        size = hub.read("/v1/streams/films")["counts"]["bytes"]
+        assert 20 << 20 < size < 350 << 20 and not disk_is_low(hub), size
+        assert Wire(hub.tcp).connect(5, "door").publish(5, "door/1", "open", 1).read()[1][2:3] in (b"", b"\x10")
+        wait_until("it is in the store", lambda: held() > size // 2, 120)
+        fill(disk, 8 << 20)
+        wait_until("the shortage is noticed", lambda: disk_is_low(hub))
+        assert hub.send("DELETE", "/v1/streams/films", b"")[0] == 200
+        wait_until("the space", lambda: held() < size // 4, 120)
+        wait_healthy(hub)
+
+
 def test_restart_on_a_full_disk():
     with small_disk("80m") as disk:
         with hub_on(disk) as hub:

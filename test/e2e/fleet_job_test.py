@@ -1,11 +1,12 @@
 """A fleet takes a staged firmware job while nodes are killed, and the job's report must be what the devices did.
 
-  fleet_job_test.py PROGRAM [DEVICES]
+  fleet_job_test.py PROGRAM update|bricks [DEVICES]
 
-A third of the devices is away, and half of those return during the last stage. Devices hold their answers back until
-the test lets them go, and a stage cannot end before half of its devices have answered. So the test decides when the
-next stage may begin, whatever the speed of the machine. For the same reason, the commands that expire are those of a
-second job, which has only devices that are away.
+A third of the devices is away. In `update`, half of those return during the last stage. Devices hold their answers
+back until the test lets them go, so the test decides when the next stage may begin, whatever the speed of the machine.
+For the same reason, the commands that expire are those of a second job, which has only devices that are away.
+
+In `bricks` the devices choose their client ids, some are on dead links, and the firmware kills every second one.
 """
 import asyncio
 import collections
@@ -28,19 +29,18 @@ STAGES = [10, 40, 100]
 PATIENCE_S = 180
 FIRMWARE = {"url": "https://firmware.example.com/meter-2.bin", "sha256": "5e" * 32, "signature": "c2lnbmVk",
             "version": "2.0"}
-STATES = ("queued", "pending", "succeeded", "failed", "expired", "timed_out", "cancelled")
+STATES = ("queued", "pending", "silent", "succeeded", "failed", "expired", "timed_out", "cancelled")
 
 
 class Device:
     """It connects to any node until it gets in, and sends its last message again until that is acknowledged."""
 
-    def __init__(self, fleet, number, stage):
-        self.fleet, self.stage = fleet, stage  # None: it is not one of the job's
-        self.key = f"meter/d{number:06}"
+    def __init__(self, fleet, number, takes_part=True):
+        self.fleet, self.takes_part = fleet, takes_part
+        self.key = self.client_id = f"meter/d{number:06}"
         self.is_away, self.stays_away = number % 3 == 2, number % 6 == 5
         self.is_persistent = number % 5 != 0
         self.outcome, self.result = ("failed", {"sector": number}) if number % 25 == 7 else ("succeeded", {"now": 2})
-        self.may_answer = self.is_away or stage == len(STAGES) - 1
         self.request = self.waiting_commands = self.acknowledged = None
         self.unacknowledged, self.packet_id = None, 1
         self.writer = self.task = None  # It has a writer while it is subscribed.
@@ -53,7 +53,7 @@ class Device:
 
     def record(self):
         product, name = self.key.split("/")
-        tags = {"model": "b" if self.stage is None else "a", "place": "depot" if self.stays_away else "field"}
+        tags = {"model": "a" if self.takes_part else "b", "place": "depot" if self.stays_away else "field"}
         return {"product": product, "name": name, "password": f"password-of-{name}", "tags": tags}
 
     def come(self):
@@ -79,7 +79,7 @@ class Device:
             await asyncio.sleep(random.uniform(0.1, min(2, 0.5 * (1 + tries))))
 
     async def talk(self, reader, writer):
-        writer.write(connect_packet(self.key, self.key, self.record()["password"], clean=not self.is_persistent,
+        writer.write(connect_packet(self.client_id, self.key, self.record()["password"], clean=not self.is_persistent,
                                     keep_alive_s=0, expiry_s=86_400 if self.is_persistent else 0))
         while True:
             first, size = await reader.readexactly(2)
@@ -98,28 +98,38 @@ class Device:
             elif kind == PUBACK and self.unacknowledged and body[:2] == struct.pack(">H", self.packet_id):
                 self.acknowledged, self.unacknowledged = self.unacknowledged, None
             elif kind == PUBLISH:
-                assert first & 6 == 2, "a message has not come at QoS 1"
-                at = 2 + struct.unpack(">H", body[:2])[0]
-                writer.write(packet(PUBACK << 4, body[at:at + 2]))
-                self.take(body[2:at].decode(), json.loads(body[at + 3 + body[at + 2]:]))
+                end = at = 2 + struct.unpack(">H", body[:2])[0]
+                assert first & 6 == 2 or body[:end].endswith(b"/get/accepted"), "a message has not come at QoS 1"
+                if first & 6:
+                    at += 2
+                    self.acknowledge(writer, body[end:at])
+                self.take(body[2:end].decode(), json.loads(body[at + 1 + body[at]:]))
+
+    def acknowledge(self, writer, packet_id):
+        writer.write(packet(PUBACK << 4, packet_id))
 
     def take(self, topic, message):
         if topic.endswith("/get/accepted"):
             self.waiting_commands = message["commands"]
         elif topic.endswith("/request"):
-            assert self.stage is not None and not self.stays_away, f"it has got {message}"
-            assert self.stage <= self.fleet.stage, f"it has got its command before stage {self.stage + 1}"
+            assert self.takes_part and not self.stays_away and not self.fleet.has_stopped, f"it has got {message}"
             assert topic == f"{self.key}/$commands/{message['id']}/request", topic
             assert (message["name"], message["payload"]) == ("firmware", FIRMWARE), message
             assert self.request in (None, message), f"it has got {self.request} and {message}"
             if not self.request:
                 self.request = message
-                self.answer() if self.may_answer else self.send(f"{message['id']}/running", {"percent": 50})
+                self.fleet.reached.append(self)
+                assert len(self.fleet.reached) <= self.fleet.shares[self.fleet.stage], "its stage was full"
+                self.begin()
+
+    def begin(self):
+        if self.fleet.stage == len(STAGES) - 1:
+            self.answer()
+        else:
+            self.send(f"{self.request['id']}/running", {"percent": 50})
 
     def answer(self):
-        self.may_answer = True
-        if self.request:
-            self.send(f"{self.request['id']}/{self.outcome}", self.result)
+        self.send(f"{self.request['id']}/{self.outcome}", self.result)
 
     def has_answered(self):
         return bool(self.acknowledged) and self.acknowledged[0].endswith(self.outcome)
@@ -142,14 +152,33 @@ class Device:
         return {"device": self.key, "state": self.outcome, **result}
 
 
+class Brick(Device):
+    """Every second one that gets the firmware is never heard again. On a dead link, nothing is acknowledged."""
+
+    def __init__(self, fleet, number, takes_part=True):
+        super().__init__(fleet, number, takes_part)
+        self.client_id, self.outcome = f"own-{number}", "succeeded"
+        self.has_dead_link = number % 20 == 1
+
+    def acknowledge(self, writer, packet_id):
+        if not self.has_dead_link:
+            super().acknowledge(writer, packet_id)
+
+    def begin(self):
+        if not self.has_dead_link:
+            self.send(f"{self.request['id']}/running", {"percent": 50})
+            if len(self.fleet.reached) % 2:
+                self.answer()
+
+
 class Fleet:
-    def __init__(self, cluster, count):
+    def __init__(self, cluster, count, kind):
         self.cluster, self.began = cluster, time.monotonic()
         self.shares = [-(-count * percent // 100) for percent in STAGES]
-        self.devices = [Device(self, number, sum(number >= share for share in self.shares)) for number in range(count)]
-        self.others = [Device(self, number, None) for number in range(count, count + 30)]
+        self.devices = [kind(self, number) for number in range(count)]
+        self.others = [kind(self, number, takes_part=False) for number in range(count, count + 30)]
         self.stage = 0  # the last one that may have begun
-        self.problems = []
+        self.reached, self.has_stopped, self.problems = [], False, []
         self.kills = collections.Counter({node.number: 0 for node in cluster.nodes})
         self.next_node = itertools.cycle(cluster.nodes)
 
@@ -228,40 +257,74 @@ async def set_up(fleet):
     file = fleet.cluster.folder / "devices.jsonl"
     file.write_text("".join(json.dumps(device.record()) + "\n" for device in everybody))
     output_of(fleet.cluster.program, "device", "import", file, "--cost", "none", "--api", fleet.cluster.nodes[0].api)
-    # Those with a session find their command in its inbox, and the others as a retained message.
+    # Those with a session do not subscribe again when they return.
     leaving = [device for device in fleet.devices if device.is_away and device.is_persistent]
     await fleet.connect(leaving)
     for device in leaving:
         device.leave()
-    await fleet.connect([device for device in everybody if device.stage is None or not device.is_away])
+    await fleet.connect([device for device in everybody if not device.takes_part or not device.is_away])
 
 
 async def pass_stage(fleet, stage):
     """Its leader dies while the job sends. Another node dies while the stage lacks one answer to end."""
-    share = fleet.shares[stage]
-    await fleet.job("update", lambda counts: counts["all"] - counts["queued"] > [0, *fleet.shares][stage])
+    before, share = [0, *fleet.shares][stage:stage + 2]
+    await fleet.job("update", lambda counts: counts["all"] - counts["queued"] > before)
     await fleet.kill(leader_of="update")
-    present = [device for device in fleet.devices[:share] if not device.is_away]
-    await fleet.until_all(f"have their command in stage {stage + 1}", present, lambda device: device.request)
-    too_few = (share - 1) // 2
-    for device in present[:too_few]:
-        if not device.may_answer:
-            device.answer()
-    await fleet.job("update", lambda counts: counts["succeeded"] + counts["failed"] >= too_few)
-    await fleet.kill()
-    job = await fleet.job("update", lambda counts: counts["all"] - counts["queued"] >= share)
-    assert (job["stage"], job["devices"]["pending"], job["devices"]["queued"]) == (
-        stage + 1, share - too_few, len(fleet.devices) - share), job
-    fleet.stage += 1
-    for device in present[too_few:]:
+    await fleet.until_all(f"is full in stage {stage + 1}", [fleet], lambda _: len(fleet.reached) == share)
+    for device in fleet.reached[before:-1]:
         device.answer()
+    await fleet.job("update", lambda counts: counts["succeeded"] + counts["failed"] == share - 1)
+    await fleet.kill()
+    job = await fleet.job("update", lambda counts: True)
+    assert (job["stage"], job["devices"]["pending"], job["devices"]["queued"]) == (
+        stage + 1, 1, len(fleet.devices) - share), job
+    fleet.stage += 1
+    fleet.reached[-1].answer()
+
+
+async def bricks(fleet):
+    await set_up(fleet)
+    await fleet.ask("PUT", "/v1/jobs/update", {"product": "meter", "tags": {"model": "a"}, "firmware": FIRMWARE,
+                                               "stages": STAGES, "stage_wait_s": 10})
+    await fleet.kill(leader_of="update")
+    await fleet.kill()
+    job = await fleet.ask("GET", "/v1/jobs/update", until=lambda job: job["state"] == "stopped")
+    fleet.say(f"the job has stopped: {job['reason']}; {job['devices']}")
+    assert job["stage"] == 1 and job["devices"]["silent"], job
+
+    # An answer behind a request shows that the device has read all that was written before the stop.
+    online = [device for device in fleet.devices if device.task and not device.task.done()]
+    await ask_for_commands(fleet, online)
+    fleet.has_stopped = True
+    await fleet.kill(leader_of="update")
+    for device in online:
+        device.task.cancel()
+        device.has_dead_link = False
+    await asyncio.sleep(0.5)
+    await fleet.connect(fleet.devices)
+    await ask_for_commands(fleet, fleet.devices)
+    fleet.say(f"the firmware has reached {len(fleet.reached)} of {len(fleet.devices)} devices")
+    assert 0 < len(fleet.reached) <= fleet.shares[0]
+
+
+async def ask_for_commands(fleet, devices):
+    """None may wait. The answer comes at QoS 0, so a device that has missed it asks again."""
+    def is_answered(device):
+        if device.waiting_commands is None and not device.unacknowledged and time.monotonic() > asked[device] + 5:
+            asked[device] = time.monotonic()
+            device.send("get", {})
+        return device.waiting_commands == []
+    asked = collections.defaultdict(float)
+    for device in devices:
+        device.waiting_commands = None
+    await fleet.until_all("have no command waiting", devices, is_answered)
 
 
 async def update(fleet):
     count = len(fleet.devices)
     await set_up(fleet)
     job = await fleet.ask("PUT", "/v1/jobs/update", {
-        "product": "meter", "tags": {"model": "a"}, "firmware": FIRMWARE, "stages": STAGES, "stage_wait_s": 0,
+        "product": "meter", "tags": {"model": "a"}, "firmware": FIRMWARE, "stages": STAGES, "stage_wait_s": 3600,
         "rate": count // 20, "failures_percent_max": 30, "answers_min": count // 20})
     assert job["devices"]["all"] == count, job
     for stage in range(len(STAGES) - 1):
@@ -289,25 +352,24 @@ async def update(fleet):
 
     # What has ended is offered to nobody.
     await fleet.connect(absent)
-    for device in absent + fleet.others:
-        device.send("get", {})
-    await fleet.until_all("have no command waiting", absent + fleet.others, lambda one: one.waiting_commands == [])
+    await ask_for_commands(fleet, absent + fleet.others)
     await fleet.compare_report("update", "cancelled", [device.line_of_report() for device in fleet.devices])
     assert all(fleet.kills.values()), fleet.kills
 
 
 def main():
-    count = int(sys.argv[2]) if sys.argv[2:] else 10_000
+    count = int(sys.argv[3]) if sys.argv[3:] else 10_000
+    scenario, kind = {"update": (update, Device), "bricks": (bricks, Brick)}[sys.argv[2]]
     files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     assert count >= 300 and files_max > count + 1000, f"it needs 300 devices or more, and may open {files_max} files"
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     cluster = LocalCluster.fresh(sys.argv[1], sets=SETS)
     for node in cluster.nodes:
         config = json.loads((node.folder / "config.json").read_text())
-        config["listeners"][0].update(anonymous=False, auth=["password"])
+        config["listeners"][0].update(anonymous=False, auth=["password"], product="meter")
         (node.folder / "config.json").write_text(json.dumps(config))
     with cluster:
-        asyncio.run(update(Fleet(cluster, count)))
+        asyncio.run(scenario(Fleet(cluster, count, kind)))
 
 
 if __name__ == "__main__":

@@ -4,6 +4,8 @@ A relay takes `produce|consume STREAM MODE`, where the mode is `default`, a comp
 `transactional`. It sets nothing else but the address and the login, which are in its environment, and a consumer
 begins at the start, in a group with the stream's name. A producer reads lines `KEY VALUE` to their end, and writes
 `acked PARTITION OFFSET VALUE` or `failed VALUE WHY` for each. A consumer writes `got PARTITION OFFSET VALUE`.
+kafka-go only consumes. Sarama also takes KAFKA_VERSION from its environment, and has the role `groups`, in which it
+writes `group NAME TYPE` for each.
 """
 import contextlib
 import json
@@ -21,6 +23,7 @@ from sqs_clients import PIP
 
 SOURCES = pathlib.Path(__file__).resolve().parent / "kafka"
 PATIENCE_S = 300  # a member whose JoinGroup went unanswered holds up its group for a session's time
+GO_BUILD = ("go", "build", "-buildvcs=false", "-gcflags=all=-N -l")
 
 
 def install(name, files, *command):
@@ -33,11 +36,27 @@ def java(main):
     return kafka.java(main, classes=classes)
 
 
+def quix():
+    return [sys.executable, install(f"kafka-quix3.{sys.version_info.minor}", "quix/requirements.txt quix/count.py",
+                                    *PIP) / "count.py"]
+
+
+def spark():
+    jars = install("kafka-spark-jars", "spark/pom.xml", "mvn", "--batch-mode", "--quiet",
+                   "dependency:copy-dependencies") / "target/dependency/*"
+    classes = install("kafka-spark", "spark/pom.xml spark/Query.java", "javac", "-J" + kafka.SHORT_JAVA[0],
+                      "-proc:none", "-cp", str(jars), "Query.java")
+    return ["java", *kafka.SHORT_JAVA, "-Xmx1g", "-Djdk.net.hosts.file=/etc/hosts",
+            "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED", "-cp", f"{jars}:{classes}", "Query"]
+
+
 def relay_of(client):
     """The words that start it."""
     if client in ("franz-go", "sarama"):
-        return [install("kafka-go", "go.mod go.sum relay.go", "go", "build", "-buildvcs=false", "-gcflags=all=-N -l")
-                / "relay", client]
+        return [install("kafka-go", "go.mod go.sum relay.go franz.go", *GO_BUILD) / "relay", client]
+    if client in ("kafka-go", "sarama-1.45"):
+        return [install("kafka-go-older", "older/go.mod older/go.sum relay.go older/segmentio.go", *GO_BUILD)
+                / "relay", client.removesuffix("-1.45")]
     if client in ("confluent-kafka", "kafka-python"):
         return [sys.executable, install(f"kafka-python3.{sys.version_info.minor}", "requirements.txt relay.py", *PIP)
                 / "relay.py", client]
@@ -72,7 +91,8 @@ class Running:
         self.process.kill()
         self.process.wait()
         if kind is not None:
-            print(f"--- {self.process.args[-3:]}\n{self.log()[-2500:]}")
+            said = "\n".join(line[:500] for line in self.log().splitlines() if not line.startswith("\tat "))
+            print(f"--- {self.process.args[-3:]}\n{said[-4000:]}")
 
     def log(self):
         return (self.folder / "log").read_text()
@@ -88,13 +108,14 @@ class Running:
         return self.process.wait(PATIENCE_S)
 
 
-def start_relay(folder, access, client, role, stream, mode="default"):
+def start_relay(folder, access, client, role, stream, mode="default", **environment):
     if client != "kcat":
         properties = folder / "client.properties"
         if not properties.exists():
             kafka.write_properties(properties, access.java())
-        return Running(folder, [*relay_of(client), role, stream, mode], BROKERS=access.bootstrap, CA=access.ca,
-                       PASSWORD=access.password, PROPERTIES=str(properties), LIBRDKAFKA=json.dumps(access.librdkafka()))
+        return Running(folder, [*relay_of(client), role, stream, mode], BROKERS=access.bootstrap, CA=access.ca or "",
+                       PASSWORD=access.password or "", PROPERTIES=str(properties),
+                       LIBRDKAFKA=json.dumps(access.librdkafka()), **environment)
     # With -E, kcat outlives a lost connection. It tells of acknowledgements only by its exit code.
     if role == "consume":
         return Running(folder, access.kcat("-E", "-u", "-Xauto.offset.reset=earliest", "-f", r"got %p %o %s\n",

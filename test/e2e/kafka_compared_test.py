@@ -15,17 +15,18 @@ from rig import kafka
 NOW = int(time.time() * 1000)  # Kafka's retention goes by the time of the records.
 # Wording, and what each server chooses for itself.
 IGNORED = {"message", "culprits", "node", "host", "port", "cluster", "controller", "leader_epoch", "producer",
-           "value_type", "documentation"}
+           "value_type", "documentation", "id"}
 # The answers of Kafka and of the hub.
 DIFFERENT = {
     "metadata: creation": (3, 0),
+    "metadata: topic id": (True, False),
     "producing: version 2": ("closed", 35),
     "producing: cut batch": (87, 2),
     "producing: not gzip": (-1, 2),
     "producing: compression 7": (-1, 76),
     "producing: control batch": (87, 53),
     "producing: false offset": (0, 87),
-    "idempotence: unknown producer": (0, 59),
+    "idempotence: id without its epoch": (42, 0),
     "reading: offset twice": ([42], [42, 42]),
     "reading: unknown time in unknown partition": (35, 3),
     "topics: three replicas": (38, 0),
@@ -40,6 +41,8 @@ def comparable(value, key=None):
         return batches_in(value)
     if key in ("member", "leader"):
         return bool(value)
+    if key in ("replicas", "in_sync"):
+        return len(value)
     if isinstance(value, dict):
         return {name: comparable(one, name) for name, one in value.items() if name not in IGNORED}
     return sorted(map(comparable, value), key=repr) if isinstance(value, list) else value
@@ -99,6 +102,11 @@ def metadata(_, wire):
     for version in range(9):
         yield f"one {version}", wire.ask("Metadata", version, topics=["three", "three"])
         yield f"empty list {version}", wire.ask("Metadata", version, topics=[])
+    for version in (9, 10):
+        yield f"flexible {version}", wire.ask("Metadata", version, topics=[{"name": "three"}, {"name": "x" * 200}])
+        yield f"empty list {version}", wire.ask("Metadata", version, topics=[])
+        yield f"all {version}", wire.ask("Metadata", version, topics=None)
+    yield "topic id", wire.ask("Metadata", 10, topics=[{"name": "three"}])["topics"][0]["id"] != 0
     yield "all", wire.ask("Metadata", 8, topics=None)
     yield "operations", wire.ask("Metadata", 8, topics=["three"], topic_operations=1)
     yield "unknown", wire.ask("Metadata", 8, topics=["nowhere", "a b", ".."])
@@ -143,14 +151,21 @@ def producing(access, wire):
 def idempotence(_, wire):
     make(wire, "once")
     wait_until("producer ids", lambda: wire.ask("InitProducerId", 1)["error"] == 0, 120)
-    given = [wire.ask("InitProducerId", version) for version in (0, 1)]
+    given = [wire.ask("InitProducerId", version) for version in range(5)]
     yield "ids", given
+    for version in (3, 4):
+        again = wire.ask("InitProducerId", version, producer=given[2]["producer"], epoch=0)
+        yield f"id again {version}", again | {"same": again["producer"] == given[2]["producer"]}
+    yield "id without its epoch", wire.ask("InitProducerId", 4, producer=given[2]["producer"])["error"]
     steps = [(0, 0), (0, 0), (0, 2), (0, 0), (0, 6), (0, 3), *((0, n) for n in range(4, 14, 2)), (0, 4), (0, 2),
              (1, 14), (1, 0), (0, 14), (1, 2)]
     for number, step in enumerate(steps):
         answer = wire.produce("once", recent(b"a", b"b", stamp=(given[0]["producer"], *step)))
         yield f"step {number} {step}", (answer["error"], answer["offset"])
     yield "unknown producer", wire.produce("once", recent(b"a", stamp=(given[1]["producer"], 0, 7)))["error"]
+    for sequence in (7, 8, 10):
+        answer = wire.produce("once", recent(b"a", stamp=(given[1]["producer"], 0, sequence)))
+        yield f"unknown producer, then {sequence}", (answer["error"], answer["offset"])
 
 
 def reading(access, wire):
@@ -262,6 +277,13 @@ def membership(wire, version):
     yield "all offsets", wire.ask("OffsetFetch", max(version, 2), group=group, topics=None)
     yield "describe", wire.ask("DescribeGroups", min(version, 4), groups=[group, "none"])
     yield "list", wire.ask("ListGroups", min(version, 2))
+    for newer in (6, 7):
+        yield f"offsets in {newer} of", wire.ask("OffsetFetch", newer, group=group, stable=1,
+                                                 topics=[{"name": "three", "partitions": [0, 1]}])
+        yield f"all offsets in {newer} of", wire.ask("OffsetFetch", newer, group=group, topics=None)
+    yield "list in 3 of", wire.ask("ListGroups", 3)
+    for states in ([], ["Stable"], ["stable"], ["Empty", "Dead"], ["nonsense"]):
+        yield f"list {states}", wire.ask("ListGroups", 4, states=states)
     yield "delete too early", wire.ask("DeleteGroups", version % 2, groups=[group, "none"])
     yield "leave", wire.ask("LeaveGroup", low, members=[me, {"member": "x"}], **me)
     yield "describe empty", wire.ask("DescribeGroups", min(version, 4), groups=[group])

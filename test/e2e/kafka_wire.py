@@ -29,16 +29,18 @@ APIS = {
         2, "replica=-1:i32 isolation@2:i8 topics:[ name:str partitions:[ index:i32 leader_epoch@4=-1:i32 time:i64 ] ]",
         "throttle@2:i32 topics:[ name:str partitions:[ index:i32 error:i16 time:i64 offset:i64 leader_epoch@4:i32 ] ]"),
     "Metadata": (
-        3, "topics:[str] create@4:i8 cluster_operations@8:i8 topic_operations@8:i8",
+        3, "topics@0-8:[str] topics@9:[ id@10:uuid name:str ] create@4:i8 cluster_operations@8:i8 "
+        "topic_operations@8:i8",
         "throttle@3:i32 brokers:[ node:i32 host:str port:i32 rack@1:str ] cluster@2:str controller@1:i32 "
-        "topics:[ error:i16 name:str internal@1:i8 partitions:[ error:i16 index:i32 node:i32 leader_epoch@7:i32 "
-        "replicas:[ node:i32 ] in_sync:[ node:i32 ] offline@5:[i32] ] operations@8:i32 ] operations@8:i32"),
+        "topics:[ error:i16 name:str id@10:uuid internal@1:i8 partitions:[ error:i16 index:i32 node:i32 "
+        "leader_epoch@7:i32 replicas:[i32] in_sync:[i32] offline@5:[i32] ] operations@8:i32 ] operations@8:i32"),
     "OffsetCommit": (
         8, f"{MEMBER} instance@7:null retention@2-4=-1:i64 "
         "topics:[ name:str partitions:[ index:i32 offset:i64 leader_epoch@6=-1:i32 metadata:null ] ]",
         f"throttle@3:i32 {ERRORS}"),
     "OffsetFetch": (
-        9, "group:str topics:[ name:str partitions:[ index:i32 ] ]",
+        9, "group:str topics@0-5:[ name:str partitions:[ index:i32 ] ] topics@6:[ name:str partitions:[i32] ] "
+        "stable@7:i8",
         "throttle@3:i32 topics:[ name:str partitions:[ index:i32 offset:i64 leader_epoch@5:i32 metadata:str "
         "error:i16 ] ] error@2:i16"),
     "FindCoordinator": (10, "key:str type@1:i8", "throttle@1:i32 error:i16 message@1:str node:i32 host:str port:i32"),
@@ -56,7 +58,7 @@ APIS = {
         15, "groups:[str] operations@3:i8",
         "throttle@1:i32 groups:[ error:i16 name:str state:str type:str protocol:str members:[ member:str "
         "instance@4:str client:str host:str metadata:bytes assignment:bytes ] operations@3:i32 ]"),
-    "ListGroups": (16, "", "throttle@1:i32 error:i16 groups:[ name:str type:str ]"),
+    "ListGroups": (16, "states@4:[str]", "throttle@1:i32 error:i16 groups:[ name:str type:str state@4:str ]"),
     "SaslHandshake": (17, "mechanism:str", "error:i16 mechanisms:[str]"),
     "ApiVersions": (18, "", "error:i16 apis:[ key:i16 min:i16 max:i16 ] throttle@1-2:i32"),
     "CreateTopics": (
@@ -65,7 +67,8 @@ APIS = {
     "DeleteTopics": (20, "topics:[str] timeout=60000:i32", "throttle:i32 topics:[ name:str error:i16 ]"),
     "DeleteRecords": (21, "topics:[ name:str partitions:[ index:i32 offset:i64 ] ] timeout=60000:i32",
                       "throttle:i32 topics:[ name:str partitions:[ index:i32 start:i64 error:i16 ] ]"),
-    "InitProducerId": (22, "transaction:null timeout=60000:i32", "throttle:i32 error:i16 producer:i64 epoch:i16"),
+    "InitProducerId": (22, "transaction:null timeout=60000:i32 producer@3=-1:i64 epoch@3=-1:i16",
+                       "throttle:i32 error:i16 producer:i64 epoch:i16"),
     "DescribeConfigs": (
         32, "resources:[ type=2:i8 name:str keys:[str] ] synonyms:i8 documentation@3:i8",
         f"throttle:i32 resources:[ {RESOURCE} configs:[ name:str value:str fixed:i8 source:i8 secret:i8 "
@@ -81,7 +84,9 @@ APIS = {
         f"throttle:i32 resources:[ {RESOURCE} ]"),
     "OffsetDelete": (47, "group:str topics:[ name:str partitions:[ index:i32 ] ]", f"error:i16 throttle:i32 {ERRORS}"),
 }
-WIDTHS = {"i8": 1, "i16": 2, "i32": 4, "i64": 8}
+# From these versions on, lengths are varints, and each header and structure ends in an empty list of tagged fields.
+FLEXIBLE = {"Metadata": 9, "OffsetFetch": 6, "ListGroups": 3, "InitProducerId": 2}
+WIDTHS = {"i8": 1, "i16": 2, "i32": 4, "i64": 8, "uuid": 16}
 CLOSED = "closed"
 
 
@@ -98,17 +103,25 @@ def shape_of(words, version):
     return shape
 
 
-def pack(shape, value):
+def is_flexible(api, version):
+    return version >= FLEXIBLE.get(api, version + 1)
+
+
+def pack(shape, value, flexible=False):
     if isinstance(shape, dict):
-        return b"".join(pack(kind, value.get(name, default)) for name, (kind, default) in shape.items())
+        fields = (pack(kind, value.get(name, default), flexible) for name, (kind, default) in shape.items())
+        return b"".join(fields) + b"\0" * flexible
     if isinstance(shape, str) and shape in WIDTHS:
         return value.to_bytes(WIDTHS[shape], "big", signed=True)
     value = value.encode() if isinstance(value, str) else value
-    length = pack("i16" if shape in ("str", "null") else "i32", -1 if value is None else len(value))
-    return length + (b"".join(pack(shape[0], one) for one in value or []) if isinstance(shape, list) else value or b"")
+    size = -1 if value is None else len(value)
+    length = unsigned_varint(size + 1) if flexible else pack("i16" if shape in ("str", "null") else "i32", size)
+    if isinstance(shape, list):
+        return length + b"".join(pack(shape[0], one, flexible) for one in value or [])
+    return length + (value or b"")
 
 
-def unpack(shape, rest):
+def unpack(shape, rest, flexible=False):
     """Takes the value off the front of the bytearray."""
     def take(size):
         assert size <= len(rest), "the response is cut short"
@@ -116,13 +129,19 @@ def unpack(shape, rest):
         del rest[:size]
         return taken
 
+    def take_varint():
+        byte, = take(1)
+        return byte if byte < 0x80 else byte - 0x80 + 0x80 * take_varint()
+
     if isinstance(shape, dict):
-        return {name: unpack(kind, rest) for name, (kind, _) in shape.items()}
-    if isinstance(shape, list):
-        return [unpack(shape[0], rest) for _ in range(unpack("i32", rest))]
-    if shape in WIDTHS:
+        fields = {name: unpack(kind, rest, flexible) for name, (kind, _) in shape.items()}
+        assert not flexible or take_varint() == 0, "the response has tagged fields"
+        return fields
+    if isinstance(shape, str) and shape in WIDTHS:
         return int.from_bytes(take(WIDTHS[shape]), "big", signed=True)
-    size = unpack("i16" if shape == "str" else "i32", rest)
+    size = take_varint() - 1 if flexible else unpack("i16" if shape == "str" else "i32", rest)
+    if isinstance(shape, list):
+        return [unpack(shape[0], rest, flexible) for _ in range(size)]
     return None if size < 0 else take(size).decode() if shape == "str" else take(size)
 
 
@@ -132,7 +151,9 @@ def frame(key, version, body=b"", number=0):
 
 def request(api, version, number=0, **fields):
     key, schema, _ = APIS[api]
-    return frame(key, version, pack(shape_of(iter(schema.split()), version), fields), number)
+    flexible = is_flexible(api, version)
+    body = pack(shape_of(iter(schema.split()), version), fields, flexible)
+    return frame(key, version, b"\0" * flexible + body, number)
 
 
 def at(topic, index=0, **fields):
@@ -163,11 +184,15 @@ def crc32c(data):
     return crc ^ 0xFFFFFFFF
 
 
-def varint(number):
-    number, out = number << 1 ^ number >> 63, b""
+def unsigned_varint(number):
+    out = b""
     while number > 0x7F:
         number, out = number >> 7, out + bytes([number & 0x7F | 0x80])
     return out + bytes([number])
+
+
+def varint(number):
+    return unsigned_varint(number << 1 ^ number >> 63)
 
 
 def record(delta, value, key=None):
@@ -224,8 +249,10 @@ class Wire:
     def response(self, api, version, number=0, data=b""):
         if (rest := self.exchange(data)) == CLOSED:
             return CLOSED
-        assert unpack("i32", rest) == number, "the response is to another request"
-        response = unpack(shape_of(iter(APIS[api][2].split()), version), rest)
+        flexible = is_flexible(api, version)
+        header = unpack({"number": ("i32", 0)}, rest, flexible)
+        assert header["number"] == number, "the response is to another request"
+        response = unpack(shape_of(iter(APIS[api][2].split()), version), rest, flexible)
         assert not rest, f"{api} {version} has {len(rest)} bytes too many"
         return response
 

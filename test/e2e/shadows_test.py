@@ -270,6 +270,8 @@ def test_a_job_stops_by_itself_and_goes_on_when_told():
             request = device.heard()[1]
             assert (request["name"], request["payload"], request["job"]) == ("firmware", firmware, "fw")
             device.say(f"$commands/{request['id']}/{outcome}", b"flash")
+        wait_until("the first stage", lambda: sum(bool(device.messages) for device in devices) == 2)
+        devices.sort(key=lambda device: not device.messages)
         answer(devices[0], "succeeded")
         answer(devices[1], "failed")
         code, said = causeway(hub, "job", "show", "fw", "--follow")
@@ -280,8 +282,9 @@ def test_a_job_stops_by_itself_and_goes_on_when_told():
             answer(device, "succeeded")
         assert causeway(hub, "job", "show", "fw", "--follow")[0] == 0
         assert causeway(hub, "job", "devices", "fw", "--state", "failed")[1].split()[3:] == [
-            "thermo/d1", "failed", '"flash"']
-        assert causeway(hub, "job", "list")[1].splitlines()[1].split() == "fw finished thermo firmware 10 9 1".split()
+            devices[1].key, "failed", '"flash"']
+        assert causeway(hub, "job", "list")[1].splitlines()[1].split() == [
+            "fw", "finished", "thermo", "firmware", "10", "9", "1", "0"]
         reader = ["--json", "--token", hub.post("/v1/tokens", {"role": "read-only"})[1]["token"]]
         seen = causeway(hub, "job", "show", "fw", *reader)[1] + causeway(hub, "job", "devices", "fw", *reader)[1]
         assert "finished" in seen and "thermo/d1" in seen and "flash" not in seen and "https" not in seen, seen

@@ -90,6 +90,7 @@ std::string state_rows() {
         row<state::FormerOwnerRow>("former owner"),
         row<state::LoginRow>("login"),
         row<state::UserRow>("user"),
+        row<state::OwnerRow>("owner"),
         row<state::RecordRow>("record"),
         row<state::RecordTotalsRow>("record totals"),
         row<state::AnnouncedRow>("announced"),
@@ -168,7 +169,8 @@ std::vector<Table> shadow_tables() {
     return {
         {"shadows.md", "records",
          records({row<shadow::Request>("request"), row<shadow::Answer>("answer"),
-                  row<shadow::Query>("query"), row<shadow::Member>("member")})},
+                  row<shadow::Offer>("offer"), row<shadow::Query>("query"),
+                  row<shadow::Member>("member")})},
         {"shadows.md", "actions", kinds("action", shadow::kRequestKinds)},
         {"shadows.md", "rows",
          records({row<shadow::Totals>("totals"), row<shadow::ShadowRow>("shadow"),

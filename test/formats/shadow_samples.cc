@@ -111,11 +111,12 @@ void add_rows(std::vector<Sample>& all) {
     const shadow::ShadowRow row{7, true, state};
     const shadow::CommandRow command{order(), "job", State::kFailed, true, "1", 2, 3, 4};
     const shadow::Counts counts{{11, 12, 13, 14, 15, 16, 17, 300}};
-    const shadow::JobRow job{plan(), "id",   shadow::JobRow::Phase::kStopped,
-                             "why",  counts, 6,
-                             7,      1,      "p/b",
-                             8,      true,   "p/a",
-                             9,      10,     false};
+    shadow::JobRow job{plan(), "id",   shadow::JobRow::Phase::kStopped,
+                       "why",  counts, 6,
+                       7,      1,      "p/b",
+                       8,      true,   "p/a",
+                       9,      10,     false,
+                       {}};
     all.push_back(record_sample("shadows/row_shadow", row));
     all.push_back(record_sample("shadows/row_command", command));
     all.push_back(record_sample("shadows/row_job", job));
@@ -133,7 +134,28 @@ void add_rows(std::vector<Sample>& all) {
     add_text("rejection", rejection(409, "why", stamp, &row).json, all);
     add_text("request", request_json("id", command), all);
     add_text("command", command_json("p/d", "id", command), all);
-    add_text("job", job_json("job", job, false), all);
+    add_text("job", job_json("job", job, {}), all);
+
+    // From level 15 on.
+    job.rollout = {"p/c", 2, 3, 4, 5, 6, 7, 300};
+    all.push_back(record_sample("shadows/row_job.rollout", job));
+    add_text("job.silent", job_json("job", job, {.with_silent = true}), all);
+    all.push_back(record_sample(
+        "shadows/row_command.watched",
+        shadow::CommandRow{order(), "job", State::kRunning, false, "1", 2, 3, 4, 300, 5, true}));
+    all.push_back(record_sample(
+        "shadows/row_job_device.marked",
+        shadow::JobDeviceRow{State::kPending, {}, shadow::JobDeviceRow::Mark::kSilent}));
+    all.push_back(record_sample("shadows/offer", shadow::Offer{300, "id", "{}", 2}));
+    const auto add_request = [&all](const char* name, shadow::Request::Action action) {
+        all.push_back(record_sample(
+            name, shadow::Request{shadow::Sender::kSet, "p/d", "id", std::move(action)}));
+    };
+    add_request("shadows/call.announces", shadow::Call{order(), "job", 300, true});
+    add_request("shadows/steer_command.confirmed",
+                shadow::SteerCommand{shadow::SteerCommand::Action::kHold, "job", 300});
+    add_request("shadows/take", shadow::Take{300, true, true});
+    add_request("shadows/report", shadow::Report{"p/d", shadow::Report::Kind::kNoRoom, 300, "why"});
 }
 
 }  // namespace shadow_samples

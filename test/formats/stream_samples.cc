@@ -99,7 +99,8 @@ void add_stream_samples(std::vector<Sample>& all) {
     notice("crowded", s::Crowded{true});
     all.push_back(record_sample("streams/answer", s::Answer{s::Fault::kFull, 300, 1, 2}));
     all.push_back(record_sample(
-        "streams/view", s::View{{}, 300, true, {definition}, {status}, {{{}, 1, 2, 3, {4}, {}}}}));
+        "streams/view",
+        s::View{{}, 300, true, {definition}, {status}, {{{}, 1, 2, 3, {4}, {}}}, {}}));
     all.push_back(extent_sample());
     all.push_back(stream_row_sample("batch-row", state::BatchRow{300, 1, 2, true, 3, 4, 5}));
     all.push_back(
@@ -113,6 +114,15 @@ void add_stream_samples(std::vector<Sample>& all) {
                                     state::Partition{status, 14, 15, 16, 17, 18, true, true}));
     all.push_back(stream_row_sample(
         "totals.moved", state::StreamTotalsRow{{status.counts, 1, 2, 3, 4, 5, 6, 7}, {300}}));
+
+    // From level 15 on.
+    command("define.partition-by", s::Define{"s", 0, {.partition_by = s::PartitionBy::kTopic}});
+    command("append.first", s::Append{{300, 1}, "batch", true});
+    all.push_back(record_sample("streams/view.leaps",
+                                s::View{{}, 300, false, {}, {status}, {}, {{{300, 1}, {2, 300}}}}));
+    state::Partition leapt{status, 14, 15, 16, 17, 18, false, false, 300};
+    leapt.leaps = {{2, 300}};
+    all.push_back(stream_row_sample("partition.leapt", leapt));
 }
 
 }  // namespace causeway::formats

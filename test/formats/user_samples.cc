@@ -21,6 +21,10 @@ void add_user_samples(std::vector<Sample>& all) {
     item.passed = "\2\3";
     all.push_back(record_sample("users/passed_item", item));
     all.push_back(record_sample("users/row", state::UserRow{"p/ann", "filter", 300}));
+    open.opener.incarnation = 300;
+    open.opener.takes_commands = true;
+    all.push_back(command_sample("users/open.incarnation", open));
+    all.push_back(record_sample("users/owner", state::OwnerRow{"p/ann", 300, true}));
 }
 
 }  // namespace causeway::formats

@@ -3,6 +3,24 @@
 #include <algorithm>
 
 namespace causeway::state {
+namespace {
+
+// Another way to choose partitions breaks a stream's order once, so only a request changes it.
+streaming::Settings with_partitioning(const Context& context, streaming::Settings wanted,
+                                      const streaming::Definition* known) {
+    using streaming::PartitionBy;
+    PartitionBy& by = wanted.partition_by;
+    if (!context.since(kLevelOfLeaps)) {
+        by = PartitionBy::kUnset;
+    } else if (by == PartitionBy::kUnset && known != nullptr) {
+        by = known->settings.partition_by;
+    } else if (by == PartitionBy::kUnset) {
+        by = wanted.compacts ? PartitionBy::kTopic : PartitionBy::kPublisher;
+    }
+    return wanted;
+}
+
+}  // namespace
 
 bool StreamDecisions::can_tell_others() const {
     return std::ranges::all_of(context_.layout.others(),
@@ -11,12 +29,12 @@ bool StreamDecisions::can_tell_others() const {
 
 streaming::Answer StreamDecisions::define(const streaming::Define& command, bool declared) {
     using streaming::Fault;
-    const streaming::Settings& settings = command.settings;
+    const streaming::Definition* known = definitions_.find(command.name);
+    const streaming::Settings settings = with_partitioning(context_, command.settings, known);
     if (!context_.layout.owns(command.name) || !streaming::is_stream_name(command.name) ||
         !problem_of(settings).empty()) {
         return {Fault::kInvalid};
     }
-    const streaming::Definition* known = definitions_.find(command.name);
     if (known == nullptr && command.expected != 0) {
         return {Fault::kNotFound};
     }
@@ -80,7 +98,7 @@ void StreamDecisions::want(std::string_view name) {
     if (!context_.layout.owns(name)) {
         intake_.tell(context_.layout.owner(name), streaming::Wanted{name});
     } else if (definitions_.find(name) == nullptr) {
-        decide(name, {});
+        decide(name, with_partitioning(context_, {}, nullptr));
     }
 }
 

@@ -28,8 +28,14 @@ void fields(auto& a, Row& v) {
     a.varint("its bytes", v.oldest_bytes);
     a.varint("swept at", v.swept_at);
     a.boolean("its stream was deleted", v.doomed);
-    a.trailing("it has moved", v.moved,
-               [&] { a.boolean("a split gave it to another set", v.moved); });
+    const bool more = v.paid != 0 || !v.leaps.empty();
+    a.trailing("it has moved, or more follows", v.moved || more, [&] {
+        a.boolean("a split gave it to another set", v.moved);
+        a.trailing("either is set, from level 15", more, [&] {
+            a.varint("its offsets are paid until, in 0.5 µs of set time", v.paid);
+            a.list("leaps", v.leaps, streaming::kLeapsMax);
+        });
+    });
 }
 
 void fields(auto& a, flat::Is<ProducerRow::Batch> auto& v) {

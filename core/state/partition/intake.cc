@@ -17,8 +17,16 @@ constexpr std::size_t kGatheredBytesMax = 256U << 10;
 std::uint32_t partition_for(const streaming::Definition& stream,
                             const streaming::MqttRecord& record) {
     const std::uint32_t count = stream.settings.partitions;
-    return record.key.empty() ? streaming::partition_of_topic(record.topic, count)
-                              : streaming::partition_of_key(record.key, count);
+    const streaming::PartitionBy by = stream.settings.partition_by;
+    if (!record.key.empty()) {
+        return streaming::partition_of_key(record.key, count);
+    }
+    if (by == streaming::PartitionBy::kPublisher && !record.client_id.empty()) {
+        return streaming::partition_of_topic(record.client_id, count);
+    }
+    return by == streaming::PartitionBy::kUnset || by == streaming::PartitionBy::kPrefix
+               ? streaming::partition_of_topic(record.topic, count)
+               : streaming::partition_of_key(record.topic, count);
 }
 
 std::uint64_t unplaced_weight(const streaming::MqttRecord& record) {

@@ -32,9 +32,10 @@ struct Partition : streaming::PartitionStatus {
     // Of the oldest batch, if there is one. Scans begin there, and not among erased rows.
     streaming::Offset oldest_last = 0;
     std::uint32_t oldest_bytes = 0;
-    SetMs swept_at = 0;   // when retention last found nothing more to erase
-    bool doomed = false;  // its stream was deleted, and steps erase its rows
-    bool moved = false;   // it is doomed because another set has it, and is in no totals here
+    SetMs swept_at = 0;      // when retention last found nothing more to erase
+    bool doomed = false;     // its stream was deleted, and steps erase its rows
+    bool moved = false;      // it is doomed because another set has it, and is in no totals here
+    std::uint64_t paid = 0;  // as leaps.h has it; from level 15 on
     // In memory only.
     SetMs due = 0;
     bool changed = false;

@@ -15,8 +15,6 @@ constexpr SetMs kSweepEveryMs = 1'000;
 constexpr SetMs kDueNow = 1;
 // Kafka's clients say "for ever" with the largest number, which no timer could hold.
 constexpr SetMs kRetentionMsMax = 1ULL << 42;
-// What a restore or a recovery adds to a set's ids and to every end.
-constexpr std::uint64_t kRestoreLeap = 1'000'000'000'000;
 
 void set_oldest(Partition& partition, streaming::Offset last, const BatchRow& row) {
     partition.oldest_last = last;
@@ -60,9 +58,15 @@ Partition& Partitions::open(streaming::PartitionId id) {
         partition.id = id;
         partition.storage = context_.meta.next_id++;
         // If the stream is older than a restore, the lost hub may have had this partition.
-        const std::uint64_t leaps = partition.storage / kRestoreLeap;
-        const std::uint64_t since = leaps - std::min(leaps, id.stream / kSlots / kRestoreLeap);
-        partition.end = since * kRestoreLeap;
+        const std::uint64_t leaps = partition.storage / kFixedLeap;
+        const std::uint64_t since = leaps - std::min(leaps, id.stream / kSlots / kFixedLeap);
+        partition.end = since * kFixedLeap;
+        if (since != 0 && context_.since(kLevelOfLeaps)) {
+            const streaming::Definition* stream = definitions_.find(id.stream);
+            partition.end +=
+                stream == nullptr ? 0 : offsets_within(stream->created_at, context_.now());
+            partition.start = partition.end;
+        }
     }
     mark(partition);
     return partition;
@@ -121,7 +125,10 @@ streaming::Offset Partitions::append(Partition& partition, const streaming::Batc
     if (CAUSEWAY_BUG(kEmptiedBeginsAtZero) && partition.counts.bytes == 0) {
         partition.start = partition.end = 0;
     }
-    const streaming::Offset base = partition.end;
+    if (context_.since(kLevelOfLeaps)) {
+        pay_offsets(partition, std::uint64_t{head.last_delta} + 1, context_.now());
+    }
+    const streaming::Offset base = partition.next();
     const streaming::Offset last = base + head.last_delta;
     BatchRow row{static_cast<std::uint32_t>(batch.size()), head.count, head.last_delta, produced,
                  context_.now()};
@@ -218,6 +225,28 @@ streaming::Fault Partitions::swap(Partition& partition, const streaming::Compact
 void Partitions::skip_offsets(std::uint64_t count) {
     for (auto& [id, partition] : all_) {
         partition.end += count;
+        mark(partition);
+    }
+}
+
+void Partitions::plan_leaps(const LostTime& lost) {
+    for (auto& [id, partition] : all_) {
+        plan_leap(partition, lost);
+        mark(partition);
+    }
+}
+
+void Partitions::plan_leaps_of_lost(SetMs now) {
+    for (auto& [id, partition] : all_) {
+        const streaming::Definition* stream = definitions_.find(id.stream);
+        if (!partition.leaps.empty() || stream == nullptr) {
+            continue;
+        }
+        if (partition.counts.appended == 0) {  // Its consumers must not find themselves before it.
+            partition.leaps = {{0, partition.end}};
+            partition.start = partition.end = 0;
+        }
+        plan_leap(partition, {stream->created_at, now});
         mark(partition);
     }
 }

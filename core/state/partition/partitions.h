@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "core/state/partition/definitions.h"
+#include "core/state/partition/leaps.h"
 #include "core/state/partition/producers.h"
 #include "core/streaming/command.h"
 
@@ -49,7 +50,12 @@ public:
     streaming::Fault truncate(Partition& partition, streaming::Offset before);
     streaming::Fault compact(Partition& partition, const streaming::Compact& command,
                              std::uint64_t& swapped);
+    // Effect: every end rises by `count` at once, as a restore has it below level 15.
     void skip_offsets(std::uint64_t count);
+    // Effect: each partition leaps with its next record.
+    void plan_leaps(const LostTime& lost);
+    // The same for those that a recovery has made since, in the place of ones that were lost.
+    void plan_leaps_of_lost(SetMs now);
 
     // Effect: visits the batches that end at `from` or later, until `visit` returns false.
     using Visitor = absl::FunctionRef<bool(streaming::Offset last, const BatchRow& row)>;

@@ -1,6 +1,7 @@
 #include "core/state/partition/producers.h"
 
 #include "core/base/seeded_bug.h"
+#include "core/state/partition/leaps.h"
 
 namespace causeway::state {
 
@@ -14,8 +15,8 @@ bool Producers::load() {
                                    });
 }
 
-Producers::Verdict Producers::judge(const Partition& partition,
-                                    const streaming::BatchHead& head) const {
+Producers::Verdict Producers::judge(const Partition& partition, const streaming::BatchHead& head,
+                                    bool is_first) const {
     using streaming::Fault;
     if (head.producer < 0) {
         return {};
@@ -25,15 +26,21 @@ Producers::Verdict Producers::judge(const Partition& partition,
     }
     const auto sequence = static_cast<std::uint32_t>(head.sequence);
     const auto found = rows_.find(Key(partition.storage, head.producer));
+    const bool may_resume = is_first && context_.since(kLevelOfLeaps);
     if (found == rows_.end()) {
-        return {sequence == 0 ? Fault::kNone : Fault::kUnknownProducer};
+        return {sequence == 0 || may_resume ? Fault::kNone : Fault::kUnknownProducer};
     }
     const ProducerRow& row = found->second;
+    // What it sent behind its last known batch may be lost in a leap.
+    const streaming::Offset last = row.batches.back().base;
+    const bool resumes =
+        may_resume && ((!partition.leaps.empty() && last < partition.leaps.back().from) ||
+                       partition.end - last >= kFixedLeap);
     if (head.epoch < row.epoch) {
         return {Fault::kOldProducerEpoch};
     }
     if (head.epoch > row.epoch) {
-        return {sequence == 0 ? Fault::kNone : Fault::kOutOfSequence};
+        return {sequence == 0 || resumes ? Fault::kNone : Fault::kOutOfSequence};
     }
     for (const ProducerRow::Batch& batch : row.batches) {
         if (batch.sequence == sequence && batch.count == head.count) {
@@ -45,7 +52,7 @@ Producers::Verdict Producers::judge(const Partition& partition,
     const std::uint32_t next =
         (row.batches.back().sequence + row.batches.back().count) & 0x7FFFFFFFU;
     const bool follows = sequence == next || (CAUSEWAY_BUG(kBatchBehindRefused) && sequence > next);
-    return {follows ? Fault::kNone : Fault::kOutOfSequence};
+    return {follows || resumes ? Fault::kNone : Fault::kOutOfSequence};
 }
 
 void Producers::note(const Partition& partition, const streaming::BatchHead& head,

@@ -27,7 +27,9 @@ public:
         streaming::Fault fault{};
         std::optional<streaming::Offset> repeats{};  // the base offset that it got before
     };
-    [[nodiscard]] Verdict judge(const Partition& partition, const streaming::BatchHead& head) const;
+    // `is_first`: as streaming::Append has it.
+    [[nodiscard]] Verdict judge(const Partition& partition, const streaming::BatchHead& head,
+                                bool is_first) const;
     void note(const Partition& partition, const streaming::BatchHead& head, streaming::Offset base);
     // Effect: forgets producers of the partition while `budget` lasts, and lowers that.
     void forget(const Partition& partition, std::uint32_t& budget);

@@ -36,6 +36,9 @@ public:
              at != all.end() && (query.stream == 0 || at->first.stream == query.stream); ++at) {
             if (!at->second.doomed) {
                 view_.partitions.push_back(at->second);
+                for (const streaming::Leap& leap : at->second.leaps) {
+                    view_.leaps.push_back({at->first, leap});
+                }
             }
         }
     }
@@ -54,7 +57,10 @@ public:
             }
             fetched.start = partition->start;
             fetched.end = partition->end;
-            if (from.offset < partition->start || from.offset > partition->end) {
+            if (partition->next() != partition->end) {
+                view_.leaps.push_back({from.partition, partition->leaps.back()});
+            }
+            if (from.offset < partition->start || from.offset > partition->next()) {
                 fetched.fault = streaming::Fault::kOutOfRange;
             } else if (from.offset < partition->end && !exhausted_) {
                 fetch(query, from, *partition, fetched);

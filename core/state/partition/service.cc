@@ -70,7 +70,7 @@ struct StreamService::Parts {
             head->count - 1 != head->last_delta) {
             return {Fault::kInvalid};
         }
-        const Producers::Verdict verdict = producers.judge(partition, *head);
+        const Producers::Verdict verdict = producers.judge(partition, *head, command.is_first);
         if (verdict.repeats) {
             return {Fault::kNone, *verdict.repeats};
         }
@@ -79,6 +79,9 @@ struct StreamService::Parts {
         }
         if (intake.is_full(context.layout.self())) {
             return {Fault::kFull};
+        }
+        if (is_in_debt(partition, context.now())) {
+            return {Fault::kUnavailable};
         }
         if (verdict.fault != Fault::kNone) {
             return {verdict.fault};
@@ -89,8 +92,10 @@ struct StreamService::Parts {
     }
     Answer perform(const streaming::Locate& command, Partition& partition,
                    const streaming::Settings& /*settings*/) const {
-        return {Fault::kNone,
-                command.timestamp ? offset_by_time(partitions, partition, *command.timestamp) : 0};
+        if (command.timestamp) {
+            return {Fault::kNone, offset_by_time(partitions, partition, *command.timestamp)};
+        }
+        return {Fault::kNone, partition.next() == partition.end ? 0 : partition.next()};
     }
     Answer perform(const streaming::Truncate& command, Partition& partition,
                    const streaming::Settings& /*settings*/) {
@@ -275,7 +280,11 @@ std::string StreamService::name_of(streaming::Id id) const {
     return definition == nullptr ? "" : definition->name;
 }
 
-void StreamService::skip_numbers(std::uint64_t count) { parts_->partitions.skip_offsets(count); }
+void StreamService::skip_offsets(std::uint64_t count) { parts_->partitions.skip_offsets(count); }
+
+void StreamService::plan_leaps(const LostTime& lost) { parts_->partitions.plan_leaps(lost); }
+
+void StreamService::plan_leaps_of_lost(SetMs now) { parts_->partitions.plan_leaps_of_lost(now); }
 
 void StreamService::catch_up(const StreamService& other) {
     parts_->decisions.catch_up(other.parts_->definitions);

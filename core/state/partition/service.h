@@ -17,6 +17,8 @@
 
 namespace causeway::state {
 
+struct LostTime;
+
 class Publisher;
 
 class StreamService {
@@ -59,7 +61,9 @@ public:
     // otherwise.
     void witness(GroupId parent, GroupId child);
 
-    void skip_numbers(std::uint64_t count);
+    void skip_offsets(std::uint64_t count);
+    void plan_leaps(const LostTime& lost);
+    void plan_leaps_of_lost(SetMs now);
     // For reconcile.h: see StreamDecisions.
     void catch_up(const StreamService& other);
     void ask_again();

@@ -6,29 +6,22 @@
 #include "core/base/concat.h"
 #include "core/base/seeded_bug.h"
 #include "core/shadow/topics.h"
+#include "core/state/request_copies.h"
 #include "core/state/rows.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
 namespace {
 
+using shadow::kRequestLevel;
 using shadow::State;
+using Reported = shadow::Report::Kind;
 
 constexpr std::uint32_t kCallsInAStep = 256;
-constexpr std::string_view kRequestLevel = "request";
 
 const std::string& call_timers() {
     static const std::string prefix = key_of(Table::kCommandTimer);
     return prefix;
-}
-
-// Of the topic of a request; empty: it is another one.
-std::string_view id_of_request(const std::optional<shadow::Address>& address) {
-    if (!address || address->area != shadow::Area::kCommands) {
-        return {};
-    }
-    const std::string_view id = address->rest.substr(0, address->rest.find('/'));
-    return address->rest.substr(id.size()) == "/request" ? id : std::string_view();
 }
 
 }  // namespace
@@ -72,46 +65,81 @@ std::vector<DeviceCalls::Waiting> DeviceCalls::waiting_for(std::string_view devi
     return all;
 }
 
+std::vector<DeviceCalls::Found> DeviceCalls::ask_for(std::string_view device) {
+    std::vector<Found> offered;
+    for (const Waiting& one : waiting_for(device)) {
+        Found command = find(device, one.id);
+        if (!command.there || is_outcome(command.row.state)) {
+            continue;
+        }
+        if (command.is_queued()) {
+            report(command.row.job, command, {{}, Reported::kPresent});
+        } else if (!command.row.held || CAUSEWAY_BUG(kHeldRequestOffered)) {
+            offered.push_back(std::move(command));
+        }
+    }
+    std::ranges::sort(offered, {}, [](const Found& one) { return one.row.timer; });
+    return offered;
+}
+
 shadow::Answer DeviceCalls::refusal(std::uint16_t status, std::string_view why) const {
     return shadow::rejection(status, why, {context_.now() / 1000, {}});
 }
 
+// The JSON of a refusal is only its reason.
 shadow::Answer DeviceCalls::check(const shadow::Request& request, const Found& command) const {
     if (request.needs_record && !uses_.table.has_device(request.subject)) {
-        return refusal(404, "there is no such device");
+        return {404, "there is no such device"};
     }
-    if (waiting_for(request.subject).size() >= shadow::kWaitingCommandsMax) {
-        return refusal(429, "64 commands wait for the device: cancel some, or let them expire");
+    if (!command.there && waiting_for(request.subject).size() >= shadow::kWaitingCommandsMax) {
+        return {429, "64 commands wait for the device: cancel some, or let them expire"};
     }
-    const std::uint64_t bytes = command.row.order.payload.size() + 2 * command.place.key.size();
-    if (!uses_.retained.has_room({1, bytes})) {
-        return refusal(507, "the set has no room for one more retained message");
+    const std::uint64_t bytes =
+        command.row.order.payload.size() + (command.there ? 0 : 2 * command.place.key.size());
+    if (!uses_.retained.has_room({command.there ? 0U : 1U, bytes})) {
+        return {507, "the set has no room for one more retained message"};
     }
-    return uses_.table.has_room(bytes) ? shadow::Answer{201, {}}
-                                       : refusal(507, "the set has no room for more commands");
+    return uses_.table.has_room(bytes)
+               ? shadow::Answer{201, {}}
+               : shadow::Answer{507, "the set has no room for more commands"};
 }
 
 shadow::Answer DeviceCalls::perform(const shadow::Request& request, const shadow::Call& call) {
     Found command = find(request.subject, request.name);
+    const Found before = command;
+    const bool makes = !command.there || (command.is_queued() && command.row.job == call.job);
     shadow::Answer answer;
-    if (command.there) {
-        const bool repeats = command.row.order == call.order && command.row.job == call.job;
-        answer = repeats ? answer : refusal(409, "the device has another command with this id");
-    } else {
-        command.row.order = call.order;
-        command.row.job = call.job;
-        command.row.made_at = context_.now();
+    if (makes) {
+        command.row = {.order = call.order,
+                       .job = std::string(call.job),
+                       .state = call.announces ? State::kQueued : State::kPending,
+                       .result = {},
+                       .made_at = context_.now(),
+                       .silence_s = call.silence_s};
         answer = check(request, command);
+    } else if (command.row.job != call.job ||
+               (call.silence_s == 0 && command.row.order != call.order)) {
+        answer = {409, "the device has another command with this id"};
     }
     if (!answer.json.empty()) {
-        tell_job(call.job, command, answer.status == 404 ? State::kCancelled : State::kFailed,
-                 answer.json);
-        return answer;
+        shadow::Answer refused = refusal(answer.status, answer.json);
+        if (call.silence_s != 0 && answer.status > 409) {
+            report(call.job, command, {{}, Reported::kNoRoom, 0, answer.json});
+        } else if (call.announces) {
+            report(call.job, command, {{}, Reported::kRemoved});
+        } else {
+            tell_job(call.job, command, answer.status == 404 ? State::kCancelled : State::kFailed,
+                     refused.json);
+        }
+        return refused;
     }
-    if (!command.there) {
+    if (makes) {
+        if (before.there) {
+            disarm(before);
+        }
         arm(command);
         uses_.table.put(command.place, command.row);
-        ++uses_.table.count().commands[State::kPending];
+        uses_.table.count().commands[State::kPending] += call.announces ? 0 : 1;
         offer(command);
     } else if (is_outcome(command.row.state)) {
         tell_job(call.job, command, command.row.state, command.row.result);
@@ -123,7 +151,7 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request, const shadow
 shadow::Answer DeviceCalls::perform(const shadow::Request& request, const shadow::Reply& reply) {
     Found command = find(request.subject, request.name);
     shadow::CommandRow& row = command.row;
-    if (!command.there) {
+    if (!command.there || command.is_queued()) {
         return refusal(404, "the device has no command with this id");
     }
     if (is_outcome(row.state) && CAUSEWAY_BUG(kLateAnswerReplacesOutcome)) {
@@ -140,7 +168,7 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request, const shadow
     } else {
         row.state = reply.state;
         row.result = reply.result;
-        uses_.table.put(command.place, row);
+        hear(command);
     }
     return {200, "{}"};
 }
@@ -150,8 +178,21 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request,
     using Action = shadow::SteerCommand::Action;
     Found command = find(request.subject, request.name);
     shadow::CommandRow& row = command.row;
+    const bool confirms = context_.since(kLevelOfOffers) || steer.stop != 0;
+    if (steer.stop != 0) {
+        report(steer.job, command, {{}, Reported::kStopped, steer.stop});
+    }
+    if (command.there && command.is_queued() && request.sender != shadow::Sender::kApp) {
+        if (steer.action == Action::kCancel) {
+            remove_queued(command, Reported::kRemoved);
+        }
+        return {};
+    }
     if (!command.there) {
-        tell_job(steer.job, command, State::kCancelled, {});
+        // There may have been no room for it, and then its job calls again.
+        if (!confirms || steer.action == Action::kCancel) {
+            tell_job(steer.job, command, State::kCancelled, {});
+        }
         return refusal(404, "the device has no command with this id");
     }
     if (is_outcome(row.state)) {
@@ -160,12 +201,26 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request,
                    ? shadow::Answer{200, command.json()}
                    : refusal(409, concat("the command has ended as ", name(row.state)));
     }
+    const bool holds = steer.action == Action::kHold && (confirms || row.state == State::kPending);
     if (steer.action == Action::kCancel) {
+        // Its job may be admitting the device just now, so a queued command keeps its outcome too.
+        if (command.is_queued()) {
+            ++uses_.table.count().commands[State::kPending];
+            report(row.job, command, {{}, Reported::kRemoved});
+        }
         end(command, State::kCancelled, row.result);
-    } else if (const bool holds = steer.action == Action::kHold && row.state == State::kPending;
-               holds != std::exchange(row.held, holds)) {
+    } else if (holds != std::exchange(row.held, holds)) {
+        // A connection may have passed its number meanwhile. One that has it needs it no more.
+        if (confirms && !holds && row.state == State::kPending) {
+            disarm(command);
+            arm(command);
+        }
         uses_.table.put(command.place, row);
-        holds ? withdraw(command) : offer(command);
+        if (holds && !confirms) {
+            withdraw(command);
+        } else {
+            offer(command, !holds && (!confirms || row.state == State::kPending));
+        }
     }
     return {200, command.json()};
 }
@@ -175,9 +230,21 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request,
     const auto text = [&] {
         std::string json = R"({"commands":[)";
         const char* comma = "";
-        for (const Waiting& one : waiting_for(request.subject)) {
-            if (json.size() < 4 * shadow::kPayloadBytesMax) {
-                append_all(json, std::exchange(comma, ","), one.request);
+        const auto add = [&](std::string_view one) {
+            const bool fits = json.size() < 4 * shadow::kPayloadBytesMax;
+            if (fits) {
+                append_all(json, std::exchange(comma, ","), one);
+            }
+            return fits;
+        };
+        if (!context_.since(kLevelOfOffers)) {
+            std::ranges::for_each(waiting_for(request.subject), add, &Waiting::request);
+            return json + "]}";
+        }
+        for (Found& one : ask_for(request.subject)) {
+            if (add(request_json(one.id(), one.row)) && one.row.silence_s != 0 &&
+                one.row.heard_at == 0) {
+                hear(one);
             }
         }
         return json + "]}";
@@ -185,13 +252,41 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request,
     if (shadow::waits(request.sender)) {
         return {200, text()};
     }
-    uses_.voice.publish(shadow::command_topic(request.subject, "get", "accepted"), text);
+    // In an inbox the list could outlive a cancellation.
+    uses_.voice.publish(shadow::command_topic(request.subject, "get", "accepted"), text,
+                        context_.since(kLevelOfOffers) ? 0 : 1);
     return {};
 }
 
-void DeviceCalls::offer(const Found& command) {
+shadow::Answer DeviceCalls::perform(const shadow::Request& request, const shadow::Take& take) {
+    std::vector<Found> offered = ask_for(request.subject);
+    std::erase_if(offered, [&](const Found& one) {
+        return request.name.empty() ? one.row.timer <= take.after ||
+                                          (one.row.state == State::kRunning && !take.running_too)
+                                    : one.id() != request.name;
+    });
+    if (offered.empty()) {
+        return {204, {}};
+    }
+    Found& first = offered.front();
+    if (first.row.silence_s != 0 && first.row.heard_at == 0) {
+        hear(first);
+    }
+    if (offered.size() > 1 && take.wants_wake_up) {
+        uses_.voice.publish(WakeUp(request.subject).message());
+    }
+    shadow::Answer answer;
+    encode(shadow::Offer{first.row.timer, first.id(), request_json(first.id(), first.row),
+                         first.row.expires_at()},
+           answer.json);
+    return answer;
+}
+
+void DeviceCalls::offer(const Found& command, bool publishes) {
     const std::string topic = command.topic(kRequestLevel);
-    const std::string body = make_body({}, request_json(command.id(), command.row));
+    const bool waits = command.is_queued() || command.row.held;
+    const std::string body = make_body(
+        {}, waits ? std::string(shadow::kWakeUp) : request_json(command.id(), command.row));
     Outgoing message;
     message.topic = topic;
     message.body = body;
@@ -199,16 +294,39 @@ void DeviceCalls::offer(const Found& command) {
     message.qos = 1;
     message.retain = true;
     uses_.retained.put(message);
-    uses_.voice.publish(message);
+    if (publishes) {
+        uses_.voice.publish(message);
+    }
 }
 
-// The session under the device's own id is in this set. If it is away, its inbox has a copy.
+void DeviceCalls::hear(Found& command) {
+    shadow::CommandRow& row = command.row;
+    if (row.silence_s != 0) {
+        if (row.heard_at == 0 || row.silent) {
+            report(row.job, command, {{}, Reported::kReached});
+        }
+        disarm(command);
+        row.heard_at = context_.now();
+        row.silent = false;
+        arm(command, false);
+    }
+    uses_.table.put(command.place, row);
+}
+
+void DeviceCalls::remove_queued(const Found& command, shadow::Report::Kind why) {
+    uses_.retained.erase(command.topic(kRequestLevel));
+    erase_row(command.place.key);
+    report(command.row.job, command, {{}, why});
+}
+
+// Below level 15, the session under the device's own id loses its copy if it is away.
 void DeviceCalls::withdraw(const Found& command) {
     constexpr std::size_t kLookedAtMax = 1'024;
     const std::string topic = command.topic(kRequestLevel);
     uses_.retained.erase(topic);
     Session* session = uses_.sessions.table.of_client(command.device());
-    if (session == nullptr || session->attached || !session->inbox) {
+    if (session == nullptr || session->attached || !session->inbox ||
+        context_.since(kLevelOfOffers)) {
         return;
     }
     std::vector<std::uint64_t> numbers;
@@ -263,8 +381,15 @@ void DeviceCalls::tell_job(std::string_view job, const Found& command, State out
     }
 }
 
-void DeviceCalls::arm(Found& command) {
-    command.row.timer = context_.meta.next_id++;
+void DeviceCalls::report(std::string_view job, const Found& command, shadow::Report what) {
+    what.device = command.device();
+    uses_.voice.post({shadow::Sender::kSet, shadow::subject_of(job), command.id(), what});
+}
+
+void DeviceCalls::arm(Found& command, bool anew) {
+    if (anew) {
+        command.row.timer = context_.meta.next_id++;
+    }
     timers_.put(context_.kv, call_timers(), command.row.due_at(), command.row.timer,
                 command.place.key);
     timers_changed_ = true;
@@ -278,14 +403,17 @@ void DeviceCalls::disarm(const Found& command) {
 void DeviceCalls::erase_row(std::string_view key) {
     if (const Found command = find(std::string(key)); command.there) {
         disarm(command);
-        uses_.table.count().commands[State::kPending] -= is_outcome(command.row.state) ? 0 : 1;
+        const bool is_open = !is_outcome(command.row.state) && !command.is_queued();
+        uses_.table.count().commands[State::kPending] -= is_open ? 1 : 0;
         uses_.table.erase(command.place);
     }
 }
 
 void DeviceCalls::forget_device(std::string_view device) {
     for (const Waiting& one : waiting_for(device)) {
-        if (Found command = find(device, one.id); command.there && !is_outcome(command.row.state)) {
+        if (Found command = find(device, one.id); command.there && command.is_queued()) {
+            remove_queued(command, Reported::kRemoved);
+        } else if (command.there && !is_outcome(command.row.state)) {
             end(command, State::kCancelled, R"("the device was deleted")");
         }
     }
@@ -299,12 +427,19 @@ void DeviceCalls::step() {
         }
         Found command = find(timers_.take(context_.kv, call_timers(), timer));
         timers_changed_ = true;
-        const shadow::CommandRow& row = command.row;
+        shadow::CommandRow& row = command.row;
         if (!command.there || is_outcome(row.state) || context_.is_ghost(command.device())) {
             erase_row(command.place.key);
+        } else if (command.is_queued()) {
+            remove_queued(command, Reported::kAbsent);
+        } else if (timer.at < row.expires_at()) {
+            row.silent = true;
+            arm(command, false);
+            uses_.table.put(command.place, row);
+            report(row.job, command, {{}, Reported::kSilent});
         } else {
-            end(command, row.state == State::kRunning ? State::kTimedOut : State::kExpired,
-                row.result);
+            const bool had_it = row.state == State::kRunning || row.heard_at != 0;
+            end(command, had_it ? State::kTimedOut : State::kExpired, row.result);
         }
     }
 }

@@ -1,6 +1,7 @@
 // The commands to a set's devices (INV-one-outcome). Each is a row with a timer. While it is open
-// its request is also a retained message, so a device gets it whenever it subscribes. Apply thread
-// only.
+// its topic also has a retained message, so a device hears of it whenever it subscribes. From
+// level 15 on the device's connection then takes the request from here (INV-stopped-request), and
+// a command that is queued or held retains only a wake-up. Apply thread only.
 #pragma once
 
 #include <cstddef>
@@ -33,11 +34,12 @@ public:
     shadow::Answer perform(const shadow::Request& request, const shadow::Reply& reply);
     shadow::Answer perform(const shadow::Request& request, const shadow::SteerCommand& steer);
     shadow::Answer perform(const shadow::Request& request, const shadow::ListWaiting& list);
+    shadow::Answer perform(const shadow::Request& request, const shadow::Take& take);
 
     // Effect: those that wait for the device are cancelled.
     void forget_device(std::string_view device);
     void erase_row(std::string_view key);
-    // Effect: up to 256 expire, or are forgotten a day after their end.
+    // Effect: up to 256 expire, fall silent, or are forgotten a day after their end.
     void step();
     // Also after loading.
     void end_entry();
@@ -56,6 +58,7 @@ private:
         [[nodiscard]] std::string_view id() const { return ShadowTable::name_in(place.key); }
         [[nodiscard]] std::string topic(std::string_view last) const;
         [[nodiscard]] std::string json() const { return command_json(device(), id(), row); }
+        [[nodiscard]] bool is_queued() const { return row.state == shadow::State::kQueued; }
     };
     struct Waiting {
         std::string id;
@@ -65,14 +68,23 @@ private:
     [[nodiscard]] Found find(std::string key) const;
     [[nodiscard]] Found find(std::string_view device, std::string_view id) const;
     [[nodiscard]] std::vector<Waiting> waiting_for(std::string_view device) const;
+    // The commands that the device may get, in the order in which they were offered. Effect: jobs
+    // that wait for the device hear that it is there.
+    std::vector<Found> ask_for(std::string_view device);
     [[nodiscard]] shadow::Answer refusal(std::uint16_t status, std::string_view why) const;
     [[nodiscard]] shadow::Answer check(const shadow::Request& request, const Found& command) const;
-    void offer(const Found& command);
+    // Effect: the command's topic retains what its state calls for, and subscribers get that.
+    void offer(const Found& command, bool publishes = true);
     void withdraw(const Found& command);
+    // Effect: the command is written, and its job hears if the device was unheard or silent.
+    void hear(Found& command);
+    void remove_queued(const Found& command, shadow::Report::Kind why);
     void end(Found& command, shadow::State outcome, std::string_view result);
     void tell_job(std::string_view job, const Found& command, shadow::State outcome,
                   std::string_view result);
-    void arm(Found& command);
+    void report(std::string_view job, const Found& command, shadow::Report what);
+    // `anew`: it gets the next number.
+    void arm(Found& command, bool anew = true);
     void disarm(const Found& command);
 
     Context& context_;

@@ -5,6 +5,7 @@
 
 #include "core/base/concat.h"
 #include "core/base/seeded_bug.h"
+#include "core/state/shadow/stages.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
@@ -12,34 +13,17 @@ namespace {
 
 using shadow::State;
 using JobPhase = shadow::JobRow::Phase;
+using DeviceMark = shadow::JobDeviceRow::Mark;
 
 constexpr std::uint64_t kJobSlice = 256;
 constexpr SetMs kChoosingMs = 3'600'000;
 constexpr SetMs kCrowdedPauseMs = 250;
+constexpr SetMs kNoRoomPauseMs = 5'000;
+constexpr std::string_view kPaused = "it was paused";
 constexpr std::uint64_t kBurstUs = 250'000;  // of its rate, that a job may catch up on
 
 std::string_view name_of_job(std::string_view subject) {
     return subject.substr(0, subject.size() - 1);
-}
-
-std::uint64_t failures_of(const shadow::JobRow& job) {
-    return job.counts[State::kFailed] + job.counts[State::kTimedOut];
-}
-std::uint64_t answers_of(const shadow::JobRow& job) {
-    return job.counts[State::kSucceeded] + failures_of(job);
-}
-std::uint64_t passed_by(const shadow::JobRow& job) {
-    return job.counts.sum() - job.counts[State::kQueued];
-}
-
-// Why it must stop; empty: it need not.
-std::string too_many_failures(const shadow::JobRow& job, std::uint64_t answers_min) {
-    const std::uint64_t answers = answers_of(job) - job.excused_answers;
-    const std::uint64_t failures = failures_of(job) - job.excused_failures;
-    return answers < answers_min || failures * 100 <= answers * job.plan.failures_percent_max
-               ? std::string()
-               : concat(failures, " of ", answers, " devices have failed, which is more than ",
-                        job.plan.failures_percent_max, " %");
 }
 
 }  // namespace
@@ -49,7 +33,11 @@ bool FleetJobs::load() {
     const std::string prefix =
         ShadowTable::key(ShadowTable::Kind::kJob, {}, {}).substr(0, ShadowTable::kSubjectAt);
     context_.kv.scan(prefix, after_prefix(prefix), [&](auto key, std::string_view bytes) {
-        sound = decode(bytes, jobs_[std::string(ShadowTable::subject_in(key))]);
+        const std::string subject(ShadowTable::subject_in(key));
+        sound = decode(bytes, jobs_[subject]);
+        if (jobs_[subject].due_at != 0) {
+            timed_.insert(subject);
+        }
         return sound;
     });
     return sound;
@@ -61,6 +49,9 @@ void FleetJobs::end_entry() {
         shadow::JobRow before;
         table_.find(place, before);
         table_.put(place, jobs_.at(subject));
+        if (jobs_.at(subject).due_at == 0) {
+            timed_.erase(subject);
+        }
     }
 }
 
@@ -72,6 +63,7 @@ void FleetJobs::erase_row(std::string_view key) {
     if (ShadowTable::name_in(key).empty()) {
         const std::string subject(ShadowTable::subject_in(key));
         changed_.erase(subject);
+        timed_.erase(subject);
         jobs_.erase(subject);
     }
 }
@@ -83,6 +75,7 @@ FleetJobs::Job* FleetJobs::change(const shadow::Request& request) {
         return nullptr;
     }
     changed_.insert(found->first);
+    timed_.insert(found->first);
     return &*found;
 }
 
@@ -90,26 +83,64 @@ shadow::Answer FleetJobs::refusal(std::uint16_t status, std::string_view why) co
     return shadow::rejection(status, why, {context_.now() / 1000, {}});
 }
 
+std::string FleetJobs::json_of(const Job& job, bool with_payload) const {
+    const bool detailed = context_.since(kLevelOfOffers);
+    shadow::JobRow shown = job.second;
+    if (detailed && shown.phase == JobPhase::kRunning && shown.due_at == 0) {
+        shown.reason = stages::long_wait(shown);
+    }
+    return job_json(name_of_job(job.first), shown, {with_payload, detailed, detailed});
+}
+
+bool FleetJobs::make_room() {
+    if (!context_.since(kLevelOfOffers)) {
+        return jobs_.size() < shadow::kJobsMax;
+    }
+    std::size_t open = 0;
+    std::size_t ended = 0;
+    const Job* oldest = nullptr;
+    for (const Job& job : jobs_) {
+        const shadow::JobRow& row = job.second;
+        if (context_.is_ghost(job.first)) {
+            continue;
+        }
+        if (row.phase < JobPhase::kCancelled || row.phase == JobPhase::kDeleted ||
+            row.is_stopping()) {
+            ++open;
+            continue;
+        }
+        ++ended;
+        oldest = oldest == nullptr || row.made_at < oldest->second.made_at ? &job : oldest;
+    }
+    if (open < shadow::kJobsMax && ended >= shadow::kEndedJobsMax) {
+        enter(*change({{}, oldest->first, {}, {}}), JobPhase::kDeleted, {});
+    }
+    return open < shadow::kJobsMax;
+}
+
 shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::DefineJob& define) {
-    const std::string_view name = name_of_job(request.subject);
     if (const auto found = jobs_.find(request.subject); found != jobs_.end()) {
         if (found->second.phase == JobPhase::kDeleted) {
             return refusal(409, "a job of this name is still being deleted: try again");
         }
         return found->second.plan == define.plan
-                   ? shadow::Answer{200, job_json(name, found->second, true)}
+                   ? shadow::Answer{200, json_of(*found, true)}
                    : refusal(409, "there is another job of this name");
     }
-    if (jobs_.size() >= shadow::kJobsMax || !table_.has_room(define.plan.order.payload.size())) {
+    if (!table_.has_room(define.plan.order.payload.size())) {
         return refusal(507, "the set has no room for more jobs: delete some that have ended");
+    }
+    if (!make_room()) {
+        return refusal(507, context_.since(kLevelOfOffers)
+                                ? "256 jobs are open in the set of this name: cancel some"
+                                : "the set has no room for more jobs: delete some that have ended");
     }
     shadow::JobRow& job = jobs_[std::string(request.subject)];
     job.plan = define.plan;
     job.id = request.name;
     job.made_at = context_.now();
     job.due_at = context_.now() + kChoosingMs;
-    changed_.emplace(request.subject);
-    return {201, job_json(name, job, true)};
+    return {201, json_of(*change(request), true)};
 }
 
 shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::Enroll& enroll) {
@@ -133,21 +164,66 @@ shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::
 
 shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::Outcome& outcome) {
     Job* job = change(request);
-    if (job == nullptr ||
-        !move(*job, outcome.device, State::kPending, {outcome.state, outcome.result})) {
+    if (job != nullptr &&
+        move(*job, outcome.device, State::kPending, {outcome.state, outcome.result})) {
+        review(*job);
+    }
+    return {};
+}
+
+shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::Report& report) {
+    using Kind = shadow::Report::Kind;
+    Job* job = change(request);
+    if (job == nullptr) {
         return {};
     }
     shadow::JobRow& row = job->second;
-    if (row.phase != JobPhase::kRunning) {
-        return {};
+    shadow::Rollout& rollout = row.rollout;
+    const bool admits = row.phase == JobPhase::kRunning && !stages::is_last(row) &&
+                        (stages::room(row) != 0 || CAUSEWAY_BUG(kStageOverfilled));
+    const auto skip = [&](State outcome) {
+        rollout.skipped += move(*job, report.device, State::kQueued, {outcome, {}}) ? 1 : 0;
+    };
+    if (report.kind == Kind::kStopped) {
+        rollout.unconfirmed -= report.stop == rollout.stops && rollout.unconfirmed != 0 ? 1 : 0;
+    } else if (report.kind == Kind::kReached || report.kind == Kind::kSilent) {
+        const auto mark = report.kind == Kind::kSilent ? DeviceMark::kSilent : DeviceMark::kReached;
+        move(*job, report.device, State::kPending, {State::kPending, {}, mark});
+    } else if (report.kind == Kind::kNoRoom) {
+        const bool ends = row.phase >= JobPhase::kCancelled;
+        move(*job, report.device, State::kPending,
+             {ends ? State::kCancelled : State::kQueued, {}, DeviceMark::kAnnounced});
+        rollout.again_at = earlier(rollout.again_at, context_.now() + kNoRoomPauseMs);
+        if (row.phase == JobPhase::kRunning) {
+            row.reason = concat(report.device, " cannot be asked yet: ", report.why);
+        }
+    } else if (report.kind == Kind::kRemoved) {
+        skip(State::kCancelled);
+    } else if (report.kind == Kind::kAbsent) {
+        // While its stage had no room for it, a device has missed nothing.
+        if (admits && report.device <= rollout.cursor) {
+            skip(State::kExpired);
+        }
+    } else if (admits && move(*job, report.device, State::kQueued, {State::kPending, {}})) {
+        rollout.admitted_at = context_.now();
+        call(*job, report.device, false);
     }
-    if (std::string why = too_many_failures(row, row.plan.answers_min);
+    review(*job);
+    return {};
+}
+
+void FleetJobs::review(Job& job) {
+    shadow::JobRow& row = job.second;
+    if (row.phase != JobPhase::kRunning) {
+        return;
+    }
+    if (std::string why = stages::too_many_failures(row, row.plan.answers_min);
         !why.empty() && row.counts[State::kQueued] + row.counts[State::kPending] != 0) {
-        enter(*job, JobPhase::kStopped, std::move(why));
-    } else if (row.due_at == 0 || row.counts[State::kPending] == 0) {
+        enter(job, JobPhase::kStopped, std::move(why));
+    } else if (row.due_at == 0 || row.counts[State::kPending] == row.rollout.silent ||
+               (row.rollout.again_at != 0 && row.rollout.again_at < row.due_at)) {
         row.due_at = context_.now();
     }
-    return {};
 }
 
 shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::SteerJob& steer) {
@@ -162,11 +238,14 @@ shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::
         enter(*job, JobPhase::kRunning, {});
         row.sweeps = false;
     } else if (steer.action == Action::kPause && phase == JobPhase::kRunning) {
-        enter(*job, JobPhase::kStopped, "it was paused");
+        enter(*job, JobPhase::kStopped, std::string(kPaused));
+    } else if (steer.action == Action::kPause && row.is_stopping() && phase == JobPhase::kStopped) {
+        enter(*job, phase, row.reason);  // A recovery may have lost the confirmations.
     } else if (steer.action == Action::kResume && phase == JobPhase::kStopped) {
-        row.excused_answers = answers_of(row);
-        row.excused_failures = failures_of(row);
+        row.excused_answers = stages::answers(row);
+        row.excused_failures = stages::failures(row);
         row.stage_is_excused = true;
+        row.rollout.cursor.clear();
         enter(*job, JobPhase::kRunning, {});
     } else if (steer.action == Action::kCancel && phase != JobPhase::kFinished) {
         enter(*job, JobPhase::kCancelled, phase == JobPhase::kCancelled ? row.reason : "");
@@ -179,18 +258,27 @@ shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::
                phase != JobPhase::kStopped) {
         return refusal(409, "the job has ended, or has not begun");
     }
-    return {200, job_json(name_of_job(job->first), row, true)};
+    return {200, json_of(*job, true)};
 }
 
 bool FleetJobs::move(Job& job, std::string_view device, State from,
                      const shadow::JobDeviceRow& to) {
     ShadowTable::Place place{ShadowTable::key(ShadowTable::Kind::kJobDevice, job.first, device)};
-    if (shadow::JobDeviceRow row; !table_.find(place, row) || row.state != from) {
+    shadow::JobDeviceRow before;
+    if (!table_.find(place, before) || before.state != from) {
         return false;
     }
     table_.put(place, to);
-    --job.second.counts[from];
-    ++job.second.counts[to.state];
+    shadow::JobRow& row = job.second;
+    --row.counts[from];
+    ++row.counts[to.state];
+    row.rollout.reached += to.mark == DeviceMark::kReached ? 1 : 0;
+    row.rollout.reached -= before.mark == DeviceMark::kReached ? 1 : 0;
+    row.rollout.silent += to.mark == DeviceMark::kSilent ? 1 : 0;
+    row.rollout.silent -= before.mark == DeviceMark::kSilent ? 1 : 0;
+    // A silent device that was excused may have come back.
+    row.excused_failures = std::min(row.excused_failures, stages::failures(row));
+    row.excused_answers = std::min(row.excused_answers, stages::answers(row));
     return true;
 }
 
@@ -201,9 +289,13 @@ void FleetJobs::enter(Job& job, JobPhase phase, std::string reason) {
     row.sweeps = phase != JobPhase::kFinished;
     row.swept.clear();
     row.due_at = row.sweeps ? context_.now() : 0;
+    const bool confirms = context_.since(kLevelOfOffers);
+    row.rollout.stops += confirms && phase == JobPhase::kStopped ? 1 : 0;
+    row.rollout.unconfirmed = 0;
     if (is_news && phase != JobPhase::kRunning && phase != JobPhase::kDeleted) {
-        voice_.emit(EventKind::kJobStopped, {}, std::string(name_of_job(job.first)),
-                    [&] { return job_json(name_of_job(job.first), row, false); });
+        voice_.emit(EventKind::kJobStopped, {}, std::string(name_of_job(job.first)), [&] {
+            return job_json(name_of_job(job.first), row, {.with_silent = confirms});
+        });
     }
 }
 
@@ -213,7 +305,7 @@ std::vector<FleetJobs::Device> FleetJobs::devices_behind(const Job& job, std::st
     table_.scan(ShadowTable::Kind::kJobDevice, job.first, after, [&](auto key, auto bytes) {
         shadow::JobDeviceRow row;
         decode(bytes, row);
-        devices.push_back({std::string(key), row.state});
+        devices.push_back({std::string(key), row.state, row.mark});
         return devices.size() < max;
     });
     return devices;
@@ -227,17 +319,25 @@ void FleetJobs::sweep(Job& job) {
     const Action action = ends                              ? Action::kCancel
                           : row.phase == JobPhase::kStopped ? Action::kHold
                                                             : Action::kOffer;
+    // A set that is away must not keep a stop from the devices of the others.
+    const bool is_urgent = context_.since(kLevelOfOffers) && action != Action::kOffer;
+    const std::uint64_t stop = action == Action::kHold ? row.rollout.stops : 0;
     const std::vector<Device> devices = devices_behind(job, row.swept, kJobSlice);
     for (const Device& device : devices) {
+        if (ends && device.state == State::kQueued && device.mark == DeviceMark::kAnnounced) {
+            voice_.post(
+                {shadow::Sender::kSet, device.key, row.id, shadow::SteerCommand{action, {}}});
+        }
         if (row.phase == JobPhase::kDeleted) {
             erase_row(ShadowTable::key(ShadowTable::Kind::kJobDevice, job.first, device.key));
         } else if (device.state == State::kPending) {
-            if (voice_.is_crowded(device.key)) {
+            if (!is_urgent && voice_.is_crowded(device.key)) {
                 row.due_at = context_.now() + kCrowdedPauseMs;
                 return;
             }
+            row.rollout.unconfirmed += stop != 0 ? 1 : 0;
             voice_.post({shadow::Sender::kSet, device.key, row.id,
-                         shadow::SteerCommand{action, name_of_job(job.first)}});
+                         shadow::SteerCommand{action, name_of_job(job.first), stop}});
         } else if (ends) {
             move(job, device.key, State::kQueued, {State::kCancelled, {}});
         }
@@ -251,63 +351,84 @@ void FleetJobs::sweep(Job& job) {
     }
 }
 
-void FleetJobs::send(Job& job, std::uint64_t devices_max) {
+void FleetJobs::call(const Job& job, std::string_view device, bool announces) {
+    const shadow::Plan& plan = job.second.plan;
+    shadow::Call call{{plan.order.name, announces ? "" : plan.order.payload, plan.order.expiry_s},
+                      name_of_job(job.first),
+                      context_.since(kLevelOfOffers) ? stages::silence_s(plan) : 0,
+                      announces};
+    voice_.post({shadow::Sender::kSet, device, job.second.id, std::move(call), {}, true});
+}
+
+bool FleetJobs::send(Job& job) {
     shadow::JobRow& row = job.second;
+    const bool in_passes = context_.since(kLevelOfOffers);
+    const bool announces = in_passes && !stages::is_last(row);
+    std::string& cursor = in_passes ? row.rollout.cursor : row.sent;
     const std::uint64_t now_us = context_.now() * 1000;
     const std::uint64_t each_us = std::max<std::uint64_t>(1'000'000 / row.plan.rate, 1);
-    row.sent_at_us = std::max(row.sent_at_us, now_us - std::min(now_us, kBurstUs + each_us));
-    const std::uint64_t count =
-        std::min({devices_max, kJobSlice, (now_us - std::min(now_us, row.sent_at_us)) / each_us});
+    const std::uint64_t paid_us =
+        std::max(row.sent_at_us, now_us - std::min(now_us, kBurstUs + each_us));
+    std::uint64_t left = std::min(announces ? kJobSlice : std::min(stages::room(row), kJobSlice),
+                                  (now_us - std::min(now_us, paid_us)) / each_us);
+    const std::vector<Device> devices = devices_behind(job, cursor, kJobSlice);
+    if (devices.empty() && in_passes) {
+        return false;
+    }
+    row.sent_at_us = paid_us;
     row.due_at = context_.now() + kCrowdedPauseMs;
-    for (const Device& device :
-         count == 0 ? std::vector<Device>() : devices_behind(job, row.sent, count)) {
-        const bool crowded = voice_.is_crowded(device.key);
-        if (crowded && !CAUSEWAY_BUG(kCursorBeforeCommands)) {
-            return;
+    for (const Device& device : devices) {
+        if (in_passes && device.state != State::kQueued) {
+            cursor = device.key;
+            continue;
         }
-        row.sent = device.key;
+        if (left-- == 0) {
+            break;
+        }
+        const bool crowded = voice_.is_crowded(device.key);
+        if (crowded && (announces || !CAUSEWAY_BUG(kCursorBeforeCommands))) {
+            return true;
+        }
+        cursor = device.key;
+        row.sent = std::max(row.sent, device.key);
         row.sent_at_us += each_us;
-        if (move(job, device.key, State::kQueued, {State::kPending, {}}) && !crowded) {
-            voice_.post({shadow::Sender::kSet,
-                         device.key,
-                         row.id,
-                         shadow::Call{row.plan.order, name_of_job(job.first)},
-                         {},
-                         true});
+        const auto to = announces ? shadow::JobDeviceRow{State::kQueued, {}, DeviceMark::kAnnounced}
+                                  : shadow::JobDeviceRow{State::kPending, {}};
+        if (move(job, device.key, State::kQueued, to) && !crowded) {
+            call(job, device.key, announces);
         }
     }
     row.due_at = (row.sent_at_us + each_us + 999) / 1000;
+    return true;
 }
 
-// Devices that are away must not hold up the others, and silence must not pass for success.
 void FleetJobs::end_stage(Job& job) {
+    using Kind = stages::Verdict::Kind;
     shadow::JobRow& row = job.second;
-    const bool is_last = row.counts[State::kQueued] == 0;
-    const SetMs waited_at = row.sent_at_us / 1000 + SetMs{row.plan.stage_wait_s} * 1000;
-    if (row.counts[State::kPending] != 0 &&
-        (is_last || waited_at > context_.now() || 2 * answers_of(row) < passed_by(row))) {
-        row.due_at = !is_last && waited_at > context_.now() ? waited_at : 0;
-    } else if (is_last) {
-        enter(job, JobPhase::kFinished, {});
-    } else if (std::string why = too_many_failures(row, 1); !why.empty()) {
-        enter(job, JobPhase::kStopped, std::move(why));
-    } else if (row.counts[State::kSucceeded] == 0 && !row.stage_is_excused) {
-        enter(job, JobPhase::kStopped, "no device has succeeded");
-    } else {
-        // A stage of a small fleet may have no device of its own.
-        const auto has_more = [&row](std::uint64_t percent) {
-            return row.counts.sum() * percent > passed_by(row) * 100;
-        };
-        row.stage = static_cast<std::uint8_t>(std::ranges::find_if(row.plan.stages, has_more) -
-                                              row.plan.stages.begin());
+    shadow::Rollout& rollout = row.rollout;
+    if (rollout.again_at != 0 && rollout.again_at <= context_.now()) {
+        rollout.again_at = 0;
+        rollout.cursor.clear();
+        row.reason.clear();
+        return;
+    }
+    stages::Verdict verdict = stages::judge(row, context_.now());
+    if (verdict.kind == Kind::kWait) {
+        row.due_at = earlier(verdict.until, rollout.again_at);
+    } else if (verdict.kind == Kind::kNextStage) {
+        row.stage = verdict.stage;
         row.stage_is_excused = false;
+        rollout.cursor.clear();
+    } else {
+        enter(job, verdict.kind == Kind::kStop ? JobPhase::kStopped : JobPhase::kFinished,
+              std::move(verdict.why));
     }
 }
 
 SetMs FleetJobs::next_timer() const {
     SetMs first = 0;
-    for (const auto& [subject, job] : jobs_) {
-        first = job.due_at == 0 || context_.is_ghost(subject) ? first : earlier(first, job.due_at);
+    for (const std::string& subject : timed_) {
+        first = context_.is_ghost(subject) ? first : earlier(first, jobs_.at(subject).due_at);
     }
     return first;
 }
@@ -323,15 +444,21 @@ void FleetJobs::step() {
     shadow::JobRow& row = job.second;
     changed_.insert(job.first);
     row.due_at = context_.now();
-    const std::uint64_t share = (row.counts.sum() * row.plan.stages.at(row.stage) + 99) / 100;
     if (row.sweeps) {
         sweep(job);
     } else if (row.phase == JobPhase::kChoosing) {
         enter(job, JobPhase::kCancelled, "its devices were not all chosen within an hour");
-    } else if (passed_by(row) < share) {
-        send(job, share - passed_by(row));
-    } else {
+    } else if (stages::room(row) == 0 || !send(job)) {
         end_stage(job);
+    }
+}
+
+void FleetJobs::survey(std::map<std::string, std::string>& stopped) const {
+    for (const auto& [subject, job] : jobs_) {
+        if (job.phase == JobPhase::kStopped && job.reason != kPaused &&
+            !context_.is_ghost(subject)) {
+            stopped.emplace(name_of_job(subject), job.reason);
+        }
     }
 }
 
@@ -339,15 +466,15 @@ shadow::Answer FleetJobs::show(const shadow::Query& query) const {
     const auto found = jobs_.find(query.subject);
     return found == jobs_.end() || found->second.phase == JobPhase::kDeleted
                ? refusal(404, "there is no such job")
-               : shadow::Answer{200, job_json(name_of_job(query.subject), found->second, true)};
+               : shadow::Answer{200, json_of(*found, true)};
 }
 
 shadow::Answer FleetJobs::list() const {
     std::string json = "[";
     const char* comma = "";
-    for (const auto& [subject, job] : jobs_) {
-        if (job.phase != JobPhase::kDeleted && !context_.is_ghost(subject)) {
-            append_all(json, std::exchange(comma, ","), job_json(name_of_job(subject), job, false));
+    for (const Job& job : jobs_) {
+        if (job.second.phase != JobPhase::kDeleted && !context_.is_ghost(job.first)) {
+            append_all(json, std::exchange(comma, ","), json_of(job, false));
         }
     }
     return {200, json + "]"};
@@ -360,10 +487,12 @@ shadow::Answer FleetJobs::list_devices(const shadow::Query& query) const {
     return table_.page(
         ShadowTable::Kind::kJobDevice, query, "devices", [&](auto device, std::string_view bytes) {
             shadow::JobDeviceRow row;
-            return decode(bytes, row) && query.wants(row.state)
-                       ? concat(R"({"device":")", shadow::escaped(device), R"(","state":")",
-                                name(row.state), row.result.empty() ? "\"" : R"(","result":)",
-                                row.result, "}")
+            const bool sound = decode(bytes, row);
+            const auto state =
+                row.mark == DeviceMark::kSilent ? shadow::kSilentName : name(row.state);
+            return sound && (query.state.empty() || query.state == state)
+                       ? concat(R"({"device":")", shadow::escaped(device), R"(","state":")", state,
+                                row.result.empty() ? "\"" : R"(","result":)", row.result, "}")
                        : std::string();
         });
 }

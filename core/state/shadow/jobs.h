@@ -1,7 +1,8 @@
 // The jobs whose names are this set's (INV-job-counts). A job has a row for each of its devices,
 // sends their sets its command at its rate, and is told each outcome. So stages and the share of
-// failures are decided in one place, by apply. Memory holds the jobs, but not their devices. Apply
-// thread only.
+// failures are decided in one place, by apply. From level 15 on, a stage before the last only
+// announces the command, and admits those devices that are reported present. Memory holds the jobs,
+// but not their devices. Apply thread only.
 #pragma once
 
 #include <functional>
@@ -28,6 +29,7 @@ public:
     shadow::Answer perform(const shadow::Request& request, const shadow::Enroll& enroll);
     shadow::Answer perform(const shadow::Request& request, const shadow::Outcome& outcome);
     shadow::Answer perform(const shadow::Request& request, const shadow::SteerJob& steer);
+    shadow::Answer perform(const shadow::Request& request, const shadow::Report& report);
 
     // Effect: the job that is due first does up to 256 devices.
     void step();
@@ -37,6 +39,7 @@ public:
     // Of a job, or of one of its devices.
     void erase_row(std::string_view key);
 
+    void survey(std::map<std::string, std::string>& stopped) const;
     [[nodiscard]] shadow::Answer show(const shadow::Query& query) const;
     [[nodiscard]] shadow::Answer list() const;
     [[nodiscard]] shadow::Answer list_devices(const shadow::Query& query) const;
@@ -47,19 +50,27 @@ private:
     struct Device {
         std::string key;
         shadow::State state{};
+        shadow::JobDeviceRow::Mark mark{};
     };
 
     // Null: there is none, or the request is for another job of its name.
     Job* change(const shadow::Request& request);
     [[nodiscard]] shadow::Answer refusal(std::uint16_t status, std::string_view why) const;
+    [[nodiscard]] std::string json_of(const Job& job, bool with_payload) const;
+    // False: so many jobs are open. Effect: if too many have ended, the oldest is deleted.
+    bool make_room();
     [[nodiscard]] std::vector<Device> devices_behind(const Job& job, std::string_view after,
                                                      std::uint64_t max) const;
     // False: it has another state than `from`.
     bool move(Job& job, std::string_view device, shadow::State from,
               const shadow::JobDeviceRow& to);
     void enter(Job& job, shadow::JobRow::Phase phase, std::string reason);
+    // Effect: after news of a device, the job stops or looks at its stage.
+    void review(Job& job);
     void sweep(Job& job);
-    void send(Job& job, std::uint64_t devices_max);
+    void call(const Job& job, std::string_view device, bool announces);
+    // False: the pass is at its end.
+    bool send(Job& job);
     void end_stage(Job& job);
 
     Context& context_;
@@ -67,6 +78,7 @@ private:
     ShadowVoice& voice_;
     All jobs_;
     std::set<std::string, std::less<>> changed_;
+    std::set<std::string, std::less<>> timed_;  // those that have a timer, and the changed ones
 };
 
 }  // namespace causeway::state

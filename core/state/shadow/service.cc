@@ -34,7 +34,8 @@ bool has_sound_names(const shadow::Request& request) {
     if (!request.name.empty() && !shadow::is_name(request.name)) {
         return false;
     }
-    if (asks<shadow::DefineJob, shadow::Enroll, shadow::Outcome, shadow::SteerJob>(request)) {
+    if (asks<shadow::DefineJob, shadow::Enroll, shadow::Outcome, shadow::SteerJob, shadow::Report>(
+            request)) {
         return subject.ends_with('/') && shadow::is_name(subject.substr(0, subject.size() - 1));
     }
     return shadow::is_addressable(subject);

@@ -3,6 +3,7 @@
 // A set that has had none behaves as at the levels below. Apply thread only.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -61,6 +62,8 @@ public:
     bool erase_ghosts(std::string& cursor);
 
     [[nodiscard]] shadow::Answer read(const shadow::Query& query) const;
+    // Effect: adds the jobs that have stopped by themselves, with their reasons.
+    void survey(std::map<std::string, std::string>& stopped) const { jobs_.survey(stopped); }
     [[nodiscard]] const shadow::Totals& totals() const { return table_.totals(); }
 
 private:

@@ -6,14 +6,14 @@
 
 namespace causeway::state {
 
-void ShadowVoice::publish(const std::string& topic, Text text) {
+void ShadowVoice::publish(const std::string& topic, Text text, std::uint8_t qos) {
     if (mark_.empty() && !fanout_.is_wanted(topic)) {
         return;
     }
     std::string body = mark_;
     append_body({}, text(), body);
     steps::note(context_, body, steps::Kind::kRepublished, {{}, topic});
-    publish({.topic = topic, .body = body, .client_id = {}, .qos = 1});
+    publish({.topic = topic, .body = body, .client_id = {}, .qos = qos});
 }
 
 void ShadowVoice::publish(const Outgoing& message) {

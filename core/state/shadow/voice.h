@@ -28,8 +28,8 @@ public:
     void follow(std::string_view body) {
         mark_ = body.substr(0, body.size() - unmarked(body).size());
     }
-    // At QoS 1. The topic is this set's.
-    void publish(const std::string& topic, Text text);
+    // The topic is this set's.
+    void publish(const std::string& topic, Text text, std::uint8_t qos = 1);
     void publish(const Outgoing& message);
     void emit(EventKind kind, std::string_view device, const std::string& topic, Text text);
 

@@ -127,6 +127,9 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "When this share is full, the largest parking queue loses its oldest messages.",
      "Redrive or purge the queues that the alarm `parked` names, or raise "
      "limits.parked_bytes_max."},
+    {"job_stopped", "No further device gets the job's command.",
+     "`causeway job devices NAME --state failed` and `--state silent` show the devices. Then run "
+     "`causeway job cancel NAME` or `causeway job resume NAME`."},
 }};
 
 const Meaning& meaning_of(Kind kind) { return kMeanings.at(static_cast<std::size_t>(kind)); }

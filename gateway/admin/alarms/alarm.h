@@ -49,8 +49,9 @@ enum class Kind : std::uint8_t {
     kRuleFailing,
     kParked,
     kParkingFull,
+    kJobStopped,
 };
-inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kParkingFull) + 1;
+inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kJobStopped) + 1;
 
 enum class Severity : std::uint8_t { kNone, kWarning, kCritical };
 

@@ -129,6 +129,10 @@ struct Examination {
             add(Severity::kWarning, Kind::kRuleFailing, {}, rule,
                 StrCat("The rule ", rule, " is failing for ", percent, " % of its last messages."));
         }
+        for (const auto& [job, reason] : facts.stopped_jobs) {
+            add(Severity::kWarning, Kind::kJobStopped, {}, job,
+                StrCat("The job ", job, " is stopped: ", reason, "."));
+        }
         for (const SinkState& sink : facts.sinks) {
             if (sink.trouble.empty()) {
                 add(grade(sink.oldest_age_ms, options.backlog_age_ms), Kind::kSinkFailing, {},

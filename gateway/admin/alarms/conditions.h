@@ -30,6 +30,7 @@ struct Facts {
     std::map<std::string, std::uint64_t> outboxes_full_percent;
     std::map<std::string, std::uint64_t> inboxes_full_percent;
     state::FiguresBySet sets;
+    std::map<std::string, std::string> stopped_jobs;
     StreamsState streams;
     std::map<std::uint64_t, std::uint64_t> streams_full_percent;  // of the sets that are led here
     GrowthFacts growth;

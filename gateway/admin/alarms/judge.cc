@@ -17,7 +17,7 @@ bool is_out_of_sight(const Finding& alarm, const Round& round) {
                             alarm.kind == Kind::kMessagesLost || alarm.kind == Kind::kInboxFull ||
                             alarm.kind == Kind::kWaysFull || alarm.kind == Kind::kWayOld ||
                             alarm.kind == Kind::kRuleFailing || alarm.kind == Kind::kParked ||
-                            alarm.kind == Kind::kParkingFull;
+                            alarm.kind == Kind::kParkingFull || alarm.kind == Kind::kJobStopped;
     return round.silent.contains(alarm.node) || (of_leaders && !round.all_sets);
 }
 
@@ -27,9 +27,11 @@ bool cause_is_kept_fresh(Kind kind) {
            kind == Kind::kCertificate || kind == Kind::kFileRefused || kind == Kind::kLinkBroken;
 }
 
-// A loss is no passing state, and a burst may fill the other half of a share within seconds.
+// A loss or a stopped job is no passing state, and a burst may fill the other half of a share
+// within seconds.
 bool is_raised_at_once(Kind kind) {
-    return kind == Kind::kMessagesLost || kind == Kind::kInboxFull || kind == Kind::kWaysFull;
+    return kind == Kind::kMessagesLost || kind == Kind::kInboxFull || kind == Kind::kWaysFull ||
+           kind == Kind::kJobStopped;
 }
 
 bool has_room(const Book& book, const Finding& finding) {

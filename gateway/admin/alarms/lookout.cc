@@ -75,6 +75,7 @@ void Lookout::ask_queues(const std::vector<std::string>& watched) {
             facts_.streams_full_percent = survey.streams_full_percent;
             facts_.inboxes_full_percent = survey.inboxes_full_percent;
             facts_.sets = survey.sets;
+            facts_.stopped_jobs = survey.stopped_jobs;
             way_ages_.judge(facts_.sets, parts_.loop.now_ms());
             surveyed_.clear();
             for (const GroupId set : sets) {

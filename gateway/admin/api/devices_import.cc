@@ -163,17 +163,22 @@ void DevicesApi::submit(const std::shared_ptr<Import>& import, std::string_view 
         import->add_failure(number, key, early);
         return;
     }
-    const Generate generate = import->generate;
-    if (generate == Generate::kPassword || !password.empty()) {
-        // Hashes have a salt, so only the one that is there shows whether the line is a repetition.
+    // Salts and incarnations are random, so only the record that is there shows whether the line is
+    // a repetition.
+    const auto compare = [this, import, number](auth::Device wanted, std::string clear) {
         auto replacement = std::make_shared<Replacement>();
-        replacement->device = std::move(*device);
+        replacement->device = std::move(wanted);
         replacement->named = {true, true, true};
         replacement->expected = kNoRecord;
-        replacement->password.text = std::move(password);
+        replacement->password.text = std::move(clear);
         submit_replacement(import, replacement, number);
+    };
+    const Generate generate = import->generate;
+    if (generate == Generate::kPassword || !password.empty()) {
+        compare(std::move(*device), std::move(password));
         return;
     }
+    device->incarnation = new_incarnation(directory_.level());
     std::string secret;
     if (generate == Generate::kSecret && device->secrets.empty()) {
         secret = new_secret();
@@ -185,7 +190,8 @@ void DevicesApi::submit(const std::shared_ptr<Import>& import, std::string_view 
         return;
     }
     ++import->under_way;
-    records_.put({key, kNoRecord, value}, [this, import, number, key, secret = std::move(secret)](
+    records_.put({key, kNoRecord, value}, [this, import, number, key, compare,
+                                           secret = std::move(secret), wanted = std::move(*device)](
                                               const RecordClient::Outcome& outcome) {
         --import->under_way;
         if (outcome.may_be_done()) {
@@ -195,6 +201,9 @@ void DevicesApi::submit(const std::shared_ptr<Import>& import, std::string_view 
             ++import->done;
             import->first = import->first.empty() ? key : import->first;
             import->last = key;
+        } else if (outcome.code == ResultCode::kConflict && secret.empty()) {
+            compare(wanted, {});
+            return;
         } else if (outcome.code == ResultCode::kConflict) {
             import->add_failure(number, key, kIsThereAlready);
         } else {

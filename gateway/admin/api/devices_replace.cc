@@ -91,6 +91,7 @@ void DevicesApi::replace(const std::shared_ptr<Replacement>& replacement) {
             return;
         }
         auth::Device device = replacement->device;
+        device.incarnation = before ? before->incarnation : new_incarnation(directory_.level());
         if (before) {
             keep_credentials(*before, replacement->named, device);
         }

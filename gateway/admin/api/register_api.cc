@@ -7,6 +7,7 @@
 #include "core/io/address.h"
 #include "gateway/admin/api/devices_api.h"
 #include "gateway/admin/api/secrets.h"
+#include "gateway/admin/api/user_level.h"
 #include "gateway/clients/http/json_body.h"
 
 namespace causeway::api {
@@ -150,6 +151,7 @@ void RegisterApi::enrol(const auth::Product& product, const std::string& name,
             return;
         }
         auth::Device device = fresh;
+        device.incarnation = new_incarnation(directory_.level());
         if (there) {
             const Record& record = found->records.front();
             const auto known = auth::decode_device(record.key, record.value);

@@ -1,18 +1,25 @@
-// What of products, devices, bans and tokens older programs cannot read. Pure.
+// What of products, devices, bans and tokens older programs cannot read.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <string_view>
 
+#include "core/message/command.h"
 #include "core/message/level.h"
 #include "gateway/clients/access/token.h"
 #include "gateway/clients/auth/product.h"
+#include "gateway/clients/http/system.h"
 
 namespace causeway::api {
 
 inline constexpr std::string_view kNeedShadowLevel =
     " need level 11: run version 1.10 on every node, then `causeway cluster upgrade finish`";
+
+// For the record of a device that is added now. 0: older programs could not read one.
+inline std::uint64_t new_incarnation(std::uint32_t level) {
+    return level < kLevelOfOffers ? 0 : kFirstIncarnation + ByteReader(random_bytes(4)).u32();
+}
 
 // Each returns the refusal, or an empty text if the cluster at `level` takes it.
 

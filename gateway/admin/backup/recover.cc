@@ -209,8 +209,8 @@ private:
             for (const auto& [id, set] : sets_) {
                 machines.push_back(set.machine.get());
             }
-            findings_.missed =
-                state::reconcile(machines, state::kSkippedNumbers, has_grown() ? &slots_ : nullptr);
+            findings_.missed = state::reconcile(machines, state::kSkippedNumbers,
+                                                has_grown() ? &slots_ : nullptr, options_.now_ms);
         }
         for (const auto& [id, set] : sets_) {
             if (auto committed = store_.commit(*set.machine, *set.kv); !committed) {

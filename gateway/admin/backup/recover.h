@@ -37,6 +37,7 @@ struct RecoverOptions {
     // Nothing can be lost, because the hub has never had another node. Any other hub is refused.
     bool grow = false;
     bool empty_missing_sets = false;
+    std::uint64_t now_ms = 0;  // by the wall clock
     // It is asked when the new data is ready, and before anything is replaced.
     std::function<bool(const Findings&)> agrees;
     Fatal fatal;

@@ -101,7 +101,7 @@ public:
                     return take(backup, part, piece, last);
                 }).map([](const Manifest&) {});
         }
-        return done.and_then([this] { return sets_.finish(); })
+        return done.and_then([this] { return sets_.finish(options_.now_ms, options_.offset_leap); })
             .and_then([this] { return write_control(); })
             .and_then([this] { return hand_over_rules(); })
             .map([this] { return control::founding_sets(control_.model()); });

@@ -2,6 +2,7 @@
 // (docs/decisions/0024-backup.md). Waits; for a command.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,7 +20,9 @@ struct RestoreOptions {
     std::size_t nodes = 1;         // that the new cluster begins with
     std::string certificates_dir;  // empty: they stay in the backup
     std::string passphrase;
-    std::vector<keyring::Key> keys;  // that the node will run with
+    std::vector<keyring::Key> keys;            // that the node will run with
+    std::uint64_t now_ms = 0;                  // by the wall clock
+    std::optional<std::uint64_t> offset_leap;  // of every partition; nothing: a safe one
     Progress progress;
     // Puts in place the rule files that the old nodes read from a folder, if they did. A copy is in
     // `kept_in`, sealed if they were. Called last, before the restore counts as finished.

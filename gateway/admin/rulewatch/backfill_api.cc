@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "gateway/admin/rulewatch/backfill_forms.h"
+#include "gateway/clients/partitions/lag.h"
 #include "gateway/clients/upkeep/jobs.h"
 
 namespace causeway::rulewatch {
@@ -62,7 +63,7 @@ private:
     Fault fault_{};
     std::vector<std::pair<GroupId, cursor::Job>> jobs_;
     std::set<std::uint64_t> missing_;
-    std::map<std::uint32_t, streaming::Offset> ends_;
+    std::map<std::uint32_t, streaming::PartitionStatus> partitions_;
 };
 
 void JobRequest::read(GroupId only, const cursor::Query& query, Step then) {
@@ -249,7 +250,7 @@ void JobRequest::publishing() {
 void JobRequest::survey() {
     streams_.catalog.survey(stream_->id, [this, self = shared_from_this()](const auto& all) {
         for (const streaming::PartitionStatus& partition : all.partitions) {
-            ends_[partition.id.index] = partition.end;
+            partitions_[partition.id.index] = partition;
         }
         for (const GroupId set : all.missing) {
             missing_.insert(set.value());
@@ -271,7 +272,7 @@ void JobRequest::answer_publishing() {
         sum.missed += job.counts.missed;
         waiting = waiting || job.waits;
         for (const cursor::Cursor& at : job.cursors) {
-            behind += cursor::offsets_between(at.next, ends_[at.partition]);
+            behind += partitions::lag_of(partitions_[at.partition], at.next);
         }
     }
     respond(api::ok({{"published", sum.taken},

@@ -10,7 +10,8 @@ Apps::Apps(io::Loop& loop, Submitter& submitter, const AppParts& parts, Routes& 
       marking_(loop, parts.recorder),
       client_(submitter, [&loop] { return loop.now_ms(); }),
       queues_{loop, client_, submitter, parts.door, parts.active_rules, marking_},
-      streams_api_{streams_, parts.door, parts.active_rules},
+      streams_api_{streams_, parts.door, parts.active_rules,
+                   [this] { return fleet_.catalogue()->level; }},
       fleet_{submitter, client_.calls, streams_.news, parts.door, parts.keys, parts.catalogue},
       messages_(
           submitter, marking_, routes,

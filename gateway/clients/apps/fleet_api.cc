@@ -19,7 +19,6 @@ constexpr DeviceRight kReadShadow{access::may_read_shadows, "read the shadows of
 constexpr DeviceRight kWriteShadow{access::may_write_shadows, "change the shadows of"};
 constexpr DeviceRight kCallDevice{access::may_call, "call", shadow::Area::kCommands};
 
-// Of people, the audit log has what they change. An app's requests are messages.
 void admit_to_device(const FleetRequestPtr& request, const DeviceRight& right,
                      FleetOperation operation) {
     Call& call = request->call;
@@ -38,7 +37,7 @@ void admit_to_device(const FleetRequestPtr& request, const DeviceRight& right,
         request->refuse({403, "forbidden", why});
     } else if (request->refuse_product(product, right.area)) {
         return;
-    } else if (call.who.role == access::Role::kApp || call.route->method == "GET") {
+    } else if (call.route->method == "GET") {
         operation(request);
     } else {
         request->api.door.change(

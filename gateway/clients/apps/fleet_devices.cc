@@ -146,6 +146,7 @@ void call(const FleetRequestPtr& request) {
         body.refuse("id", "has at most 16 characters in the dialect tencent");
     }
     id = id.empty() ? new_command_id() : id;
+    request->notes = {{"command", order.name}, {"id", id}};
     const auto wait = std::make_shared<OutcomeWait>(request, id, wait_s, 202);
     request->perform(id, shadow::Call{std::move(order), {}}, [wait](shadow::Answer made) {
         if (!wait->settle(std::move(made))) {

@@ -181,6 +181,36 @@ private:
     std::size_t passed_ = 0;
 };
 
+// Effect: answers with the job once the sets of its devices have all confirmed its stop.
+void await_stop(const FleetRequestPtr& request, shadow::Answer job, MonoMs until) {
+    constexpr MonoMs kLookAgainMs = 25;
+    queues::Calls& calls = request->api.calls;
+    if (Json::parse(job.json)["state"] != "stopping") {
+        request->answer(std::move(job));
+    } else if (calls.now() >= until || request->api.stopping) {
+        request->refuse({503, "stopping",
+                         "the job is stopping, but not every set has confirmed that, so devices "
+                         "there may still get its command; `causeway cluster status` shows which "
+                         "set has no leader"});
+    } else if (!request->call.responder.gone()) {
+        calls.after(kLookAgainMs, [request, job = std::move(job), until]() mutable {
+            // The stop is logged, so a set that has no leader just now is no reason to fail.
+            auto take = [request, job = std::move(job), until](const RecordsFound* found) mutable {
+                if (shadow::Answer seen; found != nullptr && !found->records.empty() &&
+                                         decode(found->records.front().value, seen) &&
+                                         seen.status != shadow::Answer::kMoved) {
+                    job = std::move(seen);
+                }
+                await_stop(request, std::move(job), until);
+            };
+            request->api.calls.read_key(
+                request->api.calls.home(request->subject),
+                shadow::record_key_of({shadow::Query::Kind::kJob, request->subject}),
+                std::move(take), slot_of(request->subject));
+        });
+    }
+}
+
 }  // namespace
 
 void list_jobs(const FleetRequestPtr& request) {
@@ -264,10 +294,16 @@ void steer_job(const FleetRequestPtr& request) {
         request->refuse({404, "not_found", "there is no such job"});
         return;
     }
-    request->perform({}, shadow::SteerJob{verb == "pause"    ? JobAction::kPause
-                                          : verb == "resume" ? JobAction::kResume
-                                          : verb == "cancel" ? JobAction::kCancel
-                                                             : JobAction::kDelete});
+    request->perform({},
+                     shadow::SteerJob{verb == "pause"    ? JobAction::kPause
+                                      : verb == "resume" ? JobAction::kResume
+                                      : verb == "cancel" ? JobAction::kCancel
+                                                         : JobAction::kDelete},
+                     [request](shadow::Answer job) {
+                         constexpr MonoMs kStopWaitMs = 25'000;
+                         await_stop(request, std::move(job),
+                                    request->api.calls.now() + kStopWaitMs);
+                     });
 }
 
 }  // namespace causeway::api::fleet_operations

@@ -86,10 +86,11 @@ shadow::Query FleetRequest::page_query(shadow::Query::Kind kind) {
     shadow::Query asked{kind, {}, std::string(fields.text("after", kRecordKeyBytesMax))};
     asked.max = fields.number("max", 1, shadow::kPageMax).value_or(100);
     asked.state = fields.text("state");
-    if (fields.names("state") && std::ranges::count(shadow::kStateNames, asked.state) == 0) {
+    if (fields.names("state") && std::ranges::count(shadow::kStateNames, asked.state) == 0 &&
+        asked.state != shadow::kSilentName) {
         fields.refuse("state",
-                      "must be queued, pending, running, succeeded, failed, expired, timed_out or "
-                      "cancelled");
+                      "must be queued, pending, running, silent, succeeded, failed, expired, "
+                      "timed_out or cancelled");
     }
     return asked;
 }
@@ -162,7 +163,9 @@ bool FleetRequest::take(mq::Fault fault, std::string_view bytes, Then& then) {
 
 void FleetRequest::answer(shadow::Answer given) {
     if (given.status < 400) {
-        call.responder.respond(json_answer(std::move(given.json), given.status));
+        io::HttpResponse response = json_answer(std::move(given.json), given.status);
+        response.notes = notes;
+        call.responder.respond(std::move(response));
         return;
     }
     Json error = parse_json(given.json);

@@ -5,6 +5,8 @@
 #include <forward_list>
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "core/shadow/model.h"
 #include "core/shadow/topics.h"
@@ -46,8 +48,9 @@ public:
 
     FleetApi& api;
     Call call;
-    std::string subject;  // as in shadow::Request
-    std::string problem;  // the first in body() and query()
+    std::string subject;                                     // as in shadow::Request
+    std::string problem;                                     // the first in body() and query()
+    std::vector<std::pair<std::string, std::string>> notes;  // of a success, for the audit log
 
 private:
     void submit(std::string command, bool takes_space, Then then);

@@ -2,6 +2,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/message/level.h"
 #include "gateway/clients/apps/stream_request.h"
 #include "gateway/clients/http/json_body.h"
 #include "gateway/clients/partitions/lag.h"
@@ -26,7 +27,9 @@ Json json_of(const streaming::Settings& settings) {
             {"max_batch_bytes", settings.batch_bytes_max},
             {"captures", settings.captures},
             {"publish_topic", settings.publish_topic},
-            {"publish_qos", settings.publish_qos}};
+            {"publish_qos", settings.publish_qos},
+            {"partition_by",
+             streaming::kPartitionByNames.at(static_cast<std::size_t>(settings.partition_by))}};
 }
 
 Json json_of(const streaming::RecordCounts& c) {
@@ -72,6 +75,7 @@ Json description_json(const StreamRequest& request, const Survey& survey,
                                        {"set", request.client.calls.set_of(stream, index).value()},
                                        {"start", status->start},
                                        {"end", status->end},
+                                       {"next", status->next()},
                                        {"oldest_at_ms", status->oldest_at},
                                        {"newest_at_ms", status->newest_at},
                                        {"counts", json_of(status->counts)}});
@@ -130,6 +134,12 @@ bool StreamChange::edit(streaming::Settings& settings) {
     } else if (held && settings.partitions < before.partitions) {
         refusal = QueueError::invalid(sentence({"partitions cannot be lowered, and ", request->name,
                                                 " has ", std::to_string(before.partitions)}));
+    } else if (settings.partition_by != streaming::PartitionBy::kUnset &&
+               settings.partition_by != streaming::PartitionBy::kPrefix &&
+               request->api.level() < kLevelOfLeaps) {
+        refusal = {409, "upgrading",
+                   "partition_by needs level 15: run version 1.14 on every node, then `causeway "
+                   "cluster upgrade finish`"};
     } else if (!may_link && links_of(settings) != links_of(before)) {
         refusal = request->forbidden(
             "captures, publish_topic and publish_qos reach MQTT's topics: ask an operator who may "
@@ -233,6 +243,14 @@ void truncate_stream(const StreamRequestPtr& request) {
     }
 }
 
+void erase_stream(const StreamRequestPtr& request) {
+    request->client.catalog.erase(request->name, [request](Fault fault) {
+        if (!request->refuse_fault(fault)) {
+            request->answer(ok(Json{{"deleted", request->name}}));
+        }
+    });
+}
+
 Json list_json(const access::Principal& who, const std::vector<StreamPtr>& streams,
                const Survey& survey) {
     auto counts = partitions::counts_by_stream(survey);
@@ -289,9 +307,17 @@ void erase(const StreamRequestPtr& request) {
     if (refuse_declared(*request)) {
         return;
     }
-    request->client.catalog.erase(request->name, [request](Fault fault) {
-        if (!request->refuse_fault(fault)) {
-            request->answer(ok(Json{{"deleted", request->name}}));
+    if (access::may_link_streams(request->call.who)) {
+        erase_stream(request);
+        return;
+    }
+    request->find_stream(true, [](const StreamRequestPtr& found) {
+        if (is_linked(found->stream->settings)) {
+            found->refuse(found->forbidden(
+                "the stream captures or publishes MQTT's topics, which would end with it: truncate "
+                "it, or ask an operator who may publish to delete it"));
+        } else {
+            erase_stream(found);
         }
     });
 }

@@ -100,7 +100,8 @@ void add_stream_routes(StreamsApi& api, Routes& routes) {
     // clang-format off
     routes.define("Stream", "{partitions:1..1024 delete:bool compact:bool retention_ms:any "
         "retention_bytes:any compaction_lag_ms:int tombstone_retention_ms:int max_batch_bytes:int "
-        "captures:[text] publish_topic publish_qos:int revision:int ...}");
+        "captures:[text] publish_topic publish_qos:int partition_by:publisher|topic|prefix "
+        "revision:int ...}");
     routes.define("Record", "{partition:0..1023 offset:int timestamp_ms:number key:any key_base64 "
         "value:any value_base64 headers:[{name name_base64 value:any value_base64}]}");
     routes.define("Records", "{records!:[Record] next! more!:bool overtaken!:[int] ...}");

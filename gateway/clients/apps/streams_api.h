@@ -18,6 +18,7 @@ struct StreamsApi {
     partitions::Client& client;
     Door& door;
     std::function<std::shared_ptr<const rules::RuleSet>()> active_rules;  // null: none
+    std::function<std::uint32_t()> level;                                 // that is in force
 
     // The long polls by the number of their fetch, each with what answers it at once.
     std::map<std::uint64_t, absl::AnyInvocable<void()>> polls{};

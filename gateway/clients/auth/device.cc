@@ -235,6 +235,9 @@ std::string encode(const Device& device) {
         writer.string(key);
         writer.string(value);
     }
+    if (device.incarnation != 0) {
+        writer.varint(device.incarnation);
+    }
     return out;
 }
 
@@ -264,6 +267,7 @@ std::optional<Device> decode_device(std::string_view key, std::string_view value
         std::string tag(reader.string());
         device.tags.emplace_back(std::move(tag), reader.string());
     }
+    device.incarnation = reader.at_end() ? 0 : reader.varint();
     return reader.done() ? std::optional(std::move(device)) : std::nullopt;
 }
 

@@ -71,6 +71,8 @@ struct Device {
     std::vector<Permission> permissions;  // before those of the product
     DeviceLimits limits;
     std::vector<std::pair<std::string, std::string>> tags;
+    // As in core/message/command.h; 0: it was added below level 15. It is not in the JSON.
+    std::uint64_t incarnation = 0;
 
     // What the registry has it under.
     [[nodiscard]] std::string key() const { return product + "/" + name; }

@@ -46,12 +46,17 @@ void Call::count_items(std::size_t items) {
     broker_.turns.spend((items + 1) * kItemBytes);
 }
 
-// Only ApiVersions is served in a flexible version, and its response's header never has tags. A
-// version of it that is not known is answered as version 0.
+Unsettled& Call::unsettled() const { return connection_->unsettled_; }
+
+// The header of a response to ApiVersions never has tags. A version of it that is not known is
+// answered as version 0.
 kafka::Writer Call::begin_response() const {
     kafka::Writer writer(api_.has(version()) ? kafka::encoding_of(api_, version())
                                              : kafka::Encoding{});
     writer(header_.correlation_id);
+    if (api_.key != kafka::ApiVersionsRequest::kApi.key) {
+        writer.tags();
+    }
     return writer;
 }
 

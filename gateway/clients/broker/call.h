@@ -11,6 +11,7 @@
 #include "core/kafka/fields.h"
 #include "gateway/clients/broker/broker.h"
 #include "gateway/clients/broker/ports.h"
+#include "gateway/clients/broker/unsettled.h"
 
 namespace causeway::broker {
 
@@ -28,6 +29,7 @@ public:
     [[nodiscard]] partitions::Client& streams() const { return broker_.streams; }
     // Precondition: not gone().
     [[nodiscard]] const Cluster& cluster() const;
+    [[nodiscard]] Unsettled& unsettled() const;  // likewise
     [[nodiscard]] bool may(Right right, std::string_view name) const;
     // Whether it has any right to the stream.
     [[nodiscard]] bool may_see(std::string_view stream) const;

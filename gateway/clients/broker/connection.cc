@@ -212,6 +212,10 @@ void Connection::dispatch(const kafka::RequestHeader& header, std::string frame)
     if (client_.empty()) {
         client_ = first_words(header.client_id.value_or(""), kClientBytesMax);
     }
+    // Before its first answer, so that a client with the addresses of both campuses tries another.
+    if (broker_.streams.calls.other_campus_serves()) {
+        return close(Ending::kUnanswerable, "the other campus serves");
+    }
     const auto all = served_apis();
     const auto served = std::find_if(all.begin(), all.end(),
                                      [&](const Served& one) { return one.api.key == header.key; });

@@ -84,6 +84,7 @@ private:
     Stage stage_ = Stage::kGreeting;
     std::string client_;
     Frames frames_;
+    Unsettled unsettled_;
     std::deque<CallPtr> calls_;
     Room::Share share_;  // for the open frame and the unsent bytes
     // Since when it holds room for as long as the client likes.

@@ -1,6 +1,7 @@
 // Fetch. The batches that a set has read reach the socket without another copy.
 #include <algorithm>
 
+#include "core/streaming/batch.h"
 #include "gateway/clients/broker/apis.h"
 #include "gateway/clients/broker/connection.h"
 #include "gateway/clients/broker/lookup.h"
@@ -24,7 +25,20 @@ struct Delivery {
     std::int32_t bytes_max = 0;  // the client's
     kafka::FetchResponse response{};
     std::vector<Place> places{};  // of the partitions that sets are asked for
+    bool reads_committed = false;
 };
+
+// A consumer that reads committed records knows the markers of transactions. For it a pending leap
+// is made at once, and a marker leads it there, so that it never finds itself behind the end.
+void lead_to_end(streaming::Fetched& fetched, streaming::Offset from) {
+    const bool is_through = from >= fetched.end;
+    fetched.end = std::max(fetched.end, fetched.leaps_to);
+    const auto head = streaming::head_of(fetched.batches);
+    // A fetch also brings nothing when other partitions have used up its bytes.
+    if (from < fetched.end && (head ? head->count == 0 : is_through)) {
+        fetched.batches = streaming::commit_marker(fetched.end - 1);
+    }
+}
 
 std::uint32_t fetch_bound(std::int32_t bytes) {
     return std::min(static_cast<std::uint32_t>(std::max(bytes, 1)), streaming::kFetchBytesMax);
@@ -32,6 +46,11 @@ std::uint32_t fetch_bound(std::int32_t bytes) {
 
 void deliver(Delivery delivery, std::vector<streaming::Fetched> fetched) {
     Broker& broker = delivery.call->broker();
+    for (std::size_t i = 0; delivery.reads_committed && i < fetched.size(); ++i) {
+        if (fetched[i].fault == Fault::kNone) {
+            lead_to_end(fetched[i], delivery.places[i].from.offset);
+        }
+    }
     std::size_t bytes = 0;
     for (streaming::Fetched& one : fetched) {
         // Every set gives its first batch, but only the response's first may pass the limit.
@@ -73,6 +92,7 @@ void deliver(Delivery delivery, std::vector<streaming::Fetched> fetched) {
 Delivery plan_delivery(const CallPtr& call, const kafka::FetchRequest& request,
                        const std::vector<Found>& found) {
     Delivery delivery{call, request.bytes_max};
+    delivery.reads_committed = request.reads_committed;
     for (std::size_t t = 0; t < found.size(); ++t) {
         auto& topic = delivery.response.topics.emplace_back();
         topic.name = request.topics[t].name;

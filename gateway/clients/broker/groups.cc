@@ -4,6 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include <absl/strings/match.h>
+
 #include "gateway/clients/broker/lookup.h"
 
 namespace causeway::broker {
@@ -200,29 +202,35 @@ void serve(const CallPtr& call, const kafka::DescribeGroupsRequest& request) {
 }
 
 // Clients ask every broker, so each lists only the groups whose hint it is.
-void serve(const CallPtr& call, const kafka::ListGroupsRequest& /*request*/) {
-    call->streams().groups.list(false, [call](const partitions::GroupList& list) {
-        if (call->gone()) {
-            return;
-        }
-        std::vector<GroupId> own = call->streams().calls.sets();
-        const Cluster& cluster = call->cluster();
-        std::erase_if(own, [&](GroupId set) { return cluster.hint(set) != cluster.self(); });
-        const auto is_own = [&](GroupId set) {
-            return std::binary_search(own.begin(), own.end(), set);
-        };
-        kafka::ListGroupsResponse response;
-        if (std::any_of(list.missing.begin(), list.missing.end(), is_own)) {
-            response.error = Error::kCoordinatorLoadInProgress;
-        }
-        for (const cg::Description& group : list.groups) {
-            if (is_own(call->streams().calls.home(group.name)) &&
-                call->may(Right::kUseGroup, group.name)) {
-                response.groups.push_back({group.name, group.protocol_type});
+void serve(const CallPtr& call, const kafka::ListGroupsRequest& request) {
+    call->streams().groups.list(
+        false, [call, states = request.states](const partitions::GroupList& list) {
+            if (call->gone()) {
+                return;
             }
-        }
-        call->answer(response);
-    });
+            std::vector<GroupId> own = call->streams().calls.sets();
+            const Cluster& cluster = call->cluster();
+            std::erase_if(own, [&](GroupId set) { return cluster.hint(set) != cluster.self(); });
+            const auto is_own = [&](GroupId set) {
+                return std::binary_search(own.begin(), own.end(), set);
+            };
+            kafka::ListGroupsResponse response;
+            if (std::any_of(list.missing.begin(), list.missing.end(), is_own)) {
+                response.error = Error::kCoordinatorLoadInProgress;
+            }
+            for (const cg::Description& group : list.groups) {
+                const std::string state(cg::name_of(group.phase));
+                const bool wanted =
+                    states.empty() || std::ranges::any_of(states, [&](const auto& one) {
+                        return absl::EqualsIgnoreCase(one, state);
+                    });
+                if (wanted && is_own(call->streams().calls.home(group.name)) &&
+                    call->may(Right::kUseGroup, group.name)) {
+                    response.groups.push_back({group.name, group.protocol_type, state});
+                }
+            }
+            call->answer(response);
+        });
 }
 
 void serve(const CallPtr& call, const kafka::DeleteGroupsRequest& request) {

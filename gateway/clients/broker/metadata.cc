@@ -125,7 +125,9 @@ void serve(const CallPtr& call, const kafka::MetadataRequest& request) {
     }
     // A name that is repeated would multiply the response.
     std::vector<std::string>& names = inquiry->names;
-    names = *request.topics;
+    for (const auto& topic : *request.topics) {
+        names.push_back(topic.name);
+    }
     std::sort(names.begin(), names.end());
     names.erase(std::unique(names.begin(), names.end()), names.end());
     find_streams(call, {names},

@@ -14,6 +14,7 @@ using kafka::Error;
 struct Target {
     Slot slot{};
     streaming::PartitionId partition{};
+    bool reads_committed = false;  // It ends behind a pending leap, as in fetch.cc.
 };
 using Ended = absl::AnyInvocable<void(Fault fault)>;
 
@@ -35,10 +36,11 @@ void ask_partition(const CallPtr& call, const Target& target,
     } else if (wanted.timestamp >= Request::kEarliest) {
         call->streams().calls.call(
             target.slot, streaming::Locate{target.partition},
-            [&out, latest = wanted.timestamp == Request::kLatest,
+            [&out, latest = wanted.timestamp == Request::kLatest, leaps = target.reads_committed,
              then = std::move(ended)](const streaming::Answer& answer) mutable {
                 if (answer.fault == Fault::kNone) {
-                    out.offset = static_cast<std::int64_t>(latest ? answer.end : answer.start);
+                    const streaming::Offset end = std::max(answer.end, leaps ? answer.number : 0);
+                    out.offset = static_cast<std::int64_t>(latest ? end : answer.start);
                 }
                 then(answer.fault);
             });
@@ -95,6 +97,9 @@ void ask_partitions(const CallPtr& call, Request request, const std::vector<Foun
                                                 static_cast<std::uint32_t>(wanted.index)};
                 const Slot slot = found[t].stream->slots[id.index];
                 places.push_back({t, topic.partitions.size() - 1, {slot, id}});
+                if constexpr (requires { request.reads_committed; }) {
+                    places.back().target.reads_committed = request.reads_committed;
+                }
                 ++mentions[id];
             }
         }

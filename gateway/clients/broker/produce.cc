@@ -130,6 +130,11 @@ private:
 
     void submit(const Batch& batch, Outcome& outcome) {
         outcome.index = batch.index;
+        const std::string& name = request_.topics[topic_].name;
+        const auto claimed = streaming::head_of(batch.records);
+        const bool is_first = claimed && claimed->producer >= 0 &&
+                              streaming::is_stream_name(name) && !call_->gone() &&
+                              call_->unsettled().add(name, batch.index, *claimed);
         const auto checked = check(batch);
         if (!checked) {
             refuse(topic_, outcome, checked.error());
@@ -143,7 +148,8 @@ private:
             stream.slots[index],
             streaming::Append{
                 {stream.id, index},
-                checked->mended.empty() ? batch.records : std::string_view{checked->mended}},
+                checked->mended.empty() ? batch.records : std::string_view{checked->mended},
+                is_first},
             [self = shared_from_this(), topic = topic_, &outcome, head = checked->head](
                 const streaming::Answer& answer) { self->take(topic, head, answer, outcome); });
     }
@@ -158,6 +164,9 @@ private:
             outcome.base_offset = static_cast<std::int64_t>(answer.number);
             call_->broker().counters.produced_records += head.count;
             call_->broker().counters.produced_bytes += head.size;
+            if (head.producer >= 0 && !call_->gone()) {
+                call_->unsettled().stored(request_.topics[topic].name, outcome.index, head);
+            }
         } else {
             refuse(topic, outcome, refusal_of(answer.fault));
         }

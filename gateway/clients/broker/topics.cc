@@ -180,6 +180,12 @@ void alter_stream(const CallPtr& call, const std::string& name, bool validate_on
 
 void delete_stream(const CallPtr& call, const std::string& name, Verdict verdict) {
     auto erase = [call](const streaming::Definition& stream, Verdict then) {
+        if (is_linked(stream.settings)) {
+            then({Error::kPolicyViolation,
+                  "the stream captures or publishes MQTT's topics, which would end with it; delete "
+                  "its records, or ask an operator to delete it"});
+            return;
+        }
         call->note_administered(stream.name);
         call->streams().catalog.erase(
             stream.name,

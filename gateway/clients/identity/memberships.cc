@@ -104,6 +104,10 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
     verdict.grant.refuse_when_full = product->limits.refuse_when_full;
     verdict.grant.own_id = auth::is_own_client_id(proof.client_id, device);
     verdict.grant.sessions_max = proof.user ? product->limits.sessions_max : 0;
+    if (registry_->catalogue()->level >= kLevelOfOffers) {
+        verdict.grant.incarnation =
+            proof.unregistered ? kUnregistered : std::max(device.incarnation, kUnnumbered);
+    }
     // Else a device could leave any number of sessions behind, each under a name of its own.
     const bool further = !proof.user && !product->any_client_id && !verdict.grant.own_id;
     verdict.grant.ends_with_connection = further;

@@ -120,6 +120,7 @@ struct Grant {
     bool own_id = false;
     bool refuse_when_full = false;
     std::uint32_t sessions_max = 0;
+    std::uint64_t incarnation = 0;
     std::string device{};  // core/message/device_facts.h; empty: it is none
 };
 

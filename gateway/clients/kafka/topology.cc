@@ -4,6 +4,8 @@
 #include <charconv>
 #include <utility>
 
+#include "core/base/hash.h"
+
 namespace causeway::kafka {
 
 std::string text_of(const Addresses& addresses) {
@@ -29,6 +31,10 @@ Addresses addresses_in(std::string_view text) {
     }
 }
 
+std::int32_t id_base_of(std::string_view campus) {
+    return campus.empty() ? 0 : static_cast<std::int32_t>(1 + hash64(campus) % 999'999) * 1'000;
+}
+
 ListenerView::ListenerView(const Topology& topology, std::size_t listener, Declared is_declared)
     : id_(topology.cluster), declared_(std::move(is_declared)) {
     std::map<NodeId, std::int32_t> broker_of;
@@ -42,7 +48,8 @@ ListenerView::ListenerView(const Topology& topology, std::size_t listener, Decla
         });
         if (same == brokers_.end()) {
             same = brokers_.insert(
-                same, Node{static_cast<std::int32_t>(node.value()), address.host, address.port});
+                same, Node{topology.id_base + static_cast<std::int32_t>(node.value()), address.host,
+                           address.port});
         }
         broker_of[node] = same->id;
     }

@@ -32,9 +32,13 @@ struct Topology {
     NodeId self{};
     std::map<NodeId, Addresses> nodes{};  // the live ones, with `self`
     std::map<GroupId, NodeId> leaders{};
+    std::int32_t id_base = 0;  // A broker's id is this plus its node's.
 
     friend bool operator==(const Topology&, const Topology&) = default;
 };
+
+// A client keeps an old address under an id that it knows, so two campuses must not share ids.
+[[nodiscard]] std::int32_t id_base_of(std::string_view campus);
 
 // Whether a rule file declares the stream.
 using Declared = std::function<bool(std::string_view stream)>;

@@ -38,6 +38,7 @@ session::Admission admission_of(identity::Grant grant, identity::Authenticator& 
     admission.own_id = grant.own_id;
     admission.refuse_when_full = grant.refuse_when_full;
     admission.sessions_max = grant.sessions_max;
+    admission.incarnation = grant.incarnation;
     return admission;
 }
 

@@ -197,7 +197,8 @@ void Connections::on_result(const CommandTag& tag, ResultCode code, std::string_
     }
     const bool waited = !connection->session().takes_packets();
     shared_.stopwatch.answered(tag.token, detail);
-    connection->session().on_result(Stopwatch::plain(tag.token), code, detail, shared_.effects);
+    connection->session().on_result(Stopwatch::plain(tag.token), code, detail, shared_.effects,
+                                    shared_.loop.now_ms());
     perform(*connection);
     if (connection->session().finished() && !connection->open()) {
         release(*connection);

@@ -31,7 +31,12 @@ Shard::Shard(const ShardOptions& options, identity::SlowWorkers& workers,
       }) {
     options_.limits.features_of = [this](std::string_view product) {
         const auto catalogue = authenticator_.memberships().known_catalogue();
-        return catalogue == nullptr ? shadow::Features() : catalogue->features_of(product);
+        if (catalogue == nullptr) {
+            return shadow::Features();
+        }
+        shadow::Features features = catalogue->features_of(product);
+        features.offers = features.commands && catalogue->level >= kLevelOfOffers;
+        return features;
     };
     loop_.set_handshakes_per_turn(options.tls_handshakes_per_turn);
 }

@@ -39,6 +39,7 @@ public:
     // Whoever asks all sets asks again if they have become more when the answers are in.
     [[nodiscard]] const std::vector<GroupId>& sets() const { return submitter_.sets(); }
     [[nodiscard]] bool available(GroupId set) const { return submitter_.available(set); }
+    [[nodiscard]] bool other_campus_serves() const { return submitter_.elsewhere() != nullptr; }
     void watch_splits(Submitter::SplitWatcher split) { submitter_.watch_splits(std::move(split)); }
 
     // Effect: the set performs it. An Append waits here, in order, while the core has no room, so

@@ -109,9 +109,14 @@ void Fetches::take(const Part& part, streaming::View view) {
     if (poll == nullptr) {
         return;
     }
+    auto pending = view.leaps.begin();
     for (std::size_t i = 0; i < std::min(part.places.size(), view.fetched.size()); ++i) {
         streaming::Fetched& fetched = poll->fetched[part.places[i]];
         fetched = std::move(view.fetched[i]);
+        if (pending != view.leaps.end() &&
+            pending->partition == poll->request.fetch.partitions[part.places[i]].partition) {
+            fetched.leaps_to = pending++->leap.to;
+        }
         if (fetched.fault == Fault::kOutOfRange && fetched.next > fetched.end &&
             !CAUSEWAY_BUG(kDeposedEndBelieved)) {
             confirm_end(part.poll, *poll, part.places[i]);

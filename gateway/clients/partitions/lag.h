@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 
+#include "core/streaming/cursor.h"
 #include "gateway/clients/partitions/catalog.h"
 #include "gateway/clients/partitions/groups.h"
 
@@ -30,10 +31,14 @@ namespace causeway::partitions {
 // The records from `offset` on. What compaction has removed of them may still count.
 [[nodiscard]] inline std::uint64_t lag_of(const streaming::PartitionStatus& partition,
                                           streaming::Offset offset) {
-    constexpr std::uint64_t kGapOfRestore = 1'000'000'000'000;
-    const std::uint64_t offsets =
-        partition.end - std::clamp(offset, partition.start, partition.end);
-    return std::min(offsets % kGapOfRestore, partition.counts.retained);
+    const streaming::Offset from = std::clamp(offset, partition.start, partition.end);
+    std::uint64_t left_out = 0;
+    for (const streaming::Leap& leap : partition.leaps) {
+        left_out +=
+            std::clamp(leap.to, from, partition.end) - std::clamp(leap.from, from, partition.end);
+    }
+    return std::min(streaming::cursor::offsets_between(from + left_out, partition.end),
+                    partition.counts.retained);
 }
 
 // Only partitions for which the group has committed count.

@@ -53,6 +53,10 @@ void Session::on_delivery(const Delivery& delivery, const Message& message, cons
         }
         return;
     }
+    if (message.topic.view().ends_with("/request") && !(arrival.output_full && delivery.n == 0) &&
+        hold_place(delivery, message, arrival, out)) {
+        return;
+    }
     if (arrival.output_full && delivery.n == 0) {
         trace_loss(message.body.view(), "the client does not read what it is sent", out);
     }
@@ -308,10 +312,18 @@ void Session::send_held(MonoMs now, Effects& out) {
         const bool numbered = !front.source && front.delivery.qos != 0;
         const bool lacks_id =
             front.source ? shared_window_left() == 0 : numbered && !may_send(front.delivery);
-        const bool lacks_bytes = numbered && !lacks_id && !has_bytes_for(front.message, now);
+        const bool lacks_bytes = numbered && !lacks_id && front.kind <= Held::Kind::kPlace &&
+                                 !has_bytes_for(front.message, now);
         if (lacks_id || lacks_bytes) {
             out.deadline_changed = out.deadline_changed || lacks_bytes;
             held.lacks_bytes = lacks_bytes;
+            return;
+        }
+        if (front.kind == Held::Kind::kPlace) {
+            held.lacks_bytes = false;
+            if (const auto question = admission_->offers.ask(front.message, now)) {
+                submit(make_token(Ticket::kOffer, 0), *question, access()->device_key(), out);
+            }
             return;
         }
         Held next = std::move(held.deliveries.front());
@@ -325,8 +337,10 @@ void Session::send_held(MonoMs now, Effects& out) {
         }
         if (next.source) {
             send_queue_message(next, out);
-        } else {
+        } else if (next.kind != Held::Kind::kVoid) {
             send_waited(next, now, out);
+        } else if (next.delivery.n != 0) {
+            acknowledge(next.delivery.n, out);
         }
     }
 }

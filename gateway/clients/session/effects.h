@@ -13,6 +13,9 @@
 
 namespace causeway::session {
 
+// In the token of a request, in the place of a packet id.
+inline constexpr std::uint64_t kRequestAtQos0 = 0;
+
 // The core's message expiry interval, where 0 means none. 0 on the wire is the least there is: for
 // whoever is there now.
 inline std::uint32_t expiry_of(std::optional<std::uint32_t> wire_s) {

@@ -33,8 +33,17 @@ Opener Session::opener(std::string& readable) const {
         return {};
     }
     readable = access()->read_filter();
-    return {access()->device_key(), readable,           admission_->sessions_max,
-            admission_->user,       admission_->own_id, admission_->refuse_when_full};
+    const std::string_view key = access()->device_key();
+    const bool takes_commands =
+        limits_->features_of && limits_->features_of(key.substr(0, key.find('/'))).offers;
+    return {key,
+            readable,
+            admission_->sessions_max,
+            admission_->user,
+            admission_->own_id,
+            admission_->refuse_when_full,
+            admission_->incarnation,
+            takes_commands};
 }
 
 void Session::tell_readable(Effects& out) {

@@ -90,7 +90,7 @@ void Session::handle(const mqtt::Publish& packet, Effects& out) {
         fail(ReasonCode::kReceiveMaximumExceeded, "MQTT-3.3.4-7", out, Cause::kReceiveMaximum);
         return;
     }
-    if (repeats(packet, topic, out.run)) {
+    if (out.run.is_repeated_by(packet, topic)) {
         pass_on(packet, topic, mark, out);
         return;
     }
@@ -225,7 +225,7 @@ void Session::pass_on(const mqtt::Publish& packet, std::string_view topic,
         out.has_unlogged = request.empty();
         out.unlogged = publish;
         if (!request.empty()) {
-            submit_request(publish, 0, out);
+            submit(make_token(Ticket::kRequest, kRequestAtQos0), publish, topic, out);
         }
         return;
     }
@@ -249,7 +249,7 @@ void Session::pass_on(const mqtt::Publish& packet, std::string_view topic,
     if (packet.qos == 2) {
         submit(make_token(Ticket::kPublish, packet.packet_id | kQos2Bit), publish, {}, out);
     } else if (!request.empty()) {
-        submit_request(publish, packet.packet_id, out);
+        submit(make_token(Ticket::kRequest, packet.packet_id), publish, topic, out);
     } else {
         submit(make_token(Ticket::kPublish, packet.packet_id), publish, topic, out);
     }

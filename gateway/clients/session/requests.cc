@@ -12,7 +12,6 @@ namespace {
 
 // Each may have a large answer, so a client with this many commands under way waits for a result.
 constexpr std::uint32_t kRequestsUnderWayMax = 10;
-constexpr std::uint64_t kAtQos0 = 0;  // in the token of a request, in the place of a packet id
 
 std::optional<dialect::Speaker> speaker_of(const auth::Access* access, const Limits& limits) {
     if (access == nullptr || !limits.features_of) {
@@ -101,15 +100,44 @@ bool Session::take_request(const mqtt::Publish& packet, std::string_view topic,
     return true;
 }
 
-void Session::submit_request(const causeway::Publish& publish, std::uint16_t packet_id,
-                             Effects& out) {
-    submit(make_token(Ticket::kRequest, publish.qos == 0 ? kAtQos0 : packet_id), publish,
-           publish.topic, out);
+bool Session::hold_place(const Delivery& delivery, const Message& message, const Arrival& arrival,
+                         Effects& out) {
+    const Offers::Use use =
+        Offers::use_of(message, access() == nullptr ? std::string_view() : access()->device_key(),
+                       limits_->features_of);
+    if (use != Offers::Use::kMessage && use != Offers::Use::kPlace && delivery.n != 0) {
+        acknowledge(delivery.n, out);
+    }
+    if (use == Offers::Use::kAll) {
+        admission_->offers.take_all();
+    } else if (use == Offers::Use::kPlace) {
+        admission_->offers.held(message);
+        hold(Held{delivery, message, arrival.set_now, arrival.now, nullptr, Held::Kind::kPlace});
+        extras_->held->qos0_count += delivery.qos == 0 ? 1 : 0;
+        send_held(arrival.now, out);
+    }
+    return use != Offers::Use::kMessage;
+}
+
+void Session::offered(std::string_view detail, MonoMs now, Effects& out) {
+    HeldBack& held = *extras_->held;
+    Held& place = held.deliveries.front();
+    const bool has_room = place.delivery.qos == 0 || may_send(place.delivery);
+    Offers::Answer answer = admission_->offers.answered(place.message, detail, now, has_room);
+    if (!answer.asks_again) {
+        held.bytes -= place.bytes();
+        place.kind = answer.request ? Held::Kind::kOffer : Held::Kind::kVoid;
+        place.delivery.dup = place.delivery.dup && answer.request &&
+                             answer.request->topic.view() == place.message.topic.view();
+        place.message = std::move(answer.request).value_or(Message{});
+        held.bytes += place.bytes();
+    }
+    send_held(std::max(now, place.since), out);
 }
 
 void Session::requested(std::uint64_t what, ResultCode code, std::string_view answer,
                         Effects& out) {
-    if (what == kAtQos0) {
+    if (what == kRequestAtQos0) {
         return;
     }
     // A new leader may know only the result's code, which is the same for a rejected request.

@@ -144,8 +144,8 @@ void Session::on_decode_error(const mqtt::DecodeError& error, Effects& out) {
     fail(code, error.statement, out, cause);
 }
 
-void Session::on_result(std::uint64_t token, ResultCode code, std::string_view detail,
-                        Effects& out) {
+void Session::on_result(std::uint64_t token, ResultCode code, std::string_view detail, Effects& out,
+                        MonoMs now) {
     if (results_due_ == 0) {
         return;  // of a stream that was lost
     }
@@ -197,6 +197,9 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
             break;
         case Ticket::kRequest:
             requested(what_of(token), code, detail, out);
+            break;
+        case Ticket::kOffer:
+            offered(detail, now, out);
             break;
         case Ticket::kRelease:
             released(static_cast<std::uint16_t>(what_of(token)), code, out);

@@ -33,6 +33,7 @@
 #include "gateway/clients/mqtt/packet.h"
 #include "gateway/clients/session/authentication.h"
 #include "gateway/clients/session/byte_window.h"
+#include "gateway/clients/session/offers.h"
 #include "gateway/clients/session/queue_flight.h"
 #include "gateway/clients/session/types.h"
 #include "gateway/clients/session/under_way.h"
@@ -62,7 +63,9 @@ struct Admission {
     bool own_id = false;
     bool refuse_when_full = false;
     std::uint32_t sessions_max = 0;
+    std::uint64_t incarnation = 0;
     std::string device{};  // core/message/device_facts.h; empty: it is no registered device
+    Offers offers{};       // It stands here because only a device has any.
 };
 
 // Large because it has a method for each packet, result and timer of MQTT, and the specification
@@ -106,7 +109,8 @@ public:
     // without.
     void on_packet(const mqtt::Packet& packet, MonoMs now, bool core_available, Effects& out);
     void on_decode_error(const mqtt::DecodeError& error, Effects& out);
-    void on_result(std::uint64_t token, ResultCode code, std::string_view detail, Effects& out);
+    void on_result(std::uint64_t token, ResultCode code, std::string_view detail, Effects& out,
+                   MonoMs now = 0);
     void on_delivery(const Delivery& delivery, const Message& message, const Arrival& arrival,
                      Effects& out);
     // PUBREL for a number whose PUBREC was applied in an earlier connection.
@@ -260,6 +264,9 @@ private:
         SetMs set_now = 0;  // both when it came
         MonoMs since = 0;
         std::unique_ptr<QueueDelivery> source;  // null: from a subscription
+        // A place for a request (offers.h) becomes one of the last two with the set's answer.
+        enum class Kind : std::uint8_t { kMessage, kPlace, kOffer, kVoid };
+        Kind kind = Kind::kMessage;
 
         [[nodiscard]] std::size_t bytes() const;
     };
@@ -375,16 +382,13 @@ private:
     // False: it is an ordinary publish, and nothing was done.
     bool take_request(const mqtt::Publish& packet, std::string_view topic,
                       const std::optional<trace::Mark>& mark, Effects& out);
-    void submit_request(const causeway::Publish& publish, std::uint16_t packet_id, Effects& out);
+    // False: it is an ordinary delivery, and nothing was done.
+    bool hold_place(const Delivery& delivery, const Message& message, const Arrival& arrival,
+                    Effects& out);
+    void offered(std::string_view detail, MonoMs now, Effects& out);
     void requested(std::uint64_t what, ResultCode code, std::string_view answer, Effects& out);
 
     // runs.cc
-    // The message before it in the run has passed every check of topic and permissions for it.
-    [[nodiscard]] static bool repeats(const mqtt::Publish& packet, std::string_view topic,
-                                      const Effects::Run& run) {
-        return run.room != 0 && packet.qos == 1 && packet.retain == run.retain &&
-               topic == run.topic;
-    }
     // Of a publish at QoS 1 whose body is in `out`. False: its set takes no runs.
     bool join_run(const mqtt::Publish& packet, std::string_view topic, Effects& out);
     bool begin_run(GroupId set, std::string_view topic, Effects& out);

@@ -66,6 +66,11 @@ void Session::handle(const mqtt::Subscribe& packet, Effects& out) {
             continue;
         }
         pending.codes.push_back(std::nullopt);
+        if (access() != nullptr) {
+            admission_->offers.subscribes(
+                subscription.filter, access()->device_key(),
+                static_cast<std::uint8_t>(subscription.retain_handling) == 0);
+        }
         SubscriptionRequest request;
         request.filter = subscription.filter;
         request.identifier = packet.properties.subscription_identifier.value_or(0);

@@ -37,7 +37,7 @@ bool Session::has_its_turn(const mqtt::Packet& packet, const Submitter& core, Ef
         return true;
     }
     const auto* publish = std::get_if<mqtt::Publish>(&packet);
-    if (publish != nullptr && repeats(*publish, topic_of(*publish), out.run)) {
+    if (publish != nullptr && out.run.is_repeated_by(*publish, topic_of(*publish))) {
         return true;
     }
     if (publish != nullptr) {

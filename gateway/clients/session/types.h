@@ -17,6 +17,7 @@
 #include "core/message/trace_marker.h"
 #include "core/shadow/topics.h"
 #include "gateway/clients/history/cause.h"
+#include "gateway/clients/mqtt/packet.h"
 #include "gateway/clients/mqtt/reason_code.h"
 
 namespace causeway::session {
@@ -63,6 +64,7 @@ enum class Ticket : std::uint8_t {
     kNextPage,
     kReadable,
     kRequest,  // a publish for a shadow or about a command, below QoS 2
+    kOffer,    // the question of offers.h
 };
 
 // How many commands a result is for: a range of a run has one for each packet id in its detail.
@@ -161,6 +163,12 @@ struct Effects {
         std::size_t room = 0;  // for so many more messages; 0: there is none
         std::string topic;     // of its last message, as is `retain`
         bool retain = false;
+
+        // Its last message has passed every check of topic and permissions for this one.
+        [[nodiscard]] bool is_repeated_by(const mqtt::Publish& packet,
+                                          std::string_view its_topic) const {
+            return room != 0 && packet.qos == 1 && packet.retain == retain && its_topic == topic;
+        }
     };
     Run run;
     struct Acknowledged {

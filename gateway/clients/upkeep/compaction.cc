@@ -27,6 +27,13 @@ std::uint64_t less_by(std::uint64_t number, std::uint64_t less) {
     return number - std::min(number, less);
 }
 
+// How often a partition with any new record is compacted. Nothing: only when that pays.
+std::optional<MonoMs> period_of(const streaming::Settings& settings) {
+    const auto lag_max = streaming::compaction_lag_max_ms(settings);
+    return lag_max ? std::optional(less_by(*lag_max, settings.compaction_lag_ms) / 2)
+                   : std::nullopt;
+}
+
 }  // namespace
 
 void Compaction::work(const partitions::StreamPtr& stream) {
@@ -70,7 +77,12 @@ void Compaction::choose(SetMs now, const Statuses& partitions,
             plan.tombstones = marks_ ? mark->next : 0;
             wake_in(std::max(left, options().compaction_rest_ms));
         }
-        if (plan.tombstones == 0 && !Pass::pays(status.dirty_bytes, status)) {
+        if (period_of(settings) && std::max(status.start, status.clean) < status.end) {
+            const MonoMs left = less_by(due_at_[status.id.index], calls().now());
+            plan.is_due = left == 0;
+            wake_in(std::max(left, options().compaction_rest_ms));
+        }
+        if (plan.tombstones == 0 && !plan.is_due && !Pass::pays(status.dirty_bytes, status)) {
             continue;
         }
         if (const MonoMs left = less_by(not_before_[status.id.index], calls().now()); left != 0) {
@@ -87,7 +99,9 @@ void Compaction::choose(SetMs now, const Statuses& partitions,
 void Compaction::go_on() {
     const streaming::PartitionId partition = pass_->plan().status.id;
     if (stopped() || pass_->phase() == Pass::Phase::kTooEarly) {
-        end_pass(std::max(options().compaction_rest_ms, stream_->settings.compaction_lag_ms / 4));
+        const MonoMs young = stream_->settings.compaction_lag_ms / 4;
+        end_pass(std::max(options().compaction_rest_ms,
+                          std::min(young, period_of(stream_->settings).value_or(young))));
     } else if (pass_->phase() != Pass::Phase::kDone) {
         const streaming::Fetch fetch{{{partition, pass_->next()}}, kPassFetchBytes, false, true};
         client().fetches.fetch({fetch, {stream_->slots[partition.index]}},
@@ -119,6 +133,10 @@ void Compaction::take(const streaming::Fetched& fetched) {
 
 void Compaction::conclude() {
     calls().call(set(), pass_->conclusion(), [this](const auto&) {
+        if (!pass_->ran_out_of_keys()) {
+            due_at_[pass_->plan().status.id.index] =
+                calls().now() + period_of(stream_->settings).value_or(0);
+        }
         end_pass(pass_->stuck() ? kStuckRestMs : options().compaction_rest_ms);
     });
 }

@@ -37,6 +37,7 @@ private:
     bool marks_ = false;  // No older tombstones wait, so this pass sets the cursor.
     std::size_t first_ = 0;
     std::map<std::uint32_t, MonoMs> not_before_;  // by partition
+    std::map<std::uint32_t, MonoMs> due_at_;      // for max.compaction.lag.ms; without one: now
 };
 
 }  // namespace causeway::upkeep

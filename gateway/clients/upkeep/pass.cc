@@ -65,7 +65,8 @@ streaming::Compact Pass::take(const streaming::Fetched& fetched) {
 void Pass::change_phase() {
     if (phase_ == Phase::kNoting && next_ >= upto_) {
         const bool sweeps = plan_.tombstones != 0 || upto_ >= plan_.status.end ||
-                            newest_.size() >= plan_.keys_max || pays(noted_bytes_, plan_.status);
+                            ran_out_of_keys() || pays(noted_bytes_, plan_.status) ||
+                            (plan_.is_due && noted_bytes_ != 0);
         phase_ = sweeps ? Phase::kSweeping : Phase::kTooEarly;
         next_ = plan_.status.start;
     }
@@ -104,7 +105,8 @@ bool Pass::keeps(const streaming::BatchRecord& record) {
         return false;
     }
     if (!record.value && record.offset < std::min(plan_.tombstones, stuck_at_)) {
-        return false;
+        // The last record stays, since some consumers wait for a record at the end of a partition.
+        return record.offset + 1 == plan_.status.end;
     }
     has_tombstones_ = has_tombstones_ || !record.value;
     return true;

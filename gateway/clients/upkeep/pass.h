@@ -31,6 +31,7 @@ public:
         SetMs appended_by = 0;  // nor what was appended later than this.
         Offset tombstones = 0;  // Those before this offset go.
         std::size_t keys_max = 1;
+        bool is_due = false;  // It sweeps for any new record, whether or not that pays.
     };
     enum class Phase : std::uint8_t {
         kNoting,
@@ -55,6 +56,7 @@ public:
 
     // These are for kDone: whether some batch could not be rewritten, the last command, and the
     // offset of compaction's cursor.
+    [[nodiscard]] bool ran_out_of_keys() const { return newest_.size() >= plan_.keys_max; }
     [[nodiscard]] bool stuck() const { return stuck_at_ < upto_; }
     [[nodiscard]] streaming::Compact conclusion() const;
     [[nodiscard]] Offset mark() const { return has_tombstones_ ? std::min(upto_, stuck_at_) : 0; }

@@ -14,6 +14,7 @@
 #include <CLI/CLI.hpp>
 
 #include "core/base/secret_file.h"
+#include "core/io/clock.h"
 #include "gateway/admin/api/time_text.h"
 #include "gateway/admin/backup/certificates.h"
 #include "gateway/admin/backup/create.h"
@@ -41,6 +42,7 @@ struct BackupArguments {
     std::string passphrase_file;
     std::uint32_t mib_per_s_max = 32;
     std::uint32_t wait_s = 30;
+    std::optional<std::uint64_t> offset_leap;
     bool incremental = false;
     bool quiet = false;
     bool json = false;
@@ -339,6 +341,8 @@ int restore_backup(const BackupArguments& arguments) {
     options.nodes = std::max<std::size_t>(config->node.members.size(), 1);
     options.certificates_dir = arguments.certificates;
     options.passphrase = *passphrase;
+    options.now_ms = io::SystemClock().wall_ms();
+    options.offset_leap = arguments.offset_leap;
     options.progress = backup_progress(arguments);
     options.fatal = [](const std::string& line) { std::_Exit(backup_failed(kNone, {line})); };
     std::string rules_left;
@@ -429,6 +433,11 @@ void add_backup_commands(CLI::App& app, int& exit_code) {
     restore->add_option("--config", arguments->config.file, "The configuration it will run with");
     restore->add_option("--data-dir", arguments->config.data_dir, "As for causeway serve [data]");
     restore->add_option("--rules", arguments->config.rules_dir, "As for causeway serve");
+    restore
+        ->add_option("--offset-leap", arguments->offset_leap,
+                     "Leave out only so many offsets of each partition; if it took more records "
+                     "after the backup, offsets are given twice")
+        ->check(CLI::Range(std::uint64_t{0}, std::uint64_t{1'000'000'000'000}));
     add_certificate_options(*restore, *arguments, "Unpack the certificates into this folder");
 }
 

@@ -88,10 +88,10 @@ int print_job(const Call& call, const Json& job) {
     }
     display::Rows rows = display::rows_of(job, {"name", "state", "reason", "product", "command"});
     rows.push_back({"stage", cell(job, "stage") + " of " + job.at("stages").dump() + " %"});
-    for (const char* state :
-         {"all", "queued", "pending", "succeeded", "failed", "expired", "timed_out", "cancelled"}) {
+    for (const char* state : {"all", "queued", "pending", "silent", "succeeded", "failed",
+                              "expired", "timed_out", "cancelled"}) {
         rows.push_back({state == std::string_view("all") ? "devices" : std::string("  ") + state,
-                        job.at("devices").at(state).dump()});
+                        job.at("devices").value(state, Json(0)).dump()});
     }
     display::print_rows(rows);
     return 0;
@@ -99,12 +99,14 @@ int print_job(const Call& call, const Json& job) {
 
 // Effect: with --follow, tells the progress until the job does not run any more.
 int follow_job(const Call& call, Json job) {
-    for (std::string told; call.follow && job.is_object() && job.at("state") == "running";) {
+    for (std::string told; call.follow && job.is_object() &&
+                           (job.at("state") == "running" || job.at("state") == "stopping");) {
         const Json& devices = job.at("devices");
-        std::string line = "stage " + cell(job, "stage") + ": " + devices.at("succeeded").dump() +
-                           " of " + devices.at("all").dump() + " succeeded, " +
-                           devices.at("failed").dump() + " failed, " +
-                           devices.at("pending").dump() + " pending\n";
+        std::string line =
+            "stage " + cell(job, "stage") + ": " + devices.at("succeeded").dump() + " of " +
+            devices.at("all").dump() + " succeeded, " + devices.at("failed").dump() + " failed, " +
+            devices.at("pending").dump() + " pending, " + devices.value("silent", Json(0)).dump() +
+            " silent" + (job.contains("reason") ? "; " + cell(job, "reason") : "") + "\n";
         std::cerr << (line == told ? "" : line);
         told = std::move(line);
         std::this_thread::sleep_for(std::chrono::seconds(1));
@@ -210,8 +212,9 @@ int tag_device(const Call& call) {
 }
 
 int list_jobs(const Call& call) {
-    return print_list_of(call, "jobs",
-                         {"name", "state", "product", "command", "all", "succeeded", "failed"});
+    return print_list_of(
+        call, "jobs",
+        {"name", "state", "product", "command", "all", "succeeded", "failed", "silent"});
 }
 
 int start_job(const Call& call) {

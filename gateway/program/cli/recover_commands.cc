@@ -8,6 +8,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "core/io/clock.h"
 #include "gateway/admin/api/time_text.h"
 #include "gateway/admin/backup/recover.h"
 #include "gateway/admin/backup/replacement.h"
@@ -115,6 +116,7 @@ int refound(const RecoverArguments& arguments, bool grow) {
     options.node.level = program_level();
     options.node.random = random_number();
     options.grow = grow;
+    options.now_ms = io::SystemClock().wall_ms();
     options.empty_missing_sets = arguments.empty_missing_sets;
     options.fatal = [failed](const std::string& line) { std::_Exit(failed(line)); };
     options.agrees = [&](const backup::Findings& findings) {

@@ -44,7 +44,7 @@ void print_settings(Json stream) {
     for (const char* span : {"retention_ms", "compaction_lag_ms", "tombstone_retention_ms"}) {
         stream[span] = span_text(stream.at(span));
     }
-    std::vector<std::string> names{"partitions", "delete", "compact"};
+    std::vector<std::string> names{"partitions", "partition_by", "delete", "compact"};
     if (stream.value("delete", false)) {
         names.insert(names.end(), {"retention_ms", "retention_bytes"});
     }

@@ -80,6 +80,8 @@ struct Family {
 
 void add_settings(const Verb& verb) {
     verb.option("--partitions", "partitions", kNumber, "How many; they can only become more");
+    verb.option("--partition-by", "partition_by", kText,
+                "What chooses a captured record's partition: publisher, topic or prefix");
     verb.option("--retention", "retention_ms", kSpanLimit, "How long records stay, or unlimited");
     verb.option("--retention-bytes", "retention_bytes", kSizeLimit,
                 "How much a partition keeps, or unlimited");

@@ -73,6 +73,7 @@ KafkaLoops::KafkaLoops(const Config& config, const Parts& parts) {
     kafka::Topology alone{config.node.cluster.empty() ? "causeway" : config.node.cluster,
                           parts.node.self()};
     alone.nodes[alone.self] = own;
+    alone.id_base = kafka::id_base_of(config.node.campus.name);
     for (const auto& shard : parts.gateway.shards()) {
         drivers_.push_back(std::make_unique<kafka::Driver>(
             shard->loop(), *shard->guest().streams, kafka_options(config, parts),

@@ -179,7 +179,12 @@ private:
             return tl::unexpected(link.error());
         }
         KafkaSession& session = (*link)->session();
-        (*link)->ask(kafka::MetadataRequest{.topics = names, .allow_creation = create});
+        std::vector<kafka::MetadataRequest::Named> topics;
+        topics.reserve(names.size());
+        for (const std::string& name : names) {
+            topics.push_back({name});
+        }
+        (*link)->ask(kafka::MetadataRequest{.topics = std::move(topics), .allow_creation = create});
         kafka::MetadataResponse response;
         for (; !session.take(response); loop_.turn()) {
             if ((*link)->throttled()) {

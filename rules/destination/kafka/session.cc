@@ -17,14 +17,15 @@ constexpr std::size_t kFrameLengthBytes = 4;
 constexpr char kTlsAlert = 0x15;
 constexpr std::string_view kSeeListener = "Check that this is a listener of Kafka's for clients.";
 
-// The highest that both have; negative: there is none from `lowest` on.
+// The highest that both have in the classic encoding; negative: there is none from `lowest` on.
 kafka::Version shared_version(const std::vector<kafka::Api>& offered, const kafka::Api& ours,
                               kafka::Version lowest) {
     const auto theirs = std::ranges::find(offered, ours.key, &kafka::Api::key);
     if (theirs == offered.end()) {
         return -1;
     }
-    const kafka::Version version = std::min(theirs->max, ours.max);
+    const kafka::Version version =
+        std::min({theirs->max, ours.max, static_cast<kafka::Version>(ours.flexible - 1)});
     return version >= std::max(theirs->min, lowest) ? version : kafka::Version{-1};
 }
 

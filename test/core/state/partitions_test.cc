@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "core/state/partition/intake.h"
+#include "core/state/partition/leaps.h"
 #include "core/state/reconcile.h"
 #include "core/streaming/query.h"
 #include "test/core/state/sets.h"
@@ -324,6 +325,28 @@ TEST_P(RecordStream, RecordsAreRefusedWhenTheWayToAnotherSetIsFull) {
     }
 }
 
+TEST(Leaps, NoRestoreGivesWhatTheLostHubOrAnEarlierRestoreCanHaveGiven) {
+    constexpr std::uint64_t kLargestBatch = streaming::kInflatedBytesMax / 7;
+    const auto flood = [](Partition partition, SetMs from, SetMs until) {
+        for (SetMs now = from; now <= until; ++now) {
+            while (!is_in_debt(partition, now)) {
+                pay_offsets(partition, kLargestBatch, now);
+                partition.end = partition.next() + kLargestBatch;
+            }
+        }
+        return partition.end;
+    };
+    const auto restored = [](SetMs at) {
+        Partition partition;
+        plan_leap(partition, {100'000, at});
+        return partition;
+    };
+    EXPECT_GE(restored(160'000).next(), flood({}, 100'000, 170'000)) << "its clock was 10 s ahead";
+    EXPECT_GE(restored(260'000).next(), flood(restored(160'000), 160'000, 258'000));
+    EXPECT_GE(flood({}, 100'000, 160'000), 120'000'000U);
+    EXPECT_FALSE(is_in_debt(restored(9'000'000), 200'000)) << "a wrong clock stops no producer";
+}
+
 TEST_P(RecordStream, AHomeThatFellBehindLearnsItsStreamAndGivesNoOffsetAgain) {
     sets.rig(1).kv().flush();
     define();
@@ -333,9 +356,10 @@ TEST_P(RecordStream, AHomeThatFellBehindLearnsItsStreamAndGivesNoOffsetAgain) {
     sets.rig(1).crash();
     reconcile({&sets.rig(1).machine(), &sets.rig(2).machine(), &sets.rig(3).machine()}, kRestored);
     sets.start_anew();
-    EXPECT_EQ(fetch(1).next, kRestored);
-    EXPECT_EQ(append(batch_of({"new"})).number, kRestored);
-    EXPECT_EQ(call(2, streaming::Append{{id, 1}, batch_of({"new"})}).number, kRestored + 1);
+    EXPECT_EQ(fetch(1).fault, Fault::kNone) << "a consumer may have had the lost record";
+    EXPECT_EQ(fetch(1).end, 0U);
+    EXPECT_GE(append(batch_of({"new"})).number, kRestored);
+    EXPECT_EQ(call(2, streaming::Append{{id, 1}, batch_of({"new"})}).number, 25'000'001U);
     EXPECT_EQ(records(2).size(), 2);
     balanced = false;  // The lost part of set 1 had counted the record that set 2 has.
 }
@@ -386,11 +410,11 @@ TEST(ProducerRows, TheOneThatIsSilentLongestMakesWay) {
     }
     producers.note(partition, head(0, 0x7FFFFFFF), 0);
     producers.note(partition, head(Producers::kRowsMax, 1), 0);
-    EXPECT_EQ(producers.judge(partition, head(1, 1)).fault, Fault::kUnknownProducer);
-    EXPECT_EQ(producers.judge(partition, head(2, 1)).fault, Fault::kNone);
+    EXPECT_EQ(producers.judge(partition, head(1, 1), false).fault, Fault::kUnknownProducer);
+    EXPECT_EQ(producers.judge(partition, head(2, 1), false).fault, Fault::kNone);
     streaming::BatchHead wrapped = head(0, 0);
     wrapped.count = 2;
-    EXPECT_EQ(producers.judge(partition, wrapped).fault, Fault::kNone);
+    EXPECT_EQ(producers.judge(partition, wrapped, false).fault, Fault::kNone);
 }
 
 }  // namespace

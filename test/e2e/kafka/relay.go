@@ -1,4 +1,5 @@
-// franz-go or Sarama as a relay of kafka_clients.py, which describes the arguments and the lines.
+// Sarama as a relay of kafka_clients.py, which describes the arguments and the lines. It is built twice: with
+// franz.go, and with the folder older, whose go.mod pins a Sarama that does not ask a broker for its versions.
 package main
 
 import (
@@ -12,8 +13,6 @@ import (
 	"strings"
 
 	"github.com/IBM/sarama"
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/sasl/plain"
 )
 
 type job struct {
@@ -21,6 +20,8 @@ type job struct {
 	brokers                       []string
 	tls                           *tls.Config
 }
+
+var clients = map[string]func(job){"sarama": withSarama}
 
 func must[T any](value T, err error) T {
 	if err != nil {
@@ -37,32 +38,6 @@ func report(value string, partition int32, offset int64, err error) {
 	}
 }
 
-func withFranz(j job) {
-	ctx := context.Background()
-	options := []kgo.Opt{kgo.SeedBrokers(j.brokers...), kgo.DialTLSConfig(j.tls),
-		kgo.SASL(plain.Auth{User: "token", Pass: j.password}.AsMechanism())}
-	if j.role == "consume" {
-		client := must(kgo.NewClient(append(options, kgo.ConsumerGroup(j.stream), kgo.ConsumeTopics(j.stream))...))
-		for {
-			fetches := client.PollFetches(ctx)
-			fetches.EachError(func(_ string, _ int32, err error) { log.Print(err) })
-			fetches.EachRecord(func(r *kgo.Record) { fmt.Println("got", r.Partition, r.Offset, string(r.Value)) })
-		}
-	}
-	codecs := map[string]kgo.CompressionCodec{"gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(),
-		"lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression()}
-	if j.codec != "default" {
-		options = append(options, kgo.ProducerBatchCompression(codecs[j.codec]))
-	}
-	client := must(kgo.NewClient(options...))
-	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
-		key, value, _ := strings.Cut(lines.Text(), " ")
-		client.Produce(ctx, &kgo.Record{Topic: j.stream, Key: []byte(key), Value: []byte(value)},
-			func(r *kgo.Record, err error) { report(value, r.Partition, r.Offset, err) })
-	}
-	must(0, client.Flush(ctx))
-}
-
 type member struct{}
 
 func (member) Setup(sarama.ConsumerGroupSession) error   { return nil }
@@ -77,8 +52,19 @@ func (member) ConsumeClaim(session sarama.ConsumerGroupSession, claim sarama.Con
 
 func withSarama(j job) {
 	config := sarama.NewConfig()
-	config.Net.TLS.Enable, config.Net.TLS.Config = true, j.tls
-	config.Net.SASL.Enable, config.Net.SASL.User, config.Net.SASL.Password = true, "token", j.password
+	config.Net.TLS.Enable, config.Net.TLS.Config = j.tls != nil, j.tls
+	config.Net.SASL.Enable, config.Net.SASL.User, config.Net.SASL.Password = j.password != "", "token", j.password
+	if version := os.Getenv("KAFKA_VERSION"); version == "max" {
+		config.Version = sarama.MaxVersion
+	} else if version != "" {
+		config.Version = must(sarama.ParseKafkaVersion(version))
+	}
+	if j.role == "groups" {
+		for name, kind := range must(must(sarama.NewClusterAdmin(j.brokers, config)).ListConsumerGroups()) {
+			fmt.Println("group", name, kind)
+		}
+		return
+	}
 	if j.role == "consume" {
 		config.Consumer.Offsets.Initial = sarama.OffsetOldest
 		group := must(sarama.NewConsumerGroup(j.brokers, j.stream, config))
@@ -86,7 +72,9 @@ func withSarama(j job) {
 			log.Print(group.Consume(context.Background(), []string{j.stream}, member{}))
 		}
 	}
-	if j.codec != "default" {
+	if j.codec == "idempotent" {
+		config.Producer.Idempotent, config.Producer.RequiredAcks, config.Net.MaxOpenRequests = true, sarama.WaitForAll, 1
+	} else if j.codec != "default" {
 		must(0, config.Producer.Compression.UnmarshalText([]byte(j.codec)))
 	}
 	config.Producer.Return.Successes = true
@@ -100,9 +88,11 @@ func withSarama(j job) {
 }
 
 func main() {
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(must(os.ReadFile(os.Getenv("CA"))))
 	j := job{role: os.Args[2], stream: os.Args[3], codec: os.Args[4], password: os.Getenv("PASSWORD"),
-		brokers: strings.Split(os.Getenv("BROKERS"), ","), tls: &tls.Config{RootCAs: roots}}
-	map[string]func(job){"franz-go": withFranz, "sarama": withSarama}[os.Args[1]](j)
+		brokers: strings.Split(os.Getenv("BROKERS"), ",")}
+	if ca := os.Getenv("CA"); ca != "" {
+		j.tls = &tls.Config{RootCAs: x509.NewCertPool()}
+		j.tls.RootCAs.AppendCertsFromPEM(must(os.ReadFile(ca)))
+	}
+	clients[os.Args[1]](j)
 }

@@ -137,7 +137,8 @@ foreach(bug produce_answered_early repeat_appended_again batch_behind_refused pr
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --streams --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug version_checked_before_log refused_update_applied deletion_resets_version late_answer_replaces_outcome
-        ended_command_stays_retained cursor_before_commands forged_answer_delivered repeat_published_twice)
+        ended_command_stays_retained cursor_before_commands forged_answer_delivered repeat_published_twice
+        held_request_offered stage_overfilled)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --shadows --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug ghost_will_fires command_behind_split trim_on_parents_word child_overtakes_mark

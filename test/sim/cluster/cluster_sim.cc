@@ -173,6 +173,8 @@ constexpr struct {
     {"late_answer_replaces_outcome", SeededBug::kLateAnswerReplacesOutcome, {"command outcome"}},
     {"ended_command_stays_retained", SeededBug::kEndedCommandStaysRetained, {"command retained"}},
     {"cursor_before_commands", SeededBug::kCursorBeforeCommands, {"job passed"}},
+    {"held_request_offered", SeededBug::kHeldRequestOffered, {"command stopped"}},
+    {"stage_overfilled", SeededBug::kStageOverfilled, {"job counts"}},
     {"forged_answer_delivered", SeededBug::kForgedAnswerDelivered, {"forged"}},
     {"repeat_published_twice", SeededBug::kRepeatPublishedTwice, {"shadow twice"}},
     {"full_way_evicts_copy", SeededBug::kFullWayEvictsCopy, {"INV-nothing-evicted"}},

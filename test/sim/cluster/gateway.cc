@@ -26,6 +26,7 @@ session::Admission admission_of_device(std::string_view key) {
     session::Admission admission;
     admission.access =
         auth::Access::bind(auth::Policy::compile(lists), {std::string(key), {}, {}, {}});
+    admission.incarnation = kUnnumbered;
     return admission;
 }
 
@@ -400,7 +401,7 @@ void SimGateway::on_result(const CommandTag& tag, ResultCode code, std::string_v
     }
     check_order(*connection, tag.token);
     const bool waited = !connection->session.takes_packets();
-    connection->session.on_result(tag.token, code, detail, effects_);
+    connection->session.on_result(tag.token, code, detail, effects_, host_.now_ms());
     perform(*connection);
     if (waited) {
         resume_if_ready(*connection);

@@ -38,7 +38,9 @@ void draw_covers(Random& random, NodeSettings& settings) {
 // Products turn shadows on only at their level. A job crowds a narrow way with one page.
 void draw_shadows(Random& random, NodeSettings& settings) {
     settings.first_level = kLevel;
-    settings.limits.features_of = [](std::string_view) { return shadow::Features{true, true}; };
+    settings.limits.features_of = [](std::string_view) {
+        return shadow::Features{.shadows = true, .commands = true, .offers = true};
+    };
     settings.queue_messages_max = OverflowRule::kQueueMessagesMax;
     if (random.chance(1, 2)) {
         settings.narrow.peer_messages_max = random.between(4, 16);

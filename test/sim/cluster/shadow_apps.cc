@@ -213,14 +213,18 @@ void ShadowApps::begin_job() {
     }
     noted.devices.insert(noted.stranger);
     for (const std::string& device : noted.devices) {
-        notes_.history.commands[{device, noted.id}].is_watched =
-            std::ranges::count(ready_, device) != 0;
+        ShadowHistory::Command& command = notes_.history.commands[{device, noted.id}];
+        command.is_watched = std::ranges::count(ready_, device) != 0;
+        command.is_of_job = true;
     }
     Job& job = jobs_.emplace_back(Job{jobs_.size(), shadow::subject_of(noted.id), {}});
     job.plan.order = {"update", "{}", number(1, 4)};
     job.plan.rate = random.chance(1, 3) ? number(5, 20) : 1'000;
     job.plan.stages = {static_cast<std::uint8_t>(number(1, 40)),
                        static_cast<std::uint8_t>(number(40, 90)), 100};
+    if (random.chance(1, 3)) {  // Else the absent devices mostly expire before the last stage.
+        job.plan.stages = {100};
+    }
     job.plan.stage_wait_s = number(0, 2);
     job.plan.failures_percent_max = static_cast<std::uint8_t>(number(10, 101));
     job.plan.answers_min = number(1, 4);
@@ -267,15 +271,33 @@ void ShadowApps::drive(Job& job) {
     }
 }
 
+// A stop counts if no resume can have come behind it.
 void ShadowApps::steer(Job& job, shadow::SteerJob::Action action) {
-    request(job.subject, {}, shadow::SteerJob{action}, [this, &job](const shadow::Answer& answer) {
-        if (answer.status == 200) {
-            job.step = std::max(job.step, Job::Step::kSteer);
-            note_report(job, answer.json);
-        } else if (answer.status == 409) {
-            job.step = Job::Step::kOver;
+    const auto note_stop = [this, &job](TimeUs at) {
+        const ShadowHistory::Job& noted = notes_.history.jobs[job.index];
+        for (const std::string& device : noted.devices) {
+            TimeUs& stopped_at = notes_.history.commands[{device, noted.id}].stopped_at;
+            stopped_at = at == ShadowHistory::kNever ? at : std::min(stopped_at, at);
         }
-    });
+    };
+    const bool resumes = action == shadow::SteerJob::Action::kResume;
+    if (resumes) {
+        ++job.resumes;
+        note_stop(ShadowHistory::kNever);
+    }
+    request(job.subject, {}, shadow::SteerJob{action},
+            [=, this, &job, answered = job.resumes_answered](const shadow::Answer& answer) {
+                job.resumes_answered += resumes ? 1 : 0;
+                if (answer.status == 200) {
+                    job.step = std::max(job.step, Job::Step::kSteer);
+                    note_report(job, answer.json);
+                } else if (answer.status == 409) {
+                    job.step = Job::Step::kOver;
+                }
+                if (json_member(answer.json, "state") == "stopped" && job.resumes == answered) {
+                    note_stop(world_.now());
+                }
+            });
 }
 
 void ShadowApps::note_report(Job& job, std::string_view json) {
@@ -286,7 +308,10 @@ void ShadowApps::note_report(Job& job, std::string_view json) {
             report.counts[std::string(state)] = count;
         }
     }
-    if (json_member(json, "state") != "cancelled") {
+    if (const std::uint64_t silent = json_number(json_member(json, "devices"), "silent")) {
+        report.counts["pending"] += silent;
+    }
+    if (!notes_.history.jobs[job.index].cancel_was_asked) {
         report.stage_percent = job.plan.stages.at(json_number(json, "stage") - 1);
     }
 }
@@ -331,8 +356,10 @@ std::string ShadowApps::unfinished() const {
     for (const Job& job : jobs_) {
         const std::string json = read(QueryKind::kJob, job.subject);
         const std::string_view counts = json_member(json, "devices");
-        if (job.step != Job::Step::kOver ||
-            json_number(counts, "queued") + json_number(counts, "pending") != 0) {
+        if (job.step != Job::Step::kOver || json_number(counts, "queued") +
+                                                    json_number(counts, "pending") +
+                                                    json_number(counts, "silent") !=
+                                                0) {
             return concat("the job ", job.subject, " does not end: ", json);
         }
     }

@@ -56,6 +56,8 @@ private:
         std::string subject;
         shadow::Plan plan;
         Step step = Step::kDefine;
+        std::uint64_t resumes = 0;  // that were asked for
+        std::uint64_t resumes_answered = 0;
     };
     struct Called {
         ShadowHistory::CommandName name;

@@ -152,8 +152,9 @@ void ShadowDevice::hear(Line& line, const mqtt::Publish& message) {
     } else if (last == "request") {
         const std::string id(json_member(message.payload, "id"));
         ShadowHistory::Command& command = notes_.history.commands[{key_, id}];
+        command.sent_to = std::max(command.sent_to, line.connected_at);
+        command.came_after_stop = command.came_after_stop || line.connected_at > command.stopped_at;
         if (&line == &second_ && message.retain) {
-            command.replayed_to = line.connected_at;
             ++notes_.totals.replayed;
         } else if (&line == &own_ && !std::exchange(command.was_delivered, true)) {
             plan_replies(id);

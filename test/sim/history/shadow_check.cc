@@ -117,18 +117,21 @@ private:
                                       : one.state == end->state && one.result == end->result,
                    "command outcome: ", name, " is ", one.state, " after ", end->state);
         }
+        // A job's command times out once its device has taken the request, even over a dead link.
+        const bool may_have_it =
+            !command.replies.empty() || (command.is_of_job && command.is_watched);
         const bool has_cause = end->state == "expired" ||
-                               (end->state == "timed_out" && !command.replies.empty()) ||
+                               (end->state == "timed_out" && may_have_it) ||
                                (end->state == "cancelled" && command.cancel_was_asked) ||
                                command.replies.contains({end->state, end->result});
         demand(has_cause, "command outcome: nobody has made ", name, " ", end->state);
-        demand(command.replayed_to <= end->done, "command retained: ", name,
-               " was replayed after its end");
+        demand(command.sent_to <= end->done, "command retained: ", name, " was sent after its end");
     }
 
     void check_request(const std::string& name, const ShadowHistory::Command& command) {
         demand(command.is_retained == is_open(command.state), "command retained: ", name,
                command.is_retained ? " still is as " : " is not as ", command.state);
+        demand(!command.came_after_stop, "command stopped: ", name, " has arrived");
         if (command.state.empty()) {
             demand(!command.is_acknowledged && !command.was_delivered, "command lost: ", name);
         } else if (command.is_watched) {
@@ -144,7 +147,9 @@ private:
             const auto found = history_.commands.find({device, job.id});
             const std::string command = found == history_.commands.end() ? "" : found->second.state;
             if (command.empty()) {
-                demand(state == "cancelled" && (job.cancel_was_asked || device == job.stranger),
+                // A stage before the last makes a command only for a device that asks.
+                const bool was_cancelled = job.cancel_was_asked || device == job.stranger;
+                demand(state == "expired" || (state == "cancelled" && was_cancelled),
                        "job passed: ", device, " is ", state, " in ", job.id, " without a command");
             } else {
                 demand(state == command, "job counts: ", device, " is ", state, " in ", job.id,
@@ -158,7 +163,8 @@ private:
             std::uint64_t passed = 0;
             for (const auto& [state, count] : report.counts) {
                 all += count;
-                passed += state == "queued" ? 0 : count;
+                passed +=
+                    state == "queued" || state == "expired" || state == "cancelled" ? 0 : count;
             }
             demand(all == job.devices.size() && passed <= (all * report.stage_percent + 99) / 100,
                    "job counts: ", job.id, " has passed ", passed, " of ", all, " in a stage of ",

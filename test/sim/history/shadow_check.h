@@ -9,6 +9,7 @@
 //   shadow order      A request takes effect behind every one that had ended before it began.
 //   command outcome   A command has one outcome, which somebody has caused, and keeps it.
 //   command retained  Its request is retained exactly while it has none.
+//   command stopped   A connection that began after its job had stopped does not get its request.
 //   command lost      One that was acknowledged exists, and its device hears of it or of its end.
 //   job counts        They add up, keep within the stage, and are those of the commands.
 //   job passed        A device that a job has passed has its command.
@@ -69,7 +70,10 @@ struct ShadowHistory {
         bool reply_was_taken = false;                           // a final one
         std::set<std::pair<std::string, std::string>> replies;  // their states and results
         std::vector<Sighting> sightings;
-        std::uint64_t replayed_to = 0;  // the last SUBSCRIBE that got its request as retained
+        std::uint64_t sent_to = 0;  // when the last connection began that got its request
+        bool is_of_job = false;
+        std::uint64_t stopped_at = kNever;  // since when its job is known to be stopped
+        bool came_after_stop = false;
         // At the end.
         std::string state;  // empty: it does not exist
         bool is_retained = false;

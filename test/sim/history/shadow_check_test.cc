@@ -49,7 +49,7 @@ TEST(ShadowCheck, FindsFaultsOfShadows) {
 TEST(ShadowCheck, FindsFaultsOfCommandsAndJobs) {
     EXPECT_EQ(rule_broken_by([](auto&, auto& c) { c.sightings[0].call = 31; }), "command outcome");
     EXPECT_EQ(rule_broken_by([](auto&, auto& c) { c.replies.clear(); }), "command outcome");
-    EXPECT_EQ(rule_broken_by([](auto&, auto& c) { c.replayed_to = 31; }), "command retained");
+    EXPECT_EQ(rule_broken_by([](auto&, auto& c) { c.sent_to = 31; }), "command retained");
     EXPECT_EQ(rule_broken_by([](auto&, auto& c) { c.end_was_delivered = false; }), "command lost");
     EXPECT_EQ(rule_broken_by([](auto&, auto& c) { c.state.clear(); }), "job passed");
     EXPECT_EQ(rule_broken_by([](auto&, auto& c) { c.state = "expired"; }), "job counts");

@@ -180,7 +180,7 @@ TEST_F(Judging, TheLargestBookFitsItsDocument) {
                 made.node = std::exchange(made.subject, "").substr(kSubjectBytesMax - 64);
             }
         }
-        for (int i = 0; i < 14; ++i) {
+        for (std::size_t i = 0; i < kKinds; ++i) {  // A round clears only so many.
             round.wall_ms = round.now += 60'000;
             book = judge.next(book, round);
         }

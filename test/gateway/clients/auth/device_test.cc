@@ -50,7 +50,10 @@ TEST(Device, RecordThereAndBack) {
     for (std::size_t size = 0; size < bytes.size(); ++size) {
         EXPECT_EQ(decode_device("thermo/d-1", bytes.substr(0, size)), std::nullopt) << size;
     }
-    EXPECT_EQ(decode_device("thermo/d-1", bytes + "x"), std::nullopt);
+    Device numbered = sample();
+    numbered.incarnation = 300;
+    EXPECT_EQ(decode_device("thermo/d-1", encode(numbered)), numbered);
+    EXPECT_EQ(decode_device("thermo/d-1", encode(numbered) + "x"), std::nullopt);
 }
 
 TEST(Device, ARecordOfAnotherVersionIsNone) {

@@ -211,9 +211,9 @@ TEST_F(KafkaBroker, NoPartitionIsAlwaysServedLast) {
 }
 
 TEST_F(KafkaBroker, OneRequestDoesNotSwampTheSets) {
-    kafka::MetadataRequest request{std::vector<std::string>()};
+    kafka::MetadataRequest request{std::vector<kafka::MetadataRequest::Named>()};
     for (int i = 0; i < 1'000; ++i) {
-        request.topics->push_back(std::to_string(i % 100));
+        request.topics->push_back({std::to_string(i % 100)});
     }
     client.send(request);
     EXPECT_EQ(set.reads.size(), 32U);

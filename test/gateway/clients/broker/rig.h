@@ -118,10 +118,11 @@ struct ManualClient final : Peer {
     void on_administered(std::string_view api, std::string_view) override { audited += api; }
     [[nodiscard]] const std::string& host() const override { return address; }
 
-    // In the highest version.
+    // In the highest version that has the classic encoding.
     template <typename Request>
     std::string frame(const Request& request) {
-        versions.push_back(Request::kApi.max);
+        versions.push_back(
+            std::min(Request::kApi.max, static_cast<kafka::Version>(Request::kApi.flexible - 1)));
         const auto number = static_cast<std::int32_t>(versions.size());
         return kafka::frame_of({versions.back()},
                                kafka::RequestHeader{Request::kApi.key, versions.back(), number},

@@ -20,7 +20,9 @@ const TONES: Record<string, Tone> = {
   failed: "bad",
   timed_out: "bad",
   expired: "warn",
+  stopping: "warn",
   stopped: "warn",
+  silent: "warn",
 };
 
 export const stateOf = ({ state }: { state: string }) => <Badge tone={TONES[state]}>{state.replace("_", " ")}</Badge>;

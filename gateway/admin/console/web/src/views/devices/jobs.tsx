@@ -12,7 +12,7 @@ import { tagsOf } from "./entry";
 import { nameIn } from "./forms";
 import { type Product, namesOf, pathOf } from "./model";
 
-const STATES = ["queued", "pending", "succeeded", "failed", "timed_out", "expired", "cancelled"] as const;
+const STATES = ["queued", "pending", "silent", "succeeded", "failed", "timed_out", "expired", "cancelled"] as const;
 
 type Job = Record<"name" | "state" | "product" | "command", string> &
   Record<"stage" | "rate" | "expiry_s" | "stage_wait_s" | "failures_percent_max" | "created_ms", number> & {
@@ -20,7 +20,8 @@ type Job = Record<"name" | "state" | "product" | "command", string> &
     tags?: Record<string, string>;
     payload?: unknown;
     stages: number[];
-    devices: Record<"all" | (typeof STATES)[number], number>;
+    // Below format level 15 no device is called silent.
+    devices: Record<"all" | Exclude<(typeof STATES)[number], "silent">, number> & { silent?: number };
   };
 
 const FIRMWARE_FIELDS: Field[] = [
@@ -32,7 +33,7 @@ const FIRMWARE_FIELDS: Field[] = [
 ];
 
 const NUMBER_FIELDS: Field[] = [
-  { name: "stage_wait_s", label: "Seconds to wait after a stage", type: "number", example: "300" },
+  { name: "stage_wait_s", label: "Seconds that a device may be silent", type: "number", example: "300" },
   { name: "failures_percent_max", label: "Stop above % of failures", type: "number", example: "10" },
   { name: "answers_min", label: "Answers before that counts", type: "number", example: "10" },
   { name: "rate", label: "Commands a second", type: "number", example: "100" },
@@ -100,8 +101,8 @@ function Steering({ path, job: { state } }: { path: string; job: Job }) {
   );
 }
 
-function progressOf({ devices: { all, queued, pending } }: Job) {
-  const ended = all - queued - pending;
+function progressOf({ devices: { all, queued, pending, silent } }: Job) {
+  const ended = all - queued - pending - (silent ?? 0);
   return (
     <div class="usage">
       {number(ended)} of {number(all)} ended
@@ -158,7 +159,10 @@ function OneJob({ name }: { name: string }) {
         {(job) => (
           <>
             <Notice tone="warn">{job.reason && `The job is ${job.state}: ${job.reason}.`}</Notice>
-            <Facts look="tiles" of={Object.fromEntries(STATES.map((state) => [words(state), job.devices[state]]))} />
+            <Facts
+              look="tiles"
+              of={Object.fromEntries(STATES.map((state) => [words(state), job.devices[state] ?? 0]))}
+            />
             <Card>
               <Facts
                 of={{
@@ -171,7 +175,7 @@ function OneJob({ name }: { name: string }) {
                   Payload: jsonText(job.payload, 4000),
                   Started: <Time ms={job.created_ms} />,
                   Rate: `${number(job.rate)} a second`,
-                  "Wait after a stage": duration(job.stage_wait_s),
+                  "A device is silent after": duration(job.stage_wait_s),
                   "Commands expire after": duration(job.expiry_s),
                   "Stops above": `${job.failures_percent_max} % of failures`,
                 }}
@@ -215,7 +219,11 @@ export function Jobs() {
                 ["Command", (job) => job.command],
                 ["Stage", (job) => `${job.stage} of ${job.stages.length}`],
                 ["Progress", progressOf],
-                ["Failed", ({ devices }) => alarming(devices.failed + devices.timed_out, "bad"), "number"],
+                [
+                  "Failed",
+                  ({ devices }) => alarming(devices.failed + devices.timed_out + (devices.silent ?? 0), "bad"),
+                  "number",
+                ],
               ]}
             />
           )}

@@ -13,6 +13,7 @@ export interface GroupRow {
 
 export interface Settings {
   partitions: number;
+  partition_by: string;
   delete: boolean;
   compact: boolean;
   retention_ms: number | null;

@@ -9,6 +9,7 @@ const NO_LIMIT = "no limit";
 
 const FIELDS: (Field & { name: keyof Settings })[] = [
   { name: "partitions", label: "Partitions", type: "number" },
+  { name: "partition_by", label: "Partition by", example: "publisher, topic or prefix" },
   { name: "retention_ms", label: "Retention", type: "number", example: NO_LIMIT },
   { name: "retention_bytes", label: "Size of a partition", type: "number", example: NO_LIMIT },
   { name: "max_batch_bytes", label: "Largest batch", type: "number" },

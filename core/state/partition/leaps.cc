@@ -1,0 +1,52 @@
+#include "core/state/partition/leaps.h"
+
+#include <algorithm>
+
+namespace causeway::state {
+namespace {
+
+constexpr std::uint64_t kOffsetsPerMs = 2'000;
+constexpr SetMs kSavedMs = 1'000;  // An idle partition saves up no more than this.
+// The largest batch costs less, so a greater debt comes from a wrong clock, and is forgiven.
+constexpr SetMs kDebtMaxMs = 1'500;
+constexpr SetMs kClocksDifferMs = 10'000;
+
+// Up to when its offsets are paid for, in the time that one takes.
+std::uint64_t paid_until(const Partition& partition, SetMs now) {
+    const bool forgiven = partition.paid > (now + kDebtMaxMs) * kOffsetsPerMs;
+    return forgiven ? now * kOffsetsPerMs
+                    : std::max(partition.paid, (now - std::min(now, kSavedMs)) * kOffsetsPerMs);
+}
+
+}  // namespace
+
+std::uint64_t offsets_within(SetMs from, SetMs until) {
+    return (until - std::min(until, from) + kSavedMs + kDebtMaxMs + kClocksDifferMs) *
+           kOffsetsPerMs;
+}
+
+bool is_in_debt(const Partition& partition, SetMs now) {
+    return paid_until(partition, now) > now * kOffsetsPerMs;
+}
+
+void pay_offsets(Partition& partition, std::uint64_t count, SetMs now) {
+    partition.paid = paid_until(partition, now) + count;
+}
+
+// Nothing is saved up afterwards. So a later restore of the same state leaps past all that this one
+// can have given meanwhile.
+void plan_leap(Partition& partition, const LostTime& lost) {
+    std::vector<streaming::Leap>& leaps = partition.leaps;
+    const streaming::Offset to =
+        partition.next() + lost.offsets.value_or(offsets_within(lost.from, lost.until));
+    if (partition.next() == partition.end) {
+        if (leaps.size() == streaming::kLeapsMax) {
+            leaps.erase(leaps.begin());
+        }
+        leaps.push_back({partition.end, to});
+    }
+    leaps.back().to = to;
+    partition.paid = lost.until * kOffsetsPerMs;
+}
+
+}  // namespace causeway::state
