@@ -82,6 +82,7 @@ void Copier::fetch(const Request& request) {
     site_.ports.call_other(request, guard_([this, request](const Result<std::string>& answer) {
                                fetching_.erase(request.set);
                                if (const Result<Piece> piece = decoded<Piece>(answer)) {
+                                   piece_at_ = site_.now();
                                    stage(request, *piece);
                                } else {
                                    failed_ = true;

@@ -30,6 +30,8 @@ public:
     [[nodiscard]] const std::string& fault() const { return fault_; }
     // Which tables are on their way; empty: none is.
     [[nodiscard]] std::string doing() const;
+    // When the first campus last sent a piece; 0: never.
+    [[nodiscard]] MonoMs piece_at() const { return piece_at_; }
 
 private:
     Progress go_on(const Cut& cut, const control::SetInCut& set, const Cut& origin, bool may_copy);
@@ -42,6 +44,7 @@ private:
     std::set<GroupId> stranded_;  // what they need next is gone
     bool failed_ = false;
     std::string fault_;
+    MonoMs piece_at_ = 0;
     Guard guard_;
 };
 

@@ -23,16 +23,23 @@ Cut cut_of(const Site& site, std::vector<control::SetInCut> sets) {
 }
 
 struct CutTaker::Taking : std::enable_shared_from_this<Taking> {
-    Taking(const Site& of, Taken then) : site(of), taken(std::move(then)) {}
+    Taking(const Site& of, std::shared_ptr<Pace> paced, Taken then)
+        : site(of), pace(std::move(paced)), taken(std::move(then)) {}
 
     void ask_each(const std::set<NodeId>& nodes, Step step);
     void on_answer(NodeId node, Step step, const Result<Replicas>& answer);
     void release();
+    void finish(Result<Cut> cut);
     [[nodiscard]] bool led_throughout(const ReplicaWord& set) const;
     [[nodiscard]] Result<Cut> verdict() const;
 
     const Site& site;
+    std::shared_ptr<Pace> pace;
     Taken taken;
+    const MonoMs hold_ms = std::clamp(2 * pace->round_trip_ms, kHoldMs, kHoldMsMax);
+    const MonoMs held_at = site.now();
+    MonoMs released_at = held_at;
+    std::set<NodeId> leaders;
     const std::uint64_t id = site.random.next() | 1U;
     const std::uint64_t era = site.campus().era;
     std::size_t missing = 0;
@@ -41,31 +48,29 @@ struct CutTaker::Taking : std::enable_shared_from_this<Taking> {
 };
 
 void CutTaker::take(Taken taken) {
-    const auto taking = std::make_shared<Taking>(site_, std::move(taken));
-    taking_ = taking;
-    std::set<NodeId> leaders;
+    const auto taking = std::make_shared<Taking>(site_, pace_, std::move(taken));
+    pace_->taking = true;
     for (const GroupId set : site_.model().slots.sets()) {
         const NodeId leader = site_.core.leader_of(set).node;
         if (!leader || !site_.core.hears(leader)) {
-            taking->taken(fail(node::group_text(set) + " has no leader"));
+            taking->finish(fail(node::group_text(set) + " has no leader"));
             return;
         }
-        leaders.insert(leader);
+        taking->leaders.insert(leader);
     }
     // A deposed steward may not know that the era has ended.
     const raft::Raft& own = site_.control.group().replica()->raft();
     const auto& voters = own.configuration().voters;
     taking->held[control::kControlGroup] = {
         .leader = own.id(), .term = own.term(), .voters = {voters.begin(), voters.end()}};
-    taking->ask_each(leaders, Step::kHold);
+    taking->ask_each(taking->leaders, Step::kHold);
 }
 
 void CutTaker::Taking::ask_each(const std::set<NodeId>& nodes, Step step) {
-    constexpr MonoMs kReleaseMs = 250;
     missing = nodes.size();
     for (const NodeId node : nodes) {
-        site.ask({.step = step, .node = node, .number = id},
-                 step == Step::kHold ? kHoldMs : kReleaseMs,
+        site.ask({.step = step, .node = node, .number = id, .hold_ms = hold_ms},
+                 step == Step::kHold ? hold_ms : kHoldMsMax,
                  [self = shared_from_this(), node, step](const Result<std::string>& answer) {
                      self->on_answer(node, step, decoded<Replicas>(answer));
                  });
@@ -76,17 +81,31 @@ void CutTaker::Taking::on_answer(NodeId node, Step step, const Result<Replicas>&
     for (const ReplicaWord& word : answer ? answer->all : std::vector<ReplicaWord>{}) {
         (step == Step::kHold ? held[word.set] : released[{word.set, node}]) = word;
     }
+    // The release is timed, because a late answer to the hold is not waited for.
+    if (step == Step::kRelease && answer && taken && leaders.contains(node)) {
+        pace->round_trip_ms = site.now() - released_at;
+    }
     const bool all = --missing == 0;
     if (step == Step::kHold && all) {
         release();
     } else if (step == Step::kRelease && taken) {
         if (Result<Cut> cut = verdict(); cut || all) {
-            std::exchange(taken, nullptr)(std::move(cut));
+            finish(std::move(cut));
         }
     }
 }
 
+// Sets that are far apart are held for a smaller part of the time, and the copy grows older.
+void CutTaker::Taking::finish(Result<Cut> cut) {
+    constexpr MonoMs kRestMsMax = 1'500;
+    const MonoMs held_ms = released_at - held_at;
+    pace->taking = false;
+    pace->rests_until = held_ms > kHoldMs ? site.now() + std::min(9 * held_ms, kRestMsMax) : 0;
+    std::exchange(taken, nullptr)(std::move(cut));
+}
+
 void CutTaker::Taking::release() {
+    released_at = site.now();
     std::set<NodeId> nodes{site.core.options().self};
     for (const auto& [node, known] : site.model().nodes) {
         if (known.roles.core && site.core.hears(node)) {
@@ -119,7 +138,7 @@ Result<Cut> CutTaker::Taking::verdict() const {
         const ReplicaWord& word = found->second;
         const auto after = released.find({set, word.leader});
         if (after == released.end() || !after->second.done) {
-            return fail("the leaders do not answer within " + std::to_string(kHoldMs) + " ms");
+            return fail("the leaders do not answer within " + std::to_string(hold_ms) + " ms");
         }
         if (!led_throughout(word)) {
             return fail(node::group_text(set) + " has no leader that a majority follows");

@@ -11,23 +11,31 @@
 
 namespace causeway::campus {
 
-// A hold ends by itself after so long, and that try is dropped.
+// A hold ends by itself after twice the time that the leaders last took to answer, within these
+// bounds, and that try is dropped.
 inline constexpr MonoMs kHoldMs = 50;
+inline constexpr MonoMs kHoldMsMax = 1'000;
 
 class CutTaker {
 public:
     using Taken = absl::AnyInvocable<void(Result<Cut>)>;
 
     explicit CutTaker(const Site& site) : site_(site) {}
-    [[nodiscard]] bool busy() const { return !taking_.expired(); }
+    // A cut is being taken, or the sets rest after a long hold.
+    [[nodiscard]] bool busy() const { return pace_->taking || site_.now() < pace_->rests_until; }
     // `taken` may be called from within. It is called even if this object has gone meanwhile.
     void take(Taken taken);
 
 private:
     struct Taking;
+    struct Pace {
+        bool taking = false;
+        MonoMs round_trip_ms = 0;  // to the slowest leader that has answered
+        MonoMs rests_until = 0;
+    };
 
     const Site& site_;
-    std::weak_ptr<Taking> taking_;
+    std::shared_ptr<Pace> pace_ = std::make_shared<Pace>();  // a Taking may outlive this
 };
 
 // The cut of a campus whose sets are at `sets`, as of now.

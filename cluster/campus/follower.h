@@ -24,6 +24,7 @@ public:
 
     // The recorded cut, with the last time at which the first campus was known to be there.
     [[nodiscard]] Cut cut() const;
+    [[nodiscard]] MonoMs piece_at() const { return copier_.piece_at(); }
     // Effect: fills in what a second campus says of itself.
     void describe(Word& own) const;
 

@@ -35,6 +35,11 @@ std::uint64_t clocks_apart_ms(const Status& status) {
                : std::max(there, status.own.wall_ms) - std::min(there, status.own.wall_ms);
 }
 
+bool has_split_otherwise(const control::Model& model, const Word& other) {
+    const Cut& sets = other.cut.sets.empty() ? other.sets.now : other.cut;
+    return !sets.sets.empty() && !control::slots_of(sets, model);
+}
+
 }  // namespace
 
 const char* name_of(Role role) {
@@ -158,15 +163,14 @@ std::string misfit(const control::Model& model, const Word& other) {
         return StrCat(other.name, " has format level ", other.level, ", and this campus only ",
                       model.level, ": upgrade this campus first");
     }
-    if (other.founding_sets != control::founding_sets(model)) {
-        return StrCat(other.name, " was founded with cluster.sets = ", other.founding_sets,
+    if (other.sets.founded != control::founding_sets(model)) {
+        return StrCat(other.name, " was founded with cluster.sets = ", other.sets.founded,
                       ", and this campus with ", control::founding_sets(model),
                       ": set that key, and ", kBeginEmpty);
     }
-    if (control::is_growing(model) ||
-        (!other.cut.sets.empty() && !control::slots_of(other.cut, model))) {
+    if (control::is_growing(model) || has_split_otherwise(model, other)) {
         return StrCat("the sets here have split otherwise than those of ", other.name, ": ",
-                      kBeginEmpty);
+                      kBeginEmpty, ", and run `causeway campus follow`");
     }
     if (other.has_own_rules && model.active_rules != 0) {
         return StrCat("the nodes of ", other.name,
@@ -184,7 +188,10 @@ std::string against_following(const control::Model& model, const Word& other) {
     if (other.era != follows && other.origin.era != follows) {
         return StrCat(other.name,
                       " is new, restored or recovered, so the copy here stays as it is: promote "
-                      "it, or replace it with `causeway campus follow --discard`");
+                      "it, or ",
+                      has_split_otherwise(model, other)
+                          ? StrCat(kBeginEmpty, ", because its sets have split otherwise")
+                          : "replace it with `causeway campus follow --discard`");
     }
     if (other.role == Role::kAlone) {
         return StrCat(other.name,

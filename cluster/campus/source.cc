@@ -202,14 +202,16 @@ void Source::tick() {
 
 void Source::hold_or_release(const Request& request, Answered answered) {
     const bool holds = request.step == Step::kHold;
-    const auto of_lane = [holds, cut = request.number](node::Lane& lane) {
+    const auto of_lane = [holds, cut = request.number,
+                          hold_ms =
+                              std::clamp(request.hold_ms, kHoldMs, kHoldMsMax)](node::Lane& lane) {
         std::vector<ReplicaWord> words;
         for (const auto& [set, held] : lane.sets()) {
             ReplicaWord word = word_of(*held);
             if (!holds) {
                 word.done = held->campus().release(cut);
             } else if (held->serving()) {
-                const auto index = held->campus().hold(cut, lane.view().clock.mono_ms() + kHoldMs);
+                const auto index = held->campus().hold(cut, lane.view().clock.mono_ms() + hold_ms);
                 word.done = index.has_value();
                 word.index = index.value_or(Index{});
             }

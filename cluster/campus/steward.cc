@@ -82,7 +82,8 @@ void Steward::pair_with(const Word& second, Answered answered) {
                  " needs format level 10: run `causeway cluster upgrade finish` there"));
     }
     // The second campus will say why it does not fit.
-    if (second.level < model.level || second.founding_sets != control::founding_sets(model)) {
+    if (second.level < model.level || second.sets.founded != control::founding_sets(model) ||
+        second.sets.now.sets.size() > model.sets) {
         return answered(encode(reply_to(second, {})));
     }
     changes_.add([second, new_era = site_.random.next() | 1U](
@@ -328,7 +329,10 @@ Word Steward::own_word() const {
               {},
               own.origin};
     word.level = model.level;
-    word.founding_sets = control::founding_sets(model);
+    word.sets.founded = control::founding_sets(model);
+    for (const GroupId set : model.slots.sets()) {
+        word.sets.now.sets.push_back({set, {}, control::first_slot_of(model.slots, set)});
+    }
     word.has_own_rules = model.active_rules == 0;
     word.wall_ms = site_.core.clock().wall_ms();
     word.trouble = own.role == Role::kAlone ? "" : orders_.trouble();
@@ -356,6 +360,11 @@ Word Steward::own_word() const {
 Status Steward::describe() const {
     const control::Campus& own = site_.campus();
     Status status{own_word(), other_.word, own.other, site_.now() - other_.heard_at};
+    // Words wait behind the pieces of a copy on a slow link, and those show as well that it lives.
+    if (const MonoMs piece_at = follower_ ? follower_->piece_at() : 0; piece_at > other_.heard_at) {
+        status.silent_ms -= piece_at - other_.heard_at;
+        status.other.wall_ms += piece_at - other_.heard_at;
+    }
     if (!follower_ && !control::serves(own)) {
         status.own.cut = own.cut;
     }

@@ -17,6 +17,7 @@ void fields(auto& a, flat::Is<Request> auto& v) {
     a.field(8, "sure", v.sure);
     a.field(9, "forwarded", v.forwarded);
     a.field(10, "bytes", v.bytes);
+    a.unless_zero(11, "longest hold in ms (0: 50)", v.hold_ms);
 }
 
 void fields(auto& a, flat::Is<Word> auto& v) {
@@ -33,7 +34,7 @@ void fields(auto& a, flat::Is<Word> auto& v) {
     a.field(11, "cut of the origin", v.origin);
     a.field(12, "wish (0 none, 1 a cut, 2 to pair, 3 to serve again)", v.wish);
     a.field(13, "level", v.level);
-    a.field(14, "sets at the founding", v.founding_sets);
+    a.field(14, "sets at the founding", v.sets.founded);
     a.field(15, "its nodes read their own rules", v.has_own_rules);
     a.field(16, "wall clock in ms", v.wall_ms);
     a.field(17, "digest of rules and documents", v.digest);
@@ -42,6 +43,8 @@ void fields(auto& a, flat::Is<Word> auto& v) {
     a.field(20, "lag in bytes", v.lag_bytes);
     a.field(21, "what it is doing", v.doing);
     a.field(22, "trouble", v.trouble);
+    a.since(kLevelOfCampuses, !v.sets.now.sets.empty(),
+            [&] { a.field(23, "its sets now, as a cut without entries", v.sets.now); });
 }
 
 void fields(auto& a, flat::Is<Status> auto& v) {

@@ -58,6 +58,7 @@ struct Request {
     bool sure = false;
     bool forwarded = false;
     std::string bytes{};
+    std::uint64_t hold_ms = 0;  // kHold: the longest that it lasts; 0: kHoldMs
 
     [[nodiscard]] bool may_come_from_other() const { return step <= Step::kSwitch; }
     [[nodiscard]] bool is_for_steward() const {
@@ -89,7 +90,10 @@ struct Word {
     Cut origin{};
     Wish wish = Wish::kNone;
     std::uint32_t level = 0;
-    std::uint32_t founding_sets = 0;
+    struct Sets {
+        std::uint32_t founded = 0;  // how many it began with
+        Cut now{};                  // only their ids and first slots; older programs do not say
+    } sets{};
     bool has_own_rules = false;  // Its nodes read their folders.
     std::uint64_t wall_ms = 0;
     std::uint64_t digest = 0;  // Of rules and documents (content.h).

@@ -88,6 +88,16 @@ bool changes_what_is_copied(const Command& command) {
            std::holds_alternative<ResealRules>(command) || std::holds_alternative<Grow>(command);
 }
 
+void serve_by_force(const CampusCut& cut, std::uint64_t era, Campus& own) {
+    own.role = CampusRole::kFirst;
+    own.generation = std::max(own.generation, cut.generation) + 1;
+    own.forced = true;
+    own.era = era;
+    own.follows = 0;
+    own.cut = own.origin = cut;
+    own.newcomers.clear();
+}
+
 Code set_campus(const Campus& wanted, Model& model) {
     if (wanted.revision != model.campus.revision) {
         return Code::kStale;

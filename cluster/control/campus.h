@@ -22,4 +22,8 @@ namespace causeway::control {
 // Anything but kOk leaves the model as it is.
 Code set_campus(const Campus& wanted, Model& model);
 
+// Effect: a campus whose sets were promoted offline serves in a new generation, so that the other
+// one seals itself when they meet.
+void serve_by_force(const CampusCut& cut, std::uint64_t era, Campus& own);
+
 }  // namespace causeway::control

@@ -157,10 +157,16 @@ struct Adopt {
     std::string command{};
 };
 
-using Command =
-    std::variant<CreateCluster, AddNode, UpdateNode, DrainNode, RemoveNode, SetMembers, PutRules,
-                 ActivateRules, PutDocument, DeleteDocument, RaiseLevel, ResealRules, Grow,
-                 CancelGrowth, RaiseVoters, BeginSplit, AdvanceSplit, SetWeights, SetCampus, Adopt>;
+// From kLevelOfZones on. The control group's leader proposes what a node reports.
+struct SetZone {
+    NodeId node{};
+    std::string zone{};
+};
+
+using Command = std::variant<CreateCluster, AddNode, UpdateNode, DrainNode, RemoveNode, SetMembers,
+                             PutRules, ActivateRules, PutDocument, DeleteDocument, RaiseLevel,
+                             ResealRules, Grow, CancelGrowth, RaiseVoters, BeginSplit, AdvanceSplit,
+                             SetWeights, SetCampus, Adopt, SetZone>;
 
 std::string encode(const Command& command);
 

@@ -243,7 +243,8 @@ void Machine::refound(const Refounding& how) {
         members = {};
     }
     stop_growth(GiveUp::kRecovered, model_.growth);
-    forget_other_campus(model_.campus);
+    how.promoted_to ? serve_by_force(*how.promoted_to, how.era, model_.campus)
+                    : forget_other_campus(model_.campus);
     model_.documents_revision += how.skipped_revisions;
     on(RaiseLevel{how.level, true});
 }
@@ -319,9 +320,9 @@ Outcome Machine::on(const AddNode& command) {
     if (known != model_.nodes.end()) {
         const NodeId id = known->first;
         Node& node = model_.nodes.at(id);
-        const bool draining = node.draining;
-        node = make_node(id, wanted);
-        node.draining = draining;
+        const Node before = std::exchange(node, make_node(id, wanted));
+        node.draining = before.draining;
+        node.zone = before.zone;
         return {.code = Code::kOk, .node = id, .version = 0};
     }
     const NodeId id =
@@ -341,6 +342,18 @@ Outcome Machine::on(const UpdateNode& command) {
     }
     found->second.address = command.address;
     found->second.boot = std::max(found->second.boot, command.boot);
+    return {};
+}
+
+Outcome Machine::on(const SetZone& command) {
+    const auto found = model_.nodes.find(command.node);
+    if (model_.level < kLevelOfZones || !(command.zone.empty() || sound_name(command.zone))) {
+        return refuse(Code::kInvalid);
+    }
+    if (found == model_.nodes.end()) {
+        return refuse(Code::kUnknownNode);
+    }
+    found->second.zone = command.zone;
     return {};
 }
 

@@ -60,6 +60,9 @@ struct Refounding {
     // So many numbers of nodes and revisions of documents are left out.
     std::uint64_t skipped_nodes = 0;
     std::uint64_t skipped_revisions = 0;
+    // Of a campus that did not serve: it is promoted by force to this cut, in the era `era`.
+    std::optional<CampusCut> promoted_to{};
+    std::uint64_t era = 0;
 };
 
 class Machine {
@@ -87,14 +90,15 @@ public:
     void take_layout(const SlotMap& slots, GroupId last_id);
     // Effect: in the place of the next entry, the cluster gets a new id and the node is its only
     // member. The data directories of all old members count as removed. Sets, rules and documents
-    // stay, growth is cancelled, and no campus follows it any more. Precondition: the cluster is
-    // created.
+    // stay, growth is cancelled, and no campus follows it unless it is promoted. Precondition: the
+    // cluster is created.
     void refound(const Refounding& how);
 
 private:
     Outcome on(const CreateCluster& command);
     Outcome on(const AddNode& command);
     Outcome on(const UpdateNode& command);
+    Outcome on(const SetZone& command);
     Outcome on(const DrainNode& command);
     Outcome on(const RemoveNode& command);
     Outcome on(const SetMembers& command);

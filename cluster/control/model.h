@@ -69,6 +69,7 @@ struct Node {
     bool draining = false;
     std::uint64_t boot = 0;  // The last start whose word about the address was heard.
     std::string extra;
+    std::string zone{};  // As it last reported it; empty: it has none. From kLevelOfZones on.
     bool operator==(const Node&) const = default;
 };
 

@@ -35,6 +35,7 @@ void fields(auto& a, flat::Is<Node> auto& v) {
     a.field(6, "id", v.id);
     a.field(7, "draining", v.draining);
     a.unless_zero(8, "last start whose word about the address was heard", v.boot);
+    a.since(kLevelOfZones, !v.zone.empty(), [&] { a.field(9, "zone", v.zone); });
     a.unknown(v.extra);
 }
 
@@ -272,6 +273,11 @@ void fields(auto& a, flat::Is<SetCampus> auto& v) { a.field(1, "campus", v.campu
 
 void fields(auto& a, flat::Is<Adopt> auto& v) { a.field(1, "command", v.command); }
 
+void fields(auto& a, flat::Is<SetZone> auto& v) {
+    a.field(1, "node id", v.node);
+    a.field(2, "zone (empty: none)", v.zone);
+}
+
 inline constexpr flat::Kinds kControlKinds{
     flat::Kind<CreateCluster>(1, "CreateCluster"),
     flat::Kind<AddNode>(2, "AddNode"),
@@ -294,6 +300,7 @@ inline constexpr flat::Kinds kControlKinds{
     flat::Kind<SetWeights>(19, "SetWeights"),
     flat::Kind<SetCampus>(20, "SetCampus"),
     flat::Kind<Adopt>(21, "Adopt"),
+    flat::Kind<SetZone>(22, "SetZone"),
 };
 
 }  // namespace causeway::control

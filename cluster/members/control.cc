@@ -359,7 +359,11 @@ void Control::steer(NodeReport own) {
             propose(members, [](const Answer&) {});
         }
     }
-    std::vector<Order> orders = off_full_disks(model(), reports);
+    // Not by propose(), whose late try could undo a newer zone.
+    for (const control::SetZone& zone : zones_to_record(model(), reports)) {
+        group_.propose(zone, [](const std::optional<control::Outcome>&) {});
+    }
+    std::vector<Order> orders = off_unfit_leaders(model(), reports);
     for (const Order& step : steps(model(), reports)) {
         orders.push_back(step);
     }
@@ -479,23 +483,27 @@ void Control::own_report(absl::AnyInvocable<void(NodeReport)> take) {
         report.groups.push_back(report_of(control::kControlGroup, *group_.replica(), hears));
         report.groups.back().level = model().level;
     }
-    using Groups = std::vector<GroupReport>;
     const auto of_lane = [hears](Lane& lane) {
-        Groups groups;
+        NodeReport part;
+        std::vector<GroupReport>& groups = part.groups;
         for (const auto& [id, held] : lane.sets()) {
             groups.push_back(report_of(id, held->replica(), hears));
             groups.back().level = held->level();
             groups.back().split = held->split();
             groups.back().copied_bytes = held->mirror().copied_bytes;
             groups.back().stranded = held->mirror().stranded;
+            for (const CoverStatus::With& cover : held->covers().held) {
+                part.covers.push_back({id, cover.set});
+            }
             groups.back().lane = static_cast<std::uint32_t>(lane.index());
         }
-        return groups;
+        return part;
     };
-    core_.ask_lanes(of_lane, [this, report = std::move(report),
-                              take = std::move(take)](const std::vector<Groups>& lanes) mutable {
-        for (const Groups& groups : lanes) {
-            report.groups.insert(report.groups.end(), groups.begin(), groups.end());
+    core_.ask_lanes(of_lane, [this, report = std::move(report), take = std::move(take)](
+                                 const std::vector<NodeReport>& lanes) mutable {
+        for (const NodeReport& part : lanes) {
+            report.groups.insert(report.groups.end(), part.groups.begin(), part.groups.end());
+            report.covers.insert(report.covers.end(), part.covers.begin(), part.covers.end());
         }
         std::sort(report.groups.begin(), report.groups.end(),
                   [](const GroupReport& a, const GroupReport& b) { return a.group < b.group; });

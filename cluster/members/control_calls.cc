@@ -285,7 +285,7 @@ void Control::view(absl::AnyInvocable<void(ClusterView)> take) {
         all->take(std::move(view));
     };
     for (const auto& [id, node] : model().nodes) {
-        if (id == options_.self) {
+        if (id == options_.self || !core_.hears(way_to(id))) {
             continue;
         }
         ++all->missing;

@@ -75,6 +75,15 @@ void count_copies(const control::Model& model, const Reports& reports, GrowthPro
         std::min(std::clamp(sent, whole * table, (whole + 1) * table), progress.bytes);
 }
 
+bool is_blocked(const SplitStep& step, const control::Model& model, const Reports& reports) {
+    if (step.stage == GrowthStage::kNone || step.command) {
+        return false;
+    }
+    const auto lacks_leader = [&reports](GroupId set) { return leading(reports, set) == nullptr; };
+    return step.stage == GrowthStage::kWaiting || step.trouble == control::GiveUp::kNodeGone ||
+           std::ranges::any_of(model.slots.sets(), lacks_leader);
+}
+
 }  // namespace
 
 GrowthPlan plan_growth(const control::Model& model, const Reports& reports, std::uint32_t sets,
@@ -111,6 +120,7 @@ GrowthProgress growth_of(const control::Model& model, const Reports& reports) {
     GrowthProgress progress{step.stage, model.sets, std::max(growth.wanted, model.sets),
                             split.parent, split.child};
     progress.waits_for = std::move(step.waits_for);
+    progress.blocked = is_blocked(step, model, reports);
     const bool giving_up = split.giving_up != control::GiveUp::kNone;
     progress.gave_up = text_of(giving_up ? split.giving_up : growth.gave_up);
     progress.failed = growth.failed_tries >= control::kFailedTriesMax;

@@ -61,6 +61,7 @@ struct GrowthProgress {
     MonoMs left_ms = 0;
     std::string waits_for{};  // in words; empty only at kNone
     std::string gave_up{};    // why the last try was given up, in words; empty: it was not
+    bool blocked = false;     // It waits for a node or an operator, which `left_ms` leaves out.
     bool failed = false;      // growth has ended because too many tries were given up
 };
 

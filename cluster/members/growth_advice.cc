@@ -65,6 +65,13 @@ private:
         std::uint32_t busiest_load = 0;
     };
 
+    // After an absence a replica works as fast as it can, which says nothing of its set's load.
+    [[nodiscard]] bool catches_up(const GroupReport& replica) const {
+        const GroupReport* leader = leading(reports_, replica.group);
+        return leader != nullptr && leader != &replica &&
+               replica.applied.value() + kCaughtUpEntries < leader->commit.value();
+    }
+
     void add_lanes(NodeId id, const NodeReport& node) {
         ++nodes_;
         std::map<std::uint32_t, LaneLoad> used;
@@ -73,6 +80,9 @@ private:
                 continue;
             }
             LaneLoad& lane = used[group.lane];
+            if (catches_up(group)) {
+                continue;
+            }
             lane.load += group.load;
             if (group.load >= lane.busiest_load) {
                 lane = {id, lane.load, group.group, group.load};

@@ -1,6 +1,7 @@
 #include "cluster/members/problems.h"
 
 #include <algorithm>
+#include <set>
 
 #include "core/raft/quorum.h"
 
@@ -95,10 +96,43 @@ std::vector<std::string> problems_of(const ClusterView& view) {
     if (majority_lost) {
         lines.emplace_back(
             "a majority of the voters does not answer: bring those nodes back with their volumes; "
-            "only if those are "
-            "gone for good, go on from one survivor with `causeway cluster recover`");
+            "only if those are gone for good, go on from the survivors with `causeway cluster "
+            "recover`");
     }
     return lines;
+}
+
+placement::Survival survival_of(const ClusterView& view) {
+    std::set<NodeId> alive;
+    for (const auto& [id, report] : view.reports) {
+        alive.insert(id);
+    }
+    return placement::survival_of(view.model, alive);
+}
+
+std::string against_leading(const ClusterView& view, GroupId group, NodeId id) {
+    const GroupReport* own = replica_of(view.reports, id, group);
+    if (own == nullptr) {
+        return view.reports.contains(id) ? "it has no replica yet" : "it does not answer";
+    }
+    const NodeReport& node = view.reports.at(id);
+    if (node.leaving) {
+        return "it is about to stop";
+    }
+    if (node.disk_low) {
+        return "it is low on disk space: free some";
+    }
+    if (group != control::kControlGroup && node.rules_active != view.model.active_rules) {
+        return "it does not run the cluster's version of the rules: its log says why";
+    }
+    if (node.log_stalls) {
+        return "its log has waited for the disk for over a second";
+    }
+    if (own->applied.value() + kCaughtUpEntries < own->commit.value() ||
+        stuck_ms_of(view, id, group) >= 1'000) {
+        return "it applies entries late: let it catch up, or look at its disk and its load";
+    }
+    return placement::may_hold(view.model, id) ? "" : "it is being drained";
 }
 
 }  // namespace causeway::node

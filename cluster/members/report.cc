@@ -28,6 +28,10 @@ enum NodeTag : std::uint64_t {
     kLaneCount = 12,
     kVotersPerSet = 13,
     kRoomBytes = 14,
+    kZone = 15,
+    kLeaving = 16,
+    kLogStalls = 17,
+    kCover = 18,
 };
 enum GroupTag : std::uint64_t {
     kGroupId = 1,
@@ -240,6 +244,13 @@ bool decode(std::string_view bytes, GroupReport& out) {
     });
 }
 
+bool decode(std::string_view bytes, CoverReport& out) {
+    return control::read_fields(bytes, nullptr, [&](const Field& field) {
+        return field.tag > 2 ? Took::kUnknown
+                             : took(field.id(field.tag == 1 ? out.partner : out.set));
+    });
+}
+
 }  // namespace
 
 std::string encode(const NodeReport& report) {
@@ -260,6 +271,15 @@ std::string encode(const NodeReport& report) {
     out.number(kVotersPerSet, report.voters_per_set);
     if (report.room_bytes) {
         out.number(kRoomBytes, *report.room_bytes);
+    }
+    out.text(kZone, report.zone);
+    out.number(kLeaving, report.leaving ? 1 : 0);
+    out.number(kLogStalls, report.log_stalls ? 1 : 0);
+    for (const CoverReport& cover : report.covers) {
+        FieldWriter sets;
+        sets.number(1, cover.partner.value());
+        sets.number(2, cover.set.value());
+        out.text(kCover, sets.take());
     }
     for (const GroupReport& group : report.groups) {
         out.text(kGroup, encode(group));
@@ -302,6 +322,14 @@ std::optional<NodeReport> decode_report(std::string_view bytes) {
                 return took(field.integer(out.voters_per_set));
             case kRoomBytes:
                 return took(field.number(out.room_bytes.emplace()));
+            case kZone:
+                return took(take_text(field, out.zone));
+            case kLeaving:
+                return took(field.flag(out.leaving));
+            case kLogStalls:
+                return took(field.flag(out.log_stalls));
+            case kCover:
+                return took(decode(field.bytes, out.covers.emplace_back()));
             case kGroup:
                 return took(out.groups.size() < kGroupsMax &&
                             decode(field.bytes, out.groups.emplace_back()));

@@ -52,6 +52,13 @@ struct GroupReport {
     bool operator==(const GroupReport&) const = default;
 };
 
+// A replica of `partner` holds messages for `set`.
+struct CoverReport {
+    GroupId partner;
+    GroupId set;
+    bool operator==(const CoverReport&) const = default;
+};
+
 struct NodeReport {
     NodeId id;
     std::string name;
@@ -68,6 +75,10 @@ struct NodeReport {
     std::uint32_t lanes = 1;
     std::uint32_t voters_per_set = 0;           // in its configuration
     std::optional<std::uint64_t> room_bytes{};  // free on its disk above the reserve
+    std::string zone{};                         // in its configuration
+    bool leaving = false;                       // It is about to stop, and should lead nothing.
+    bool log_stalls = false;                    // A write has waited for over a second.
+    std::vector<CoverReport> covers{};
     bool operator==(const NodeReport&) const = default;
 };
 

@@ -65,6 +65,9 @@ public:
         }
         std::vector<NodeId> usable;
         std::string unusable;
+        if (!zones_to_record(model_, reports_).empty()) {
+            return {GrowthStage::kWaiting, "the control group records a zone"};
+        }
         for (const auto& [id, node] : model_.nodes) {
             if (!node.roles.core || node.draining) {
                 continue;

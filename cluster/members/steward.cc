@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/control/fields.h"
+#include "core/message/level.h"
 
 namespace causeway::node {
 namespace {
@@ -206,7 +207,22 @@ std::vector<control::SetMembers> to_record(const control::Model& model, const Re
     return out;
 }
 
+std::vector<control::SetZone> zones_to_record(const control::Model& model, const Reports& reports) {
+    std::vector<control::SetZone> out;
+    for (const auto& [id, report] : reports) {
+        const auto node = model.nodes.find(id);
+        if (model.level >= kLevelOfZones && node != model.nodes.end() &&
+            node->second.zone != report.zone) {
+            out.push_back({id, report.zone});
+        }
+    }
+    return out;
+}
+
 std::vector<Order> steps(const control::Model& model, const Reports& reports) {
+    if (!zones_to_record(model, reports).empty()) {
+        return {};
+    }
     const auto statuses = statuses_of(model, reports);
     auto copies = static_cast<std::size_t>(
         std::count_if(statuses.begin(), statuses.end(),
@@ -241,9 +257,9 @@ bool is_calm(const control::Model& model, const Reports& reports) {
            });
 }
 
-bool has_room(const Reports& reports, NodeId id) {
+bool may_lead(const Reports& reports, NodeId id) {
     const auto found = reports.find(id);
-    return found != reports.end() && !found->second.disk_low;
+    return found != reports.end() && !found->second.disk_low && !found->second.leaving;
 }
 
 Order transfer_to(NodeId to, const GroupReport& report) {
@@ -276,7 +292,7 @@ std::optional<Order> best_transfer(const control::Model& model, const Reports& r
         const std::uint64_t moved = kIdleSet + load_of(*set);
         const std::uint64_t margin = std::max(kIdleSet / 2, load[set->leader] / 4);
         for (const NodeId to : set->voters) {
-            if (!placement::may_hold(model, to) || !has_room(reports, to) ||
+            if (!placement::may_hold(model, to) || !may_lead(reports, to) ||
                 led[set->leader] <= led[to] + moved + margin) {
                 continue;
             }
@@ -292,33 +308,33 @@ std::optional<Order> best_transfer(const control::Model& model, const Reports& r
 
 }  // namespace
 
-std::vector<Order> off_full_disks(const control::Model& model, const Reports& reports) {
+std::vector<Order> off_unfit_leaders(const control::Model& model, const Reports& reports) {
     std::map<NodeId, std::size_t> led;
-    std::vector<const GroupReport*> without_room;
+    std::vector<const GroupReport*> to_move;
     for (const auto& [group, members] : model.groups) {
         if (const GroupReport* report = leading(reports, group)) {
             ++led[report->leader];
-            if (!has_room(reports, report->leader)) {
-                without_room.push_back(report);
+            if (!may_lead(reports, report->leader)) {
+                to_move.push_back(report);
             }
         }
     }
     std::vector<Order> out;
-    for (const GroupReport* report : without_room) {
-        std::size_t with_room = 0;
+    for (const GroupReport* report : to_move) {
+        std::size_t able = 0;
         NodeId best;
         for (const NodeId id : report->voters) {
-            if (!has_room(reports, id)) {
+            if (!may_lead(reports, id)) {
                 continue;
             }
-            ++with_room;
+            ++able;
             const auto node = model.nodes.find(id);
             const bool stays = node != model.nodes.end() && !node->second.draining;
             if (stays && is_fit(*report, id) && (!best || led[id] < led[best])) {
                 best = id;
             }
         }
-        if (best && raft::is_majority(with_room, report->voters.size())) {
+        if (best && raft::is_majority(able, report->voters.size())) {
             ++led[best];
             out.push_back(transfer_to(best, *report));
         }

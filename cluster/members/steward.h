@@ -58,13 +58,17 @@ std::optional<raft::Configuration> configuration_after(const GroupReport& report
 // Configurations that were committed and that the control group has not been told of.
 std::vector<control::SetMembers> to_record(const control::Model& model, const Reports& reports);
 
+// Zones that nodes report and that the control group does not have. No replica moves meanwhile.
+std::vector<control::SetZone> zones_to_record(const control::Model& model, const Reports& reports);
+
 // Replicas towards placement. At most two groups take new ones at a time: they cost a copy. A
 // mirror does not wait for them.
 std::vector<Order> steps(const control::Model& model, const Reports& reports);
 
-// A leader without room refuses the publishes of all nodes. So each group that has one, and a
-// majority of voters with room, goes to the one of those that leads least.
-std::vector<Order> off_full_disks(const control::Model& model, const Reports& reports);
+// A leader without room refuses the publishes of all nodes, and one that leaves will soon be gone.
+// So each group that has such a leader, and a majority of voters that are neither, goes to the one
+// of those that leads least.
+std::vector<Order> off_unfit_leaders(const control::Model& model, const Reports& reports);
 
 // How leaderships are spread. A transfer costs its set some tens of milliseconds, so nothing is
 // done for a small difference in number or load, and nothing before all has been calm for a while.

@@ -138,8 +138,8 @@ void DiskKeeper::flush(MonoMs now) {
     // Parents have kept their logs, and their mirrors have logged the same again.
     const bool growing = control::is_growing(*host_.model());
     const bool has_grown = std::exchange(growing_, growing) && !growing;
-    const bool due = has_grown || logged >= options.flush_bytes ||
-                     now - flushed_at_ >= options.flush_interval_s * 1000ULL ||
+    const bool due = has_grown || logged >= options.flush.bytes ||
+                     now - flushed_at_ >= options.flush.interval_s * 1000ULL ||
                      data_.writer().status().log.over_limit;
     if (!due || logged == 0) {
         return;

@@ -83,8 +83,13 @@ struct NodeOptions {
     std::string name = "node1";      // of this node, as its certificate has it
     std::string host = "127.0.0.1";  // where other nodes reach it
     std::uint16_t port = 0;
-    std::string bind_host;        // where it listens for them
-    std::uint16_t bind_port = 0;  // 0: at `host` and `port`
+    struct Bind {
+        std::string host;
+        std::uint16_t port = 0;  // 0: at the address above
+    } bind;                      // where it listens for them
+    std::string zone;            // empty: none
+    // Whether the node is about to stop, so that others should lead. Core loop; may be empty.
+    std::function<bool()> is_leaving;
     // Members without the role core are removed after so much silence; 0: never.
     MonoMs gateways_leave_ms = 0;
     // This node is such a member, and may have been removed. Must end the process. Core loop.
@@ -124,8 +129,10 @@ struct NodeOptions {
     std::uint64_t disk_reserve_bytes = 256U << 20;
     // The log is compacted below what the store has flushed; a flush is due after so much of
     // either.
-    std::uint64_t flush_bytes = 256U << 20;
-    std::uint32_t flush_interval_s = 20;
+    struct Flush {
+        std::uint64_t bytes = 256U << 20;
+        std::uint32_t interval_s = 20;
+    } flush;
     // Entries kept behind that for replicas that come back, where there are others.
     std::uint64_t kept_entries = 20'000;
     // What the log's files are kept on; null: the real disk. For crash tests.

@@ -150,7 +150,8 @@ NodeStatus NodeQueries::status_of(const std::vector<LaneStatus>& lanes) const {
         set.bytes = gauge.bytes;
         set.lane_permille = gauge.lane_permille;
         set.apply_permille = gauge.apply_permille;
-        set.leader = core.leader_of(set.set).node;
+        const NodeId leader = core.leader_of(set.set).node;
+        set.leader = core.hears(leader) ? leader : NodeId{};
         status.serving = status.serving && set.leader.value() != 0;
     }
     status.commands = counters.commands;

@@ -53,9 +53,9 @@ Result<> PeerLinks::open(io::Loop& loop) {
     options.seed = options_.random;
     options.name = options_.name;
     options.loops = options_.link_loops;
-    const bool apart = options_.bind_port != 0;
-    options.host = apart ? options_.bind_host : options_.host;
-    options.port = apart ? options_.bind_port : options_.port;
+    const bool apart = options_.bind.port != 0;
+    options.host = apart ? options_.bind.host : options_.host;
+    options.port = apart ? options_.bind.port : options_.port;
     options.announced = {options_.host, options_.port};
     options.features = level_features(options_.level);
     options.features.emplace_back(link::kRelayFeature);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/placement/place.h"
+#include "cluster/placement/zones.h"
 #include "core/base/seeded_bug.h"
 
 namespace causeway::placement {
@@ -11,8 +12,8 @@ namespace {
 
 class Stepper {
 public:
-    Stepper(const GroupStatus& status, const std::vector<NodeId>& target)
-        : status_(status), target_(target) {}
+    Stepper(const GroupStatus& status, const std::vector<NodeId>& target, const ZoneLimit& zones)
+        : status_(status), target_(target), zones_(zones) {}
 
     std::optional<Step> step() const {
         if (!status_.leader || status_.changing || target_.empty()) {
@@ -52,11 +53,15 @@ private:
         return std::nullopt;
     }
 
-    // The dead go first: they count against every majority.
+    // The dead go first: they count against every majority. Then one whose zone has got another
+    // voter, so that no zone has too many while the next one is copied.
     std::optional<Step> leave() const {
+        const auto urgency = [this](NodeId id) {
+            return std::pair(!contains(status_.alive, id), !zones_.admits(status_.voters, id));
+        };
         std::optional<NodeId> out;
         for (const NodeId id : status_.voters) {
-            if (!contains(target_, id) && (!out || !contains(status_.alive, id)) &&
+            if (!contains(target_, id) && (!out || urgency(id) > urgency(*out)) &&
                 has_quorum_without(id)) {
                 out = id;
             }
@@ -101,6 +106,7 @@ private:
 
     const GroupStatus& status_;
     const std::vector<NodeId>& target_;
+    const ZoneLimit& zones_;
 };
 
 }  // namespace
@@ -122,13 +128,14 @@ std::vector<Step> next_step(const control::Model& model, const std::vector<Group
         }
     }
     const Placement targets = place(now);
+    const ZoneLimit zones(now);
     std::vector<Step> steps;
     for (const GroupStatus& status : actual) {
         const auto target = targets.find(status.group);
         if (target == targets.end()) {
             continue;
         }
-        if (const auto step = Stepper(status, target->second).step()) {
+        if (const auto step = Stepper(status, target->second, zones).step()) {
             steps.push_back(*step);
         }
     }

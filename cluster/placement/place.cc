@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "cluster/placement/zones.h"
 #include "core/base/check.h"
 
 namespace causeway::placement {
@@ -13,7 +14,7 @@ namespace {
 
 class Planner {
 public:
-    explicit Planner(const control::Model& model) : model_(model) {
+    explicit Planner(const control::Model& model) : model_(model), zones_(model) {
         for (const auto& [id, node] : model.nodes) {
             if (node.roles.core && !node.draining) {
                 load_[id] = 0;
@@ -36,6 +37,7 @@ public:
             }
         }
         if (!load_.empty()) {
+            drop_crowded();
             drop_surplus();
             fill();
             balance();
@@ -50,17 +52,32 @@ public:
     }
 
 private:
+    void drop_crowded() {
+        for (auto& [group, voters] : placement_) {
+            const auto is_crowded = [this, &all = voters](NodeId id) {
+                return !zones_.admits(all, id);
+            };
+            while (std::ranges::any_of(voters, is_crowded)) {
+                drop_most_loaded(group, voters);
+            }
+        }
+    }
+
     void drop_surplus() {
         for (auto& [group, voters] : placement_) {
             while (voters.size() > wanted_) {
-                const auto most =
-                    std::max_element(voters.begin(), voters.end(), [&](NodeId a, NodeId b) {
-                        return std::tuple(load_.at(a), a) < std::tuple(load_.at(b), b);
-                    });
-                load_[*most] -= weight(group);
-                voters.erase(most);
+                drop_most_loaded(group, voters);
             }
         }
+    }
+
+    // One in a zone that has too many goes first.
+    void drop_most_loaded(GroupId group, std::vector<NodeId>& voters) {
+        const auto most = std::ranges::max_element(voters, {}, [&](NodeId id) {
+            return std::tuple(!zones_.admits(voters, id), load_.at(id), id);
+        });
+        load_[*most] -= weight(group);
+        voters.erase(most);
     }
 
     void fill() {
@@ -81,11 +98,12 @@ private:
         };
         NodeId best;
         for (const auto& [id, load] : load_) {
-            if (!contains(voters, id) && (!best || rank(id) < rank(best))) {
+            if (!contains(voters, id) && zones_.admits(voters, id) &&
+                (!best || rank(id) < rank(best))) {
                 best = id;
             }
         }
-        CW_CHECK(best, "there are at least as many nodes as voters wanted");
+        CW_CHECK(best, "the zones have at least as many places as voters are wanted");
         return best;
     }
 
@@ -122,7 +140,7 @@ private:
         for (const auto& [group, voters] : placement_) {
             const std::size_t moved = weight(group);
             if (!contains(voters, from) || contains(voters, to) ||
-                difference <= moved + moved / 4) {
+                difference <= moved + moved / 4 || !may_replace(voters, from, to)) {
                 continue;
             }
             const std::tuple rank(moved * (difference - moved), moved,
@@ -141,11 +159,17 @@ private:
         return chosen.has_value();
     }
 
+    [[nodiscard]] bool may_replace(std::vector<NodeId> voters, NodeId from, NodeId to) const {
+        std::erase(voters, from);
+        return zones_.admits(voters, to);
+    }
+
     [[nodiscard]] std::size_t weight(GroupId group) const {
         return control::weight_of(model_, group);
     }
 
     const control::Model& model_;
+    ZoneLimit zones_;
     std::size_t wanted_ = 0;
     std::map<NodeId, std::size_t> load_;  // Weights held by each node that may hold any.
     Placement placement_;
@@ -168,13 +192,20 @@ std::vector<NodeId> place_child(const control::Model& model, GroupId parent,
     const std::vector<NodeId>& holders = model.groups.at(parent).voters;
     const auto holder =
         std::find_first_of(usable.begin(), usable.end(), holders.begin(), holders.end());
-    if (holder == usable.end() || usable.size() < voters_wanted(model)) {
+    if (holder == usable.end()) {
         return {};
     }
     std::rotate(usable.begin(), holder, holder + 1);
-    usable.resize(voters_wanted(model));
-    std::sort(usable.begin(), usable.end());
-    return usable;
+    const ZoneLimit zones(model);
+    const std::size_t wanted = voters_wanted(model);
+    std::vector<NodeId> voters;
+    for (const NodeId id : usable) {
+        if (voters.size() < wanted && zones.admits(voters, id)) {
+            voters.push_back(id);
+        }
+    }
+    std::sort(voters.begin(), voters.end());
+    return voters.size() == wanted ? voters : std::vector<NodeId>();
 }
 
 bool may_hold(const control::Model& model, NodeId id) {

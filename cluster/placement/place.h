@@ -18,15 +18,16 @@ namespace causeway::placement {
 using Placement = std::map<GroupId, std::vector<NodeId>>;
 
 // The voters each group of the model should have: voters_per_set of the nodes that have the role
-// core and are not draining (all of them if they are fewer; as they are now if there is none). Two
-// such nodes differ by at most one in the number of groups they hold, if all weigh 1. Otherwise
+// core and are not draining (all of them if they are fewer; as they are now if there is none). No
+// zone gets more of them than it must (zones.h), and that goes before the rest. Two such
+// nodes differ by at most one in the number of groups they hold, if all weigh 1. Otherwise
 // the sums of the weights are as even as moves of single groups can make them, less a margin for
 // heavy ones. Groups stay where they are as far as that allows: a node that joins takes over only
 // its share. A mirror gets the voters that its split names. Deterministic.
 Placement place(const control::Model& model);
 
 // The voters for a child of `parent`, ascending: those of `usable` that place() gives least, with
-// at least one voter of the parent. Empty: there are not enough.
+// at least one voter of the parent. Empty: there are not enough, or they are in too few zones.
 std::vector<NodeId> place_child(const control::Model& model, GroupId parent,
                                 std::vector<NodeId> usable);
 

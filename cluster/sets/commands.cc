@@ -267,7 +267,8 @@ void SetReplica::add_publish(std::string_view command, ByteReader fields, SetMs 
     std::string& entry = order_.open_entry(UnloggedOrder::key_of(publish.client_id), arrived);
     frame_in_place(entry, [&](std::string& out) {
         const bool has_more = outputs_.size() != publish.outputs.size();
-        append_routed_publish(command, has_more ? outputs_ : std::string_view(), rule_version, out);
+        append_routed_publish(command, has_more ? outputs_ : std::string_view(), rule_version, out,
+                              view_.logs_senders());
     });
     replica_.add_cost(costs_.of(publish.topic, outputs_));
     if (const auto mark = trace::mark_in(publish.body)) {
@@ -295,7 +296,7 @@ void SetReplica::add_run(const CommandHeader& header, const PublishRun& run, Set
         counters_.commands += count;
         counters_.publishes += count;
         frame_in_place(order_.open_entry(UnloggedOrder::key_of(run.client_id), arrived),
-                       [&](std::string& out) { parts.append_part(out); });
+                       [&](std::string& out) { parts.append_part(out, view_.logs_senders()); });
         replica_.add_cost(parts.part_cost());
     }
 }
@@ -372,9 +373,11 @@ void SetReplica::route_unlogged(std::string_view command) {
     publish.outputs = outputs_;
     publish.outputs_only = true;
     publish.epoch = publish.live ? publish.epoch : 0;
-    publish.username = {};
-    publish.peer_host = {};
-    publish.device = {};
+    if (!publish.retain || !view_.logs_senders()) {
+        publish.username = {};
+        publish.peer_host = {};
+        publish.device = {};
+    }
     frame_in_place(publish.live ? order_.open_entry(client[0], now()) : replica_.open_entry(now()),
                    [&](std::string& out) { encode(CommandHeader{}, publish, out); });
     replica_.add_cost(costs_.of(publish.live ? publish.topic : std::string_view(), outputs_));

@@ -81,6 +81,9 @@ struct NodeView {
         const auto found = leaders.find(set);
         return found == leaders.end() ? LeaderIs{set, {}, {}} : found->second;
     }
+
+    // Publishes are logged with their senders, so that an export tells rules what these knew.
+    [[nodiscard]] bool logs_senders() const { return keeps_for_campus && level >= kLevelOfReplays; }
 };
 
 }  // namespace causeway::node

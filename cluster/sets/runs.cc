@@ -37,4 +37,14 @@ std::size_t RunRouter::route_part(SetMs now, std::string& outputs) {
     return count;
 }
 
+void RunRouter::append_part(std::string& out, bool with_context) const {
+    PublishRun part = part_;
+    if (with_context) {
+        part.username = run_.username;
+        part.peer_host = run_.peer_host;
+        part.device = run_.device;
+    }
+    encode(header_, part, out);
+}
+
 }  // namespace causeway::node

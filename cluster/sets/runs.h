@@ -12,8 +12,8 @@
 
 namespace causeway::node {
 
-// Cuts a run into the commands for the log: without the router's context, and with the outputs of
-// the rules. That is one command, unless the outputs are large or the messages costly.
+// Cuts a run into the commands for the log: with the outputs of the rules, and normally without the
+// router's context. That is one command, unless the outputs are large or the messages costly.
 class RunRouter {
 public:
     // `router`, `costs` and the bytes that `run` views outlive it.
@@ -27,7 +27,7 @@ public:
     // `outputs` is scratch.
     std::size_t route_part(SetMs now, std::string& outputs);
     // Effect: appends the command of that part.
-    void append_part(std::string& out) const { encode(header_, part_, out); }
+    void append_part(std::string& out, bool with_context = false) const;
     [[nodiscard]] std::uint64_t part_cost() const { return part_cost_; }
 
 private:

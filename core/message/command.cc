@@ -324,8 +324,8 @@ std::uint64_t number_of(std::string_view command) {
 }
 
 void append_routed_publish(std::string_view command, std::string_view outputs,
-                           std::uint64_t rule_version, std::string& out) {
-    out.append(without_router_context(command));
+                           std::uint64_t rule_version, std::string& out, bool with_context) {
+    out.append(with_context ? command : without_router_context(command));
     const SelfPublish routed{0, outputs, rule_version};
     flat::Append sink(out);
     flat::Writer writer(sink);

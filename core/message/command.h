@@ -184,7 +184,8 @@ struct Publish {
     // QoS 0 between sets: only for one member of each of these shared subscriptions, { string }.
     // A string that begins with NUL goes on with PeerItem::passed for the subscription behind it.
     std::string_view groups;
-    // For the router only; cut off before the command is logged. Always the last field.
+    // For the router only, and always the last field. It is cut off before the command is logged,
+    // unless the log is kept for a second campus.
     std::string_view username;
     std::string_view peer_host;
 
@@ -198,6 +199,9 @@ struct Publish {
 
     // Tagged: the set takes it for the one that owns its topic, under this cover (cover.h).
     std::uint64_t cover = 0;
+
+    // Tagged: it is replayed, and another campus accepted it at this time.
+    SetMs first_at = 0;
 };
 
 // Who publishes on which connection, as a hash that every node computes alike; 0: no device.
@@ -482,10 +486,10 @@ bool decode(ByteReader& in, SelfPublish& out);
 bool decode(ByteReader& in, Refused& out);
 bool decode(ByteReader& in, StateLimits& out);
 
-// For the leader: a Publish as its gateway encoded it -> as it is logged: without the router's
-// context, with `outputs` (may be empty). `command` is one whole kPublish command.
+// For the leader: a Publish as its gateway encoded it -> as it is logged: with `outputs` (may be
+// empty), and normally without the router's context. `command` is one whole kPublish command.
 void append_routed_publish(std::string_view command, std::string_view outputs,
-                           std::uint64_t rule_version, std::string& out);
+                           std::uint64_t rule_version, std::string& out, bool with_context = false);
 
 void encode(const OpenAnswer& answer, std::string& out);
 bool decode(std::string_view in, OpenAnswer& out);

@@ -220,6 +220,9 @@ void fields(auto& a, flat::Is<Publish> auto& v) {
     const auto groups = [&](auto& in) { in.rest("shared subscriptions", v.groups); };
     const auto resent = [&](auto& in) { in.boolean("sent again by a 5.0 client", v.resent); };
     const auto cover = [&](auto& in) { in.varint("cover, from level 10", v.cover); };
+    const auto first_at = [&](auto& in) {
+        in.varint("first accepted at, from level 15", v.first_at);
+    };
     const auto context = [&](auto& in) {
         in.string("username", v.username);
         in.string("peer host", v.peer_host);
@@ -228,7 +231,7 @@ void fields(auto& a, flat::Is<Publish> auto& v) {
     };
     const bool has_context = !v.username.empty() || !v.peer_host.empty() || !v.device.empty();
     routed_tags(a, v, flat::tag(4, !v.groups.empty(), groups), flat::tag(5, v.resent, resent),
-                flat::tag(6, v.cover != 0, cover),
+                flat::tag(6, v.cover != 0, cover), flat::tag(7, v.first_at != 0, first_at),
                 flat::tag(kTagRouterContext, has_context, context));
 }
 

@@ -171,6 +171,11 @@ void fields(auto& a, flat::Is<PeerItem> auto& v) {
                    [&] { a.string("sets that have passed it on (a varint each)", v.passed); });
         });
     });
+    a.when("kind 2", v.kind == Kind::kPublish, [&] {
+        a.trailing("it is retained or replayed, from level 15", v.session != 0, [&] {
+            a.varint("twice the time at which it was accepted, and 1 if it is replayed", v.session);
+        });
+    });
 }
 
 }  // namespace causeway

@@ -1,5 +1,5 @@
 // What rules may know of the registered device that publishes. The gateway encodes it once for a
-// connection and sends it with each publish. The leader cuts it off, so it is never stored. Pure.
+// connection and sends it with each publish. The leader logs it only for a second campus. Pure.
 #pragma once
 
 #include <span>

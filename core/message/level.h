@@ -62,6 +62,11 @@ inline constexpr std::uint32_t kLevelOfParking = 14;
 inline constexpr std::uint32_t kLevelOfOffers = 15;
 // From this level on a partition leaps with its next record, and streams choose their partitioning.
 inline constexpr std::uint32_t kLevelOfLeaps = 15;
+// From this level on nodes have zones.
+inline constexpr std::uint32_t kLevelOfZones = 15;
+// From this level on a replayed message keeps its sender and its place among retained ones, and an
+// outbox that is made after a promotion gives no id of the other campus.
+inline constexpr std::uint32_t kLevelOfReplays = 15;
 // The highest level of these sources. They perform every level below it, too.
 inline constexpr std::uint32_t kLevel = 15;
 

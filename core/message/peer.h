@@ -96,7 +96,8 @@ struct PeerItem {
     bool will = false;         // the will of `client_id`
     // Interests, asks, retained, groups.
     std::string_view filter;
-    std::uint64_t session = 0;  // asks, retained, pages: of the set that asked; marks: a waiting id
+    // Asks, retained, pages: of the set that asked. Marks: a waiting id. Publishes: their date.
+    std::uint64_t session = 0;
     // Pages and the asks for them.
     std::string_view after{};
     std::string_view upto{};  // the last topic that was looked at; empty: there are no more

@@ -171,6 +171,9 @@ struct Timer {
 inline constexpr std::uint64_t kReplayStepBytes = 4U << 20;
 inline constexpr std::uint64_t kReplayAtOnceBytes = 256U << 10;
 
+// More numbers than a cluster can have given out in one queue after its data was copied.
+inline constexpr std::uint64_t kSkippedNumbers = 1'000'000'000'000;
+
 // What Inboxes counts within one entry.
 struct EntryPushes {
     // This takes the place of Context::replay_left for the places that acknowledgements free.

@@ -85,6 +85,9 @@ void Machine::Parts::apply(const SharedBytes& entry, Outputs& out) {
     context.repeated = false;
     if (EntryHead head; decode(in, head)) {
         context.meta.time = std::max(context.meta.time, head.time);
+        if (head.time != 0) {
+            stream_service.begin_entry();
+        }
         std::string_view command;
         while (next_frame(in, command)) {
             apply_command(command);

@@ -90,9 +90,6 @@ struct Statistics {
 // The only chunk of the table with which a set begins that a second campus does not have yet.
 [[nodiscard]] std::string standby_chunk();
 
-// More numbers than a cluster can have given out in one queue after its data was copied.
-inline constexpr std::uint64_t kSkippedNumbers = 1'000'000'000'000;
-
 // Large because it is the one door to a set's state. It only passes calls on.
 class Machine {
 public:
@@ -118,9 +115,9 @@ public:
     // Effect: in the place of the entry at `index`, so many numbers of leases and of the items of
     // each queue and outbox are left out. For a restored state: the cluster it was copied from has
     // used them since, and those who saw them would take new messages for old ones.
-    // From level 15 on, partitions leap by what they can have taken until `now`, or by `offsets`.
-    void skip_numbers(Index index, std::uint64_t count, SetMs now = 0,
-                      std::optional<std::uint64_t> offsets = {});
+    // From level 15 on, partitions leap by `offsets`, or else by what they can have taken until the
+    // next entry that has a time. Each replica does this by itself, so no clock may have a part.
+    void skip_numbers(Index index, std::uint64_t count, std::optional<std::uint64_t> offsets = {});
 
     // Effect: writes what changed since the last commit, as one step with the last applied index.
     void commit();

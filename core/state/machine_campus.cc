@@ -24,12 +24,11 @@ void skip_offsets(const Context& context, StreamService& streams, std::uint64_t 
 
 }  // namespace
 
-void Machine::skip_numbers(Index index, std::uint64_t count, SetMs now,
-                           std::optional<std::uint64_t> offsets) {
+void Machine::skip_numbers(Index index, std::uint64_t count, std::optional<std::uint64_t> offsets) {
     parts_->applied = index;
     parts_->skip_numbers(count);
     skip_offsets(parts_->context, parts_->stream_service, count,
-                 {parts_->context.now(), now, offsets});
+                 {parts_->context.now(), std::nullopt, offsets});
 }
 
 void Machine::Parts::skip_numbers(std::uint64_t count) {

@@ -19,6 +19,8 @@ struct Outgoing {
     bool retain = false;
     bool from_event = false;  // made by a rule of an event: makes no event itself
     bool will = false;        // the next connection of `client_id` waits for its copies
+    bool replayed = false;    // another campus has accepted it first
+    SetMs first_at = 0;       // when that or another set did; 0: now
 };
 
 // The same as an item for another set.
@@ -34,6 +36,9 @@ inline PeerItem peer_item_of(const Outgoing& message, PeerItemKind kind) {
     item.retain = message.retain;
     item.from_event = message.from_event;
     item.will = message.will && kind == PeerItemKind::kMessage;
+    if (kind == PeerItemKind::kPublish) {
+        item.session = 2 * message.first_at + (message.replayed ? 1 : 0);
+    }
     return item;
 }
 
@@ -48,6 +53,10 @@ inline Outgoing outgoing_of(const PeerItem& item) {
     message.qos = item.qos;
     message.retain = item.retain;
     message.from_event = item.from_event;
+    if (item.kind == PeerItemKind::kPublish) {
+        message.first_at = item.session / 2;
+        message.replayed = item.session % 2 == 1;
+    }
     return message;
 }
 

@@ -126,7 +126,12 @@ ResultCode Publisher::check(const Publish& command, const Origin& origin) const 
 }
 
 void Publisher::forward(const Outgoing& message, bool retain_only) {
-    PeerItem item = peer_item_of(message, PeerItemKind::kPublish);
+    Outgoing dated = message;
+    // It may still be on its way at a cut, and must then count as older than what is replayed.
+    if (message.retain && !message.replayed && context_.since(kLevelOfReplays)) {
+        dated.first_at = context_.accepted_at();
+    }
+    PeerItem item = peer_item_of(dated, PeerItemKind::kPublish);
     item.retain_only = retain_only;
     peers_.append(context_.layout.owner(message.topic), item);
 }
@@ -163,6 +168,8 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
             message.qos = output.qos;
             message.retain = output.retain;
             message.from_event = context_.from_event;
+            message.first_at = origin.first_at;
+            message.replayed = origin.first_at != 0;
             steps::note(context_, message.body, steps::Kind::kRepublished, {{}, message.topic});
             if (context_.layout.owns(message.topic)) {
                 peer_publish(message, false);
@@ -277,7 +284,8 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     }
     const SetMs expires_at =
         command.expiry_s == 0 ? 0 : context_.now() + std::uint64_t{command.expiry_s} * 1000;
-    const Origin origin{command.topic, command.client_id, expires_at, true, command.body};
+    const SetMs first_at = context_.since(kLevelOfReplays) ? command.first_at : 0;
+    const Origin origin{command.topic, command.client_id, expires_at, true, command.body, first_at};
     const bool ours = known.owns_topic ? *known.owns_topic : context_.layout.owns(command.topic);
     known.owns_topic = ours;
     if (command.cover != 0 && !ours) {
@@ -304,6 +312,8 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     message.publisher_epoch = command.epoch;
     message.qos = command.qos;
     message.retain = command.retain;
+    message.first_at = first_at;
+    message.replayed = first_at != 0;
     if (!ours && (command.retain || !command.outputs_only)) {
         forward(message, command.outputs_only);
     } else if (command.retain) {  // [MQTT-3.3.1-8]

@@ -91,6 +91,7 @@ private:
         SetMs expires_at = 0;
         bool checked = false;  // check() has found room for all its outputs
         std::string_view body{};
+        SetMs first_at = 0;  // as Publish::first_at
     };
     [[nodiscard]] streaming::MqttRecord record_of(const RouteOutput& output,
                                                   const Origin& origin) const;

@@ -87,6 +87,10 @@ Queue& Queues::open(QueueKind kind, std::string_view name) {
     queue->id = context_.meta.next_id++;
     queue->kind = kind;
     queue->name = std::string(name);
+    // The hub that was lost may have had this outbox, and its numbers are the deliveries' ids.
+    if (kind == QueueKind::kOutbox && context_.since(kLevelOfReplays)) {
+        queue->tail = queue->id - queue->id % kSkippedNumbers;
+    }
     Queue& opened = *queue;
     by_id_[opened.id] = &opened;
     by_name_.emplace(name_key(kind, name), std::move(queue));

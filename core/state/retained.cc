@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/hash.h"
 #include "core/message/body.h"
 #include "core/message/topic.h"
 #include "core/state/ghost_rows.h"
@@ -24,6 +25,12 @@ SetMs due_at(SetMs expires_at) { return expires_at | 0x3FF; }
 
 std::string due_key(SetMs expires_at, std::string_view topic) {
     return key_of(Table::kRetainedDue, due_at(expires_at), topic);
+}
+
+// Topics share the rows, so that their number is bounded.
+std::string cleared_key(std::string_view topic) {
+    constexpr std::uint64_t kBuckets = 1U << 20;
+    return key_of(Table::kCleared, hash64(topic) % kBuckets);
 }
 
 // What all topics that match the filter begin with.
@@ -129,17 +136,43 @@ bool Retained::erase_ghosts(std::string& cursor) {
                             [this](std::string_view key) { erase(key.substr(1)); });
 }
 
+// Only a hub that has gone back to an earlier state is sent replays, and its ids have leapt.
+void Retained::note_cleared(std::string_view topic, SetMs at) {
+    if (context_.since(kLevelOfReplays) && context_.meta.next_id >= kSkippedNumbers) {
+        std::string row;
+        ByteWriter(row).u64(hash64(topic));
+        ByteWriter(row).varint(at);
+        context_.kv.put(cleared_key(topic), row);
+    }
+}
+
+SetMs Retained::cleared_at(std::string_view topic) const {
+    std::string row;
+    if (!context_.kv.get(cleared_key(topic), row)) {
+        return 0;
+    }
+    ByteReader in(row);
+    return in.u64() == hash64(topic) ? in.varint() : 0;
+}
+
 void Retained::put(const Outgoing& message) {
+    if (message.replayed &&
+        std::max(kept_at(message.topic), cleared_at(message.topic)) > message.first_at) {
+        steps::dropped(context_, message.body, {}, "not retained: the topic has changed since");
+        return;
+    }
+    const SetMs at = message.first_at != 0 ? message.first_at : context_.accepted_at();
     erase(message.topic);                            // [MQTT-3.3.1-5]
     if (parse_body(message.body).payload.empty()) {  // [MQTT-3.3.1-6] [MQTT-3.3.1-7]
         steps::note(context_, message.body, steps::Kind::kRetained, {{}, message.topic}, "cleared");
+        note_cleared(message.topic, at);
         return;
     }
     steps::note(context_, message.body, steps::Kind::kRetained, {{}, message.topic});
     scratch_.clear();
     // Without its mark, or each new subscriber would add to its trace for ever.
     encode(RetainedRow{unmarked(message.body), message.client_id, message.expires_at, message.qos,
-                       context_.since(kLevelOfCovers) ? context_.accepted_at() : 0},
+                       context_.since(kLevelOfCovers) ? at : 0},
            scratch_);
     context_.kv.put(key_of(Table::kRetained, message.topic), scratch_);
     ++context_.meta.retained_messages;

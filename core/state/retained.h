@@ -31,9 +31,12 @@ public:
     void add_need(std::string_view topic, std::string_view body, RetainedNeed& need) const;
     [[nodiscard]] bool has_room(const RetainedNeed& need) const;
     // Effect: keeps the message, or forgets the topic when the payload is empty [MQTT-3.3.1-6].
+    // A replayed message does neither if the topic was changed after its `first_at`.
     void put(const Outgoing& message);
     // False: nothing was kept under the topic.
     bool erase(std::string_view topic);
+    // Effect: no replayed message from before `at` is retained under the topic.
+    void note_cleared(std::string_view topic, SetMs at);
     // When the message under the topic was accepted; 0: there is none, or it is not known.
     [[nodiscard]] SetMs kept_at(std::string_view topic) const;
     // True: the filter names one topic, and nothing is kept under it.
@@ -53,6 +56,9 @@ public:
 private:
     // Effect: expire() is due then; 0: not at all.
     void arm(SetMs at);
+    // 0: it is not remembered.
+    [[nodiscard]] SetMs cleared_at(std::string_view topic) const;
+
     Context& context_;
     SetMs timer_at_ = 0;  // no message in the list is due before
     std::string scratch_;

@@ -28,8 +28,10 @@ ResultCode Steering::perform(const steer::Command& command, std::string& detail)
             return ResultCode::kMoved;
         }
         for (const std::string& topic : command.names) {
-            answer.removed +=
-                !is_open_request(context_.kv, topic) && retained_.erase(topic) ? 1 : 0;
+            if (!is_open_request(context_.kv, topic) && retained_.erase(topic)) {
+                ++answer.removed;
+                retained_.note_cleared(topic, context_.now());
+            }
         }
     } else if (command.action == steer::Command::Action::kClearLosses &&
                context_.since(kLevelOfBackpressure)) {

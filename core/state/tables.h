@@ -88,6 +88,7 @@ enum class Table : char {
     kPeerWill = ')',   // set, n: the client whose will that item is
     kAskedQos0 = '*',  // filter: the other sets were told that it is wanted only at QoS 0
     kOwner = '+',      // session id: the device that last opened it; from level 15 on
+    kCleared = ',',    // bucket: the last retained topic that was cleared; from level 15 on
 };
 
 inline std::string key_of(Table table) { return {static_cast<char>(table)}; }

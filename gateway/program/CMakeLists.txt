@@ -7,6 +7,7 @@ add_library(gateway_program STATIC
   cli/harmless_output.cc
   cli/campus_commands.cc config/config_campus.cc
   config/config_sealing.cc serve/key_source.cc serve/sealing_keys.cc cli/sealing_commands.cc
+  serve/leaving.cc serve/rebalance.cc cli/rebalance_command.cc
   serve/upkeep.cc cli/rules_backfill_commands.cc
   serve/declared_queues.cc serve/destinations.cc serve/bridges.cc serve/bridge_filters.cc
   serve/broker_watch.cc serve/kafka_loops.cc

@@ -16,7 +16,7 @@ DISK_MB = 6144
 # This is the only limit that is not the default. The inbox of the subscriber that never returns would else grow to its
 # share of the disk, and the size of a snapshot with it.
 LIMITS = {"limits": {"inbox_bytes_max": 256 << 20}}
-STOP_LIMIT_S = 30  # TimeoutStopSec of scripts/packaging/causeway.service
+STOP_LIMIT_S = 30  # What scripts/packaging/causeway.service allows beyond leave.within_s
 DAMAGED = 3  # the exit status
 
 

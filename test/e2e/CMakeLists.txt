@@ -36,6 +36,7 @@ causeway_e2e(splits_first quick 8 2 THREADS SCRIPT splits test_a_hub_alone_gets_
 causeway_e2e(splits growth 90 4 THREADS)
 causeway_e2e(campus_first quick 15 2 THREADS SCRIPT campus test_a_switch_keeps_everything)
 causeway_e2e(campus campus 200 4)
+causeway_e2e(campus_disasters campus 90 3)
 causeway_e2e(campus_link campus 150 4)
 causeway_e2e(campus_apps campus 90 3 $<TARGET_FILE:causeway_next>)
 causeway_e2e(campus_bench campus 90 8)
@@ -110,7 +111,17 @@ causeway_e2e(gateways cluster 25 3 THREADS)
 causeway_e2e(moving cluster 45 3)
 causeway_e2e(users moving 60 3)
 causeway_e2e(outage cluster 110 3)
-causeway_e2e(recover cluster 85 3)
+causeway_e2e(recover cluster 95 3 test_the_only_survivor_becomes_a_cluster_again test_a_survivor_that_lacks_a_set_says_so
+             test_the_newest_replica_of_several_survivors_is_taken test_a_hub_that_ran_alone_grows_into_a_cluster
+             test_a_cluster_that_shrank_to_one_starts_with_its_old_list)
+causeway_e2e(recover_pairs balancers 200 4 SCRIPT recover test_any_two_of_five_are_lost)
+causeway_e2e(balancer_first quick 25 2 THREADS SCRIPT balancer test_a_node_leaves_in_steps)
+causeway_e2e(balancer cluster 120 4 test_zones_hold_through_joins_splits_and_drains
+             test_a_node_is_ready_if_it_is_as_good_as_any test_a_hub_alone_stops_at_once
+             test_a_handover_that_fails_says_why test_a_rebalance_ends_where_it_cannot_help)
+causeway_e2e(haproxy_zones balancers 120 8 SCRIPT balancer test_each_zone_is_lost_in_turn)
+causeway_e2e(haproxy_restart balancers 100 8 SCRIPT balancer test_a_rolling_restart_keeps_to_its_rate
+             test_a_new_gateway_gets_its_share)
 causeway_e2e(volume cluster 40 2)
 causeway_e2e(fleet_job cluster 150 8 update)
 causeway_e2e(fleet_job_bricks cluster 120 8 SCRIPT fleet_job bricks)

@@ -4,15 +4,19 @@ Usage: chart_test.py PATH_OF_CAUSEWAY [TEST...]
 It needs root. Helm, Kubernetes, etcd and docker-compose come from the PATH, or micromamba installs them.
 """
 import contextlib
+import itertools
 import json
 import os
 import re
+import select
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
 import textwrap
+import time
 from pathlib import Path
 
 from hub import wait_until  # also puts scripts/ on the path
@@ -32,8 +36,13 @@ LOGIN = "--cafile certs/ca.crt -i thermo/d1 -u thermo/d1 -P 'correct horse batte
 # Added to the page's values, so that the test waits less and writes less.
 BRISK = """gateway: {leaveAfterSeconds: 20}
 stopDelaySeconds: 1
-config: {wal: {segment_bytes: 8388608}, store: {disk_reserve_bytes: 1048576}}
+stopWithinSeconds: 9
+config: {wal: {segment_bytes: 8388608}, store: {disk_reserve_bytes: 1048576}, leave: {clients_per_s: 5}}
+listeners: {open: {port: 1883, anonymous: true, plaintext: true}}
 """
+# By itself, the scheduler would rather use the large ones.
+MACHINES = [("a1", "a", "64", "256Gi"), ("a2", "a", "64", "256Gi"), ("a3", "a", "64", "256Gi"),
+            ("b1", "b", "1", "1536Mi"), ("c1", "c", "1", "1536Mi")]
 PATIENCE_S = 180
 PACKAGES = ["kubernetes-helm", "kubernetes-server", "kubernetes-client", "etcd", "docker-compose"]
 
@@ -103,6 +112,23 @@ def wait_for_members(site, count, node):
     return {one["name"]: one["id"] for one in wait_until(f"{count} members", settled, PATIENCE_S, 1)["nodes"]}
 
 
+def connect(address, client_id):
+    """A client of MQTT 3.1.1 without a keep-alive."""
+    client = socket.create_connection(address, PATIENCE_S)
+    body = b"\0\4MQTT\4\2\0\0\0" + bytes([len(client_id)]) + client_id.encode()
+    client.sendall(bytes([0x10, len(body)]) + body)
+    assert client.recv(4, socket.MSG_WAITALL) == b"\x20\2\0\0"
+    return client
+
+
+def when_one_is_closed(clients):
+    """Takes it out of the list."""
+    closed = select.select(clients, [], [], PATIENCE_S)[0][0]
+    clients.remove(closed)
+    closed.close()
+    return time.monotonic()
+
+
 class Release:
     """The page's release, step by step. Each step begins and ends with a healthy cluster."""
 
@@ -119,23 +145,23 @@ class Release:
         return wait_until(f"{name} is ready",
                           lambda: (pod := self.kubelet.pod(name)) and pod.ready and pod, PATIENCE_S, 0.5)
 
-    def mqtt(self, command):
+    def device(self, command, service="causeway", port=8883, protocol="TCP"):
         """Types it until it works, as devices try again. A name for the service takes the place of port-forward."""
         hosts = self.terminal.folder / "hosts"
 
         def once():
-            address, port = self.kubelet.endpoint("causeway", 8883)
+            address, target = self.kubelet.endpoint(service, port, protocol)
             hosts.write_text(f"{address} localhost\n")
-            (self.terminal.folder / "client").write_text(command.replace("-p 8883", f"-p {port}"))
+            (self.terminal.folder / "client").write_text(command.replace(str(port), str(target)))
             done = self.terminal.run(f"unshare --mount sh -c 'mount --bind {hosts} /etc/hosts && timeout 30 sh client'")
             return done.returncode == 0 and [done.stdout]
         return wait_until(command, once, PATIENCE_S, 1)[0]
 
     def publish(self, payload):
-        self.mqtt(f"mosquitto_pub -h localhost -p 8883 {LOGIN} -r -t thermo/d1/up -m {payload}")
+        self.device(f"mosquitto_pub -h localhost -p 8883 {LOGIN} -r -t thermo/d1/up -m {payload}")
 
-    def retained(self):
-        return self.mqtt(f"mosquitto_sub -h localhost -p 8883 {LOGIN} -t thermo/d1/up -C 1").strip()
+    def retained(self, service="causeway"):
+        return self.device(f"mosquitto_sub -h localhost -p 8883 {LOGIN} -t thermo/d1/up -C 1", service).strip()
 
     def founding(self):
         """One founder is late, and every name has a first address at which nobody listens."""
@@ -162,13 +188,55 @@ class Release:
         assert [self.members(5)[name] for name in CORES] == [1, 2, 3]
         assert all(pod.starts == 1 for pod in self.kubelet.pods.values())
 
+    def pods_are_spread_and_know_their_zones(self):
+        zone_of = {name: zone for name, zone, *_ in MACHINES}
+        placed = {name: zone_of[pod["spec"]["nodeName"]] for name, pod in self.plane.list("pods").items()}
+        assert sorted(placed[name] for name in CORES) == ["a", "b", "c"], placed
+        assert len({placed[pod.name] for pod in self.gateways()}) == 2, placed
+        wait_until("the nodes tell their zones", lambda: placed == {
+            one["name"]: one.get("zone") for one in view_of(self.site, CORES[0])["nodes"]}, PATIENCE_S, 1)
+        assert [one["survives"] for one in view_of(self.site, CORES[0])["survives"]["zones"]] == [True] * 3
+
     def first_message(self):
         setup, forward, publish = blocks_under("A first message")
         assert "cw_" in self.terminal.type(setup)
         assert forward == "kubectl port-forward service/causeway 8883\n"
-        self.mqtt(publish)
+        self.device(publish)
         assert self.retained() == "hello"
         assert https(*self.kubelet.endpoint("causeway-api", 8080), "GET", "/v1/cluster")[0] == 401
+
+    def port_443_and_coap(self):
+        before = self.gateways()
+        self.terminal.type_section("Port 443 and CoAP")
+        assert all(pod.process.wait(PATIENCE_S) == 0 for pod in before)
+        assert self.plane.list("services")["causeway"]["spec"]["sessionAffinity"] == "ClientIP"
+        self.device(f"""{sys.executable} -c 'from paho.mqtt.publish import single
+single("thermo/d1/up", "websocket", 1, True, "localhost", 443, "thermo/d1", tls={{"ca_certs": "certs/ca.crt"}},
+       auth={{"username": "thermo/d1", "password": "correct horse battery"}}, transport="websockets")'""", port=443)
+        assert self.retained() == "websocket"
+        self.device("coap-client-openssl -C certs/ca.crt -v 6 -m post -e datagram 'coaps://localhost:5684/thermo/d1/up"
+                    "?retain=true&u=thermo/d1&p=correct%20horse%20battery' 2>&1 | grep c:2.04",
+                    port=5684, protocol="UDP")
+        assert self.retained() == "datagram"
+        self.members(5)
+
+    def clients_are_sent_away_gently(self):
+        """Half of them by a rebalance and the others by a stop, at 5 a second."""
+        pod = self.gateways()[0]
+        clients = [connect((pod.address, pod.port("open")), f"c{number}") for number in range(40)]
+        with subprocess.Popen(exec_command(self.site.folder, CORES[0], "causeway", "cluster", "rebalance"),
+                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):  # they do not come back
+            when_one_is_closed(clients)
+            assert not pod.ready
+            while len(clients) > 20:
+                when_one_is_closed(clients)
+        self.terminal.type(f"kubectl delete pod {pod.name} --wait=false")
+        times = [when_one_is_closed(clients) for _ in range(20)]
+        assert times[-1] - times[0] > 2, times
+        assert pod.process.wait(PATIENCE_S) == 0 and "has left the cluster" in pod.log_text()
+        wait_until("it is replaced", lambda: pod not in (pods := list(self.kubelet.pods.values())) and
+                   [one.ready for one in pods] == [True] * 5, PATIENCE_S, 0.5)
+        self.members(5)
 
     def rules_and_certificates_change_without_a_restart(self):
         pods = list(self.kubelet.pods.values())
@@ -255,8 +323,35 @@ class Release:
         self.terminal.type(add)
         self.members(6)
         assert all(one["replicas"] > 0 for one in view_of(self.site, CORES[0])["nodes"] if "core" in one["roles"])
+        self.sets_are_away()
         self.terminal.type(remove)
         self.members(5)
+
+    def sets_are_away(self):
+        """Two of four core nodes are cut off. The other pods stay ready, but one that starts holds up an upgrade."""
+        view = view_of(self.site, CORES[0])
+        cores = {one["id"]: self.wait_ready(one["name"]) for one in view["nodes"] if "core" in one["roles"]}
+
+        def lost_with(pair):
+            return {one["set"] for one in view["sets"] if set(pair) <= {its["node"] for its in one["replicas"]}}
+        # Some sets but not all, and not the control group, without which gateways end.
+        pair = next((pair for pair in itertools.combinations(cores, 2) if set() < lost_with(pair) < {1, 2, 3}), None)
+        assert pair, view["sets"]
+        away = [cores.pop(number) for number in pair]
+        others = [*cores.values(), *self.gateways()]
+        for pod in away:
+            pod.plug(False)
+        wait_until("a set is missed", lambda: all(pod.get("/readyz?strict=true") == 503 for pod in others), PATIENCE_S)
+        wait_until("their probes pass", lambda: all(
+            pod.ready and pod.probe("readinessProbe")[0] == 200 for pod in others), PATIENCE_S, 0.5)
+        restarted = others[0]
+        restarted.kill()
+        wait_until("it is as good as any", lambda: restarted.get("/readyz") == 200, PATIENCE_S, 0.5)
+        assert restarted.probe("readinessProbe")[0] == 503
+        for pod in away:
+            pod.plug(True)
+        self.wait_ready(restarted.name)
+        self.members(6)
 
     def a_volume_is_lost(self):
         *lose, repair = blocks_under("Replace a lost volume")[0].splitlines()
@@ -285,9 +380,68 @@ class Release:
                                " kubectl create -n other --dry-run=server --validate=strict -f -")
 
 
+class Campuses(Release):
+    """The page's release is east, with one pod. West is another release beside it, and has the same certificates."""
+    WEST = "causeway-west"
+
+    def in_west(self, text):
+        return re.sub(r"(?<![/\w])causeway(?=-core|-campus| scripts|$)", self.WEST, text, flags=re.MULTILINE)
+
+    def pods_of_west(self):
+        return [pod for pod in list(self.kubelet.pods.values()) if pod.name.startswith(self.WEST)]
+
+    def west_stands_by(self):
+        check = self.in_west(blocks_under("A second campus")[-1])
+        wait_until("it could be promoted", lambda: self.terminal.run(check).returncode == 0, PATIENCE_S, 1)
+        wait_for_members(self.site, 4, f"{self.WEST}-core-0")
+        wait_until("no pod is ready", lambda: not any(pod.ready for pod in self.pods_of_west()), PATIENCE_S, 0.5)
+
+    def west_follows(self):
+        secrets, values, install = blocks_under("Install the chart")
+        self.terminal.type("kubectl label namespace default pod-security.kubernetes.io/enforce=restricted\n" +
+                           secrets + values + f"cat >> values.yaml <<'END'\n{BRISK}END")
+        install = f"{install.strip()} --set stopWithinSeconds=0,tls.nodesSecret=causeway-nodes"
+        self.terminal.type(f"{install},core.replicas=1,core.founders=1,gateway.enabled=false")
+        self.terminal.type(self.in_west(f"{install},tls.mqttSecret=causeway-mqtt,gateway.replicas=1"))
+        self.terminal.type(blocks_under("A first message")[0])
+        certificates, link, follow, *_ = blocks_under("A second campus")
+        self.terminal.type(f"{certificates}OWN=east OTHER={self.WEST}-campus.example.com\n{link}")
+        self.terminal.type(f"OWN=west OTHER=causeway-campus.example.com\n{self.in_west(link)}")
+        self.terminal.type(self.in_west(follow))
+        self.west_stands_by()
+
+    def a_pod_that_stands_by_may_be_evicted(self):
+        name = f"{self.WEST}-core-0"
+        wait_until("the budget counts no pod", lambda: self.plane.list(
+            "poddisruptionbudgets", "/apis/policy/v1")[f"{self.WEST}-core"]["status"]["currentHealthy"] == 0, 60)
+        answer = self.plane.ask("POST", f"/api/v1/namespaces/default/pods/{name}/eviction?dryRun=All",
+                                {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}})
+        assert answer[0] == 201, answer
+
+    def west_is_upgraded(self):
+        before = self.pods_of_west()
+        self.terminal.type(self.in_west(blocks_under("A second campus")[-2]))
+        wait_until("four new pods", lambda: [pod.spec["image"].partition(":")[2] for pod in self.pods_of_west()
+                                             if pod.runs()] == ["1.14.1"] * 4, PATIENCE_S, 0.5)
+        assert all(pod.process.wait(PATIENCE_S) == 0 for pod in before)
+        self.west_stands_by()
+
+    def the_services_follow_a_switch(self):
+        """East gives the order, so it must reach the unready pods of west. Then east is the one that is not ready."""
+        self.publish("east")
+        switch = f"kubectl exec {CORES[0]} -- causeway campus switch"
+        wait_until("the switch", lambda: self.terminal.run(switch).returncode == 0, PATIENCE_S, 1)
+        assert self.retained(self.WEST) == "east"
+        assert https(*self.kubelet.endpoint(f"{self.WEST}-api", 8080), "GET", "/v1/cluster")[0] == 401
+        east = self.kubelet.pod(CORES[0])
+        wait_until("east has only its link", lambda: {"causeway-campus", "causeway-nodes"} == {
+            name for name, service in self.plane.list("services").items() if east.is_endpoint_of(service)}, PATIENCE_S)
+
+
 OTHER_VALUES = [
     {"gateway": {"enabled": False}, "core": {"replicas": 1, "founders": 1, "storage": {"className": "fast"}},
-     "listeners": {"mqtts": None, "mqtt": {"port": 1883, "plaintext": True, "auth": ["password"]}},
+     "listeners": {"mqtts": None, "mqtt": {"port": 1883, "plaintext": True, "auth": ["password"]},
+                   "coap": {"port": 5683, "type": "udp", "protocol": "coap", "plaintext": True, "auth": ["password"]}},
      "rulesConfigMap": "mine", "disruptionBudget": {"enabled": False}, "bindAddress": "[::]"},
     {"gateway": {"autoscaling": {"enabled": True}, "nodeSelector": {"a": "b"}, "priorityClassName": "high"},
      "service": {"type": "LoadBalancer", "externalTrafficPolicy": "Local", "annotations": {"a": "b"}},
@@ -296,6 +450,9 @@ OTHER_VALUES = [
      "listeners": {"wss": {"port": 8084, "type": "wss", "auth": ["password"]}}, "rules": {"a.json": []},
      "extraEnv": [{"name": "A", "value": "b"}], "extraVolumes": [{"name": "more", "emptyDir": {}}],
      "extraVolumeMounts": [{"name": "more", "mountPath": "/more"}],
+     "campus": {"name": "a", "peers": ["b.example:7100"], "secret": "link",
+                "service": {"type": "LoadBalancer", "annotations": {"a": "b"},
+                            "loadBalancerSourceRanges": ["192.0.2.0/24"]}},
      "podLabels": {"a": "b"}, "podAnnotations": {"a": "b"}},
 ]
 
@@ -311,9 +468,24 @@ def test_lint():
     for values in [{}, *OTHER_VALUES]:
         subprocess.run(["helm", "lint", "--strict", "--quiet", CHART, "--set-json", json.dumps(values)], check=True)
     for wrong, told in (("core.replicas=1", "lower core.founders"), ("gateway.replica=1", "replica"),
-                        ("listeners.mqtts=null", "at least one")):
+                        ("listeners.mqtts=null", "at least one"), ("campus.name=east", "campus.peers")):
         done = subprocess.run(["helm", "template", CHART, "--set", wrong], capture_output=True, text=True)
         assert done.returncode != 0 and told in done.stderr, (wrong, done.stderr)
+
+
+def test_values_of_earlier_releases():
+    need("helm")
+
+    def made(values):
+        return subprocess.check_output(["helm", "template", CHART, "--set-json", json.dumps(values)], text=True)
+    for tag, is_current in (("", True), ("1.13.2", False), ("1.5.0", False), ("1.14.0", True), ("nightly", True)):
+        text = made({"image": {"tag": tag}})
+        assert [word in text for word in ('"leave"', "NODE__ZONE", "strict=once")] == [is_current] * 3, tag
+    keys_only = {"port": 5684, "type": "dtls", "protocol": "coap", "auth": ["psk"]}
+    assert "/etc/causeway/mqtt" not in made({"listeners": {"mqtts": None, "coaps": keys_only}})
+    # `helm upgrade --reuse-values` leaves out the defaults of new values.
+    assert "terminationGracePeriodSeconds: 65" in made({"campus": None, "stopWithinSeconds": None})
+    assert "terminationGracePeriodSeconds: 390" in made({"stopDelaySeconds": 30, "stopWithinSeconds": 300})
 
 
 def test_compose():
@@ -352,13 +524,27 @@ def test_compose():
 
 def test_kubernetes():
     need(*TOOLS)
-    with fresh_site(24) as site, ControlPlane(site.folder) as plane, Kubelet(plane, site) as kubelet:
+    with fresh_site(28) as site, ControlPlane(site.folder) as plane, Kubelet(plane, site) as kubelet:
+        for machine in MACHINES:
+            plane.add_machine(*machine)
         release = Release(site, plane, kubelet)
-        for step in (release.founding, release.first_message, release.rules_and_certificates_change_without_a_restart,
+        for step in (release.founding, release.pods_are_spread_and_know_their_zones, release.first_message,
+                     release.port_443_and_coap, release.clients_are_sent_away_gently,
+                     release.rules_and_certificates_change_without_a_restart,
                      release.a_node_changes_its_address, release.gateways_come_and_go, release.upgrade,
                      release.the_budget_spares_a_majority, release.core_nodes_are_added_and_removed,
                      release.a_volume_is_lost, release.other_values_are_taken):
             run_tests([step])
+
+
+def test_second_campus():
+    """Its one machine has no zone."""
+    need(*TOOLS)
+    with fresh_site(20) as site, ControlPlane(site.folder) as plane, Kubelet(plane, site) as kubelet:
+        plane.add_machine("machine", None, "64", "256Gi")
+        both = Campuses(site, plane, kubelet)
+        run_tests([both.west_follows, both.a_pod_that_stands_by_may_be_evicted, both.west_is_upgraded,
+                   both.the_services_follow_a_switch], chained=True)
 
 
 def main():

@@ -1,6 +1,6 @@
-"""A Kubernetes for the tests of the chart: the real etcd, API server and controllers, and a thread in the place of the
-scheduler, the kubelet and DNS, which runs pods with namespace_containers.py. Its ports are fixed, so the caller must
-be in a network namespace of its own.
+"""A Kubernetes for the tests of the chart: the real etcd, API server, controllers and scheduler, and a thread in the
+place of the kubelet, DNS and load balancers, which runs pods with namespace_containers.py. Its ports are fixed, so the
+caller must be in a network namespace of its own.
 """
 import base64
 import http.client
@@ -17,9 +17,15 @@ import traceback
 from hub import wait_until
 from namespace_containers import Container
 
-TOOLS = ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl", "helm"]
+TOOLS = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl", "helm"]
 CONTROLLERS = "statefulset,deployment,replicaset,serviceaccount,disruption,pvc-protection"
 CORE = "/api/v1/namespaces/default"
+ZONE = "topology.kubernetes.io/zone"
+# Claims are never bound here.
+SCHEDULER = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration",
+             "leaderElection": {"leaderElect": False},
+             "profiles": [{"plugins": {"multiPoint": {"disabled": [{"name": "VolumeBinding"},
+                                                                   {"name": "VolumeZone"}]}}}]}
 UNVERIFIED = ssl._create_unverified_context()
 
 
@@ -61,10 +67,15 @@ class ControlPlane:
                      "--bind-address=127.0.0.1", "--advertise-address=10.88.1.1", "--endpoint-reconciler-type=none",
                      "--service-cluster-ip-range=10.96.0.0/24", f"--token-auth-file={tokens}",
                      f"--service-account-key-file={key}", f"--service-account-signing-key-file={key}",
-                     "--service-account-issuer=https://localhost", "--enable-priority-and-fairness=false")
+                     "--service-account-issuer=https://localhost", "--enable-priority-and-fairness=false",
+                     "--disable-admission-plugins=TaintNodesByCondition",
+                     "--feature-gates=PodTopologyLabelsAdmission=true")  # the default from 1.35 on
             wait_until("the API server is ready", lambda: self.ask("GET", "/readyz")[0] == 200, 300, 1)
             self.run("kube-controller-manager", f"--kubeconfig={config}", f"--controllers={CONTROLLERS}",
                      "--leader-elect=false", "--secure-port=0")
+            scheduler = self.folder / "scheduler.json"
+            scheduler.write_text(json.dumps(SCHEDULER | {"clientConnection": {"kubeconfig": str(config)}}))
+            self.run("kube-scheduler", f"--config={scheduler}", "--secure-port=0")
             wait_until("the controllers run", lambda: self.list("serviceaccounts"), 300, 1)
         except BaseException:
             self.__exit__()
@@ -84,6 +95,12 @@ class ControlPlane:
         kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
         return https("127.0.0.1", 6443, method, path, body,
                      {"Authorization": f"Bearer {self.token}", "Content-Type": kind})
+
+    def add_machine(self, name, zone, cpu, memory):
+        labels = {"kubernetes.io/hostname": name} | ({ZONE: zone} if zone else {})
+        status = {"capacity": {"cpu": cpu, "memory": memory, "pods": "110"}}
+        assert self.ask("POST", "/api/v1/nodes",
+                        {"metadata": {"name": name, "labels": labels}, "status": status})[0] == 201
 
     def list(self, kind, group="/api/v1"):
         status, answer = self.ask("GET", f"{group}/namespaces/default/{kind}")
@@ -116,11 +133,12 @@ class Pod(Container):
     def __init__(self, site, pod):
         super().__init__(site, pod["metadata"]["name"])
         self.pod, (self.spec,) = pod, pod["spec"]["containers"]
-        self.ready = self.term_at = None
+        self.ready = self.term_at = self.kill_at = None
         self.starts = self.probe_at = self.failures = 0
 
     def environment(self):
-        fields = {"metadata.name": self.name, "status.podIP": self.address}
+        fields = {"metadata.name": self.name, "status.podIP": self.address,
+                  f"metadata.labels['{ZONE}']": self.pod["metadata"]["labels"].get(ZONE, "")}
         made = {}
         for one in self.spec["env"]:
             made[one["name"]] = (fields[one["valueFrom"]["fieldRef"]["fieldPath"]] if "valueFrom" in one else
@@ -151,8 +169,12 @@ class Pod(Container):
         return [(folders[one["name"]], one["mountPath"], one.get("readOnly", False))
                 for one in self.spec["volumeMounts"]]
 
-    def port(self, name):
-        return next(port["containerPort"] for port in self.spec["ports"] if port["name"] == name)
+    def port(self, name, protocol="TCP"):
+        return next((port["containerPort"] for port in self.spec["ports"]
+                     if (port["name"], port["protocol"]) == (name, protocol)), None)
+
+    def get(self, path):
+        return https(self.address, self.port("api"), "GET", path)[0]
 
     def probe(self, kind):
         get = self.spec[kind]["httpGet"]
@@ -171,6 +193,10 @@ class Pod(Container):
     def is_selected_by(self, service):
         selector = service["spec"].get("selector")
         return selector and selector.items() <= self.pod["metadata"]["labels"].items()
+
+    def is_endpoint_of(self, service):
+        return self.is_selected_by(service) and (service["spec"].get("publishNotReadyAddresses") or
+                                                 (self.ready and self.term_at is None))
 
 
 class Kubelet(threading.Thread):
@@ -210,16 +236,18 @@ class Kubelet(threading.Thread):
             self.pods.pop(uid).kill()
         for uid, pod in listed.items():
             if uid not in self.pods and self.may_start(pod, objects):
-                self.plane.ask("POST", f"{CORE}/pods/{pod['metadata']['name']}/binding",
-                               {"metadata": {"name": pod["metadata"]["name"]}, "target": {"name": "machine"}})
                 self.pods[uid] = Pod(self.site, pod)
             if uid in self.pods and "deletionTimestamp" in pod["metadata"]:
                 self.stop_pod(self.pods[uid], uid)
             elif uid in self.pods:
                 self.keep_pod(self.pods[uid], objects)
-            elif "status" in pod and "conditions" not in pod["status"]:
-                self.report(pod["metadata"]["name"], {"phase": "Pending"}, False)
+            elif "deletionTimestamp" in pod["metadata"]:
+                self.remove(pod["metadata"]["name"], uid)
         self.publish_names(objects["services"])
+        for name, service in objects["services"].items():
+            if service["spec"]["type"] == "LoadBalancer" and not service["status"]["loadBalancer"]:
+                self.plane.ask("PATCH", f"{CORE}/services/{name}/status",
+                               {"status": {"loadBalancer": {"ingress": [{"hostname": f"{name}.example.com"}]}}})
         for role in ("core", "gateway"):
             ready = sum(bool(pod.ready) for pod in self.pods.values()
                         if f"-{role}-" in pod.name and pod.term_at is None)
@@ -229,6 +257,7 @@ class Kubelet(threading.Thread):
         claims = [objects["persistentvolumeclaims"].get(volume["persistentVolumeClaim"]["claimName"])
                   for volume in pod["spec"]["volumes"] if "persistentVolumeClaim" in volume]
         return (pod["metadata"]["name"] not in self.held_back and "deletionTimestamp" not in pod["metadata"] and
+                "nodeName" in pod["spec"] and
                 all(claim and "deletionTimestamp" not in claim["metadata"] for claim in claims))
 
     def keep_pod(self, pod, objects):
@@ -249,30 +278,39 @@ class Kubelet(threading.Thread):
     def stop_pod(self, pod, uid):
         if pod.term_at is None:
             pod.term_at = time.monotonic() + pod.spec["lifecycle"]["preStop"]["sleep"]["seconds"]
+            pod.kill_at = time.monotonic() + pod.pod["spec"]["terminationGracePeriodSeconds"]
         if not pod.runs():
-            self.plane.ask("DELETE", f"{CORE}/pods/{pod.name}",
-                           {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}})
+            self.remove(pod.name, uid)
+        elif time.monotonic() >= pod.kill_at:
+            pod.kill()
         elif time.monotonic() >= pod.term_at:
             pod.term_at = float("inf")
             pod.process.terminate()
 
+    def remove(self, name, uid):
+        self.plane.ask("DELETE", f"{CORE}/pods/{name}", {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}})
+
     def publish_names(self, services):
+        """The name of a load balancer leads straight to its endpoints."""
         pairs = []
         for name, service in services.items():
             for pod in self.pods.values():
                 spec = pod.pod["spec"]
-                if (service["spec"]["clusterIP"] == "None" and spec.get("subdomain") == name
-                        and pod.is_selected_by(service)
-                        and (pod.ready or service["spec"].get("publishNotReadyAddresses"))):
+                if not pod.is_endpoint_of(service):
+                    continue
+                if service["spec"]["clusterIP"] == "None" and spec.get("subdomain") == name:
                     pairs.append((pod.address, f"{spec['hostname']}.{name}.default.svc.cluster.local"))
+                elif service["spec"]["type"] == "LoadBalancer":
+                    pairs.append((pod.address, f"{name}.example.com"))
         for pod in self.pods.values():
             pod.set_hosts(self.dns(pairs))
 
-    def endpoint(self, service_name, port):
-        """The address and port of a ready pod behind a service."""
+    def endpoint(self, service_name, port, protocol="TCP"):
+        """The address and port of a pod behind a service."""
         service = self.plane.list("services")[service_name]
-        target = next(one["targetPort"] for one in service["spec"]["ports"] if one["port"] == port)
-        pod = wait_until(f"a ready pod of {service_name}", lambda: next(
+        target = next(one["targetPort"] for one in service["spec"]["ports"]
+                      if (one["port"], one["protocol"]) == (port, protocol))
+        pod = wait_until(f"a pod of {service_name}", lambda: next(
             (pod for pod in list(self.pods.values())
-             if pod.is_selected_by(service) and pod.ready and pod.term_at is None), None), 120)
-        return pod.address, pod.port(target)
+             if pod.is_endpoint_of(service) and pod.port(target, protocol)), None), 120)
+        return pod.address, pod.port(target, protocol)

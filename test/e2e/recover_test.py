@@ -63,6 +63,16 @@ def wait_voters(node, count):
     wait_until(f"every set has {count} voters", settled, 120)
 
 
+def await_even(node):
+    """Every set has three voters, and no replica will move."""
+    def is_even():
+        wait_voters(node, 3)
+        seen = view(node)
+        held = [one["replicas"] for one in seen["nodes"]]
+        return max(held) - min(held) <= 1 and sum(held) == 3 * len(seen["sets"])
+    wait_until("the replicas are spread", is_even, 120, 0.2)
+
+
 def join_anew(cluster, first, others):
     for node in others:
         shutil.rmtree(node.folder / "data", ignore_errors=True)
@@ -272,6 +282,86 @@ def test_a_survivor_that_lacks_a_set_says_so():
         start(cluster, survivor, lost)
         publish(survivor, "as before", topics)
         expect_in_inbox(lost, app, messages(["as before"], topics))
+
+
+def lose_two_of_five(pair):
+    """Does what docs/disasters.md says. Returns the command that it took."""
+    apps, topics = (names_in_each_set(pattern, 8) for pattern in ("app{}", "all/{}"))
+    with LocalCluster.fresh(PROGRAM, 5, 8, overrides=SMALL) as cluster:
+        await_even(cluster.node(1))
+        lost = [cluster.node(number) for number in pair]
+        first, *others = left = [node for node in cluster.nodes if node not in lost]
+        for app in apps:
+            subscribe(first, app, "all/#")
+        publish(first, "before", topics)
+        wait_until("every replica has it", lambda: not any(
+            one.get("lag") for each in view(first)["sets"] for one in each["replicas"]), 60)
+        voters = [{one["node"] for one in each["replicas"]} for each in view(first)["sets"]]
+        for node in lost:
+            node.kill()
+        # These sets go on, and one of their survivors falls behind.
+        kept = [number - 1 for number in range(1, 9) if not set(pair) < voters[number]]
+        wait_until("they have leaders", lambda: all(
+            view(first)["sets"][index + 1]["leader"] not in (0, *pair) for index in kept), 60)
+        first.stop()
+        served = [index for index in kept if len(voters[index + 1] - {first.number, *pair}) >= 2]
+        for index in served:
+            wait_until("it is taken", lambda: others[0].post("/v1/publish", {
+                "topic": topics[index], "payload": json.dumps({"word": "meanwhile", "topic": topics[index]})})[0] == 200)
+        first.start(PROGRAM)
+        status = wait_until("the status", lambda: run("cluster", "status", "--api", others[0].api, code=None).stdout)
+        way = "recover" if any(set(pair) < held for held in voters) else "repair"
+        assert (b"causeway cluster recover" in status) == (way == "recover"), status
+        if way == "repair":
+            for node in lost:
+                run("cluster", "repair", f"n{node.number}", "--api", others[0].api)
+        else:
+            for node in left:
+                node.stop()
+            said = offline("recover", first, "--yes", *itertools.chain(
+                *(("--with", node.folder / "data") for node in others))).stdout.decode()
+            assert said.count("nothing of it is lost") == sum(not set(pair) < held for held in voters), said
+            start(cluster, first)
+        for node in lost + (others if way == "recover" else []):
+            shutil.rmtree(node.folder / "data")
+            offline("join", node)
+            node.start(PROGRAM)
+        wait_voters(first, 3)
+        assert len(view(first)["nodes"]) == 5
+        publish(lost[0], "after", topics)
+        for app in apps:
+            expect_in_inbox(lost[1], app, messages(["before", "after"], topics)
+                            | messages(["meanwhile"], [topics[index] for index in served]))
+        return way
+
+
+def test_any_two_of_five_are_lost():
+    ways = {pair: lose_two_of_five(pair) for pair in itertools.combinations(range(1, 6), 2)}
+    print(ways)
+    assert "recover" in ways.values()
+
+
+def test_the_newest_replica_of_several_survivors_is_taken():
+    with LocalCluster.fresh(PROGRAM, 3, SETS, overrides=SMALL) as cluster:
+        behind, second, third = cluster.nodes
+        await_even(behind)
+        subscribe(behind, APPS[0], "all/#")
+        behind.stop()
+        publish(second, "without n1")
+        ask(second, "PUT", "/v1/products/late", {"auth": ["hmac"]})
+        offline("recover", behind, "--with", second.folder / "data", code=1, says="is in use")
+        cluster.down()
+        copy = shutil.copytree(second.folder / "data", cluster.folder / "copy of n2")
+        offline("recover", behind, "--with", copy, "--with", second.folder / "data", code=1, says="of the same node")
+        offline("recover", behind, "--with", third.folder, code=1, says="holds no data")
+        with LocalCluster.fresh(PROGRAM, 1, SETS, overrides=SMALL) as namesake:
+            namesake.down()
+            offline("recover", behind, "--with", namesake.node(1).folder / "data", code=1, says="another cluster")
+        said = offline("recover", behind, "--with", copy, "--yes").stdout.decode()
+        assert said.count(" on n2; a majority") == SETS, said
+        start(cluster, behind)
+        expect_in_inbox(behind, APPS[0], messages(["without n1"]))
+        ask(behind, "GET", "/v1/products/late")
 
 
 def test_a_hub_that_ran_alone_grows_into_a_cluster():

@@ -5,6 +5,7 @@ Usage: stream_safety_test.py PATH_OF_CAUSEWAY [TEST...]
 import contextlib
 import gzip
 import pathlib
+import shutil
 import sys
 import tempfile
 
@@ -12,6 +13,7 @@ import backups
 from client import Client
 from hub import Hub, wait_until
 from kafka_wire import Wire, at, batch, only, request
+from local_cluster import LocalCluster
 from rig import kafka
 from runner import chosen_tests, run_tests
 from stream_api import append, await_level, create, done, read_all, reset
@@ -61,6 +63,33 @@ def test_a_leap_comes_with_the_next_record_and_is_never_the_same():
                 given = last["offset"]
         with restored(backup, "--offset-leap", "100") as (hub, wire):
             assert append(hub, "plant", ["new"])[0]["offset"] == 110
+
+
+def test_nodes_that_are_restored_one_after_the_other_give_the_same_offsets():
+    with LocalCluster.fresh(PROGRAM, 3, 1) as cluster:
+        first = cluster.node(1)
+        await_level(first)
+        create(first, "plant", partitions=1)
+        append(first, "plant", ["kept"])
+        backups.create(first, cluster.folder / "backup")
+        cluster.down()
+        for node in cluster.nodes:
+            shutil.rmtree(node.folder / "data")
+            backups.restore(cluster.folder / "backup", node)
+        cluster.heal()
+        await_level(first)
+        given = append(first, "plant", ["new"])[0]["offset"]
+        for node in cluster.nodes:
+            wait_until("it leads", lambda: backups.run("cluster", "transfer", 1, f"n{node.number}", "--api", first.api,
+                                                       code=None).returncode == 0, 60)
+            assert [one["offset"] for one in read_all(node, "plant")] == [0, given]
+
+        cluster.down()
+        for node, words in zip(cluster.nodes, (["--offset-leap", 100], [], [])):
+            shutil.rmtree(node.folder / "data")
+            backups.restore(cluster.folder / "backup", node, *words)
+            node.start(PROGRAM)
+        wait_until("they refuse each other", lambda: "offset-leap=100, and this" in cluster.node(2).log_text(), 60)
 
 
 def test_a_running_producer_goes_on():

@@ -178,6 +178,13 @@ void add_contents(Samples& all) {
               PeerItem{static_cast<PeerItemKind>(kind), "a/b", "body", "c", kTime, 300, 2,
                        kind == 1, kind == 2, kind == 6, kind == 7, "a/+", 400});
     }
+    PeerItem replayed{PeerItemKind::kPublish, "a/b", "body", "c"};
+    replayed.session = kTime;
+    plain(all, "content/peer_publish_replayed", replayed);
+    Publish publish;
+    publish.topic = "t";
+    publish.first_at = kTime;
+    command(all, "command/publish_replayed", publish);
     add(
         all, "content/numbered_item", std::pair<std::uint64_t, std::string_view>(300, "item"),
         [](const auto& v, std::string& out) { append_peer_item(v.first, v.second, out); },
@@ -505,6 +512,9 @@ void add_control(Samples& all) {
     apply("control/set_campus", control::SetCampus{campus});
     apply("control/adopt", control::Adopt{"command"});
     snapshot("control/snapshot_level_10");
+    apply("control/raise_level_15", control::RaiseLevel{15, true});
+    apply("control/set_zone", control::SetZone{NodeId(1), "a"});
+    snapshot("control/snapshot_level_15");
 }
 
 template <typename Row>

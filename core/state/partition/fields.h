@@ -32,7 +32,10 @@ void fields(auto& a, Row& v) {
     a.trailing("it has moved, or more follows", v.moved || more, [&] {
         a.boolean("a split gave it to another set", v.moved);
         a.trailing("either is set, from level 15", more, [&] {
-            a.varint("its offsets are paid until, in 0.5 µs of set time", v.paid);
+            a.varint(
+                "its offsets are paid until, in 0.5 µs of set time; or 2⁶³ and the set time from "
+                "which it owes a leap",
+                v.paid);
             a.list("leaps", v.leaps, streaming::kLeapsMax);
         });
     });

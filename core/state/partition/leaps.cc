@@ -10,6 +10,8 @@ constexpr SetMs kSavedMs = 1'000;  // An idle partition saves up no more than th
 // The largest batch costs less, so a greater debt comes from a wrong clock, and is forgiven.
 constexpr SetMs kDebtMaxMs = 1'500;
 constexpr SetMs kClocksDifferMs = 10'000;
+// In Partition::paid, beside the time of the state that was kept.
+constexpr std::uint64_t kOwesLeap = std::uint64_t{1} << 63U;
 
 // Up to when its offsets are paid for, in the time that one takes.
 std::uint64_t paid_until(const Partition& partition, SetMs now) {
@@ -36,9 +38,15 @@ void pay_offsets(Partition& partition, std::uint64_t count, SetMs now) {
 // Nothing is saved up afterwards. So a later restore of the same state leaps past all that this one
 // can have given meanwhile.
 void plan_leap(Partition& partition, const LostTime& lost) {
+    const SetMs from = owes_leap(partition) ? partition.paid - kOwesLeap : lost.from;
+    if (!lost.until && !lost.offsets) {
+        partition.paid = kOwesLeap + from;
+        return;
+    }
+    const SetMs until = lost.until.value_or(from);
     std::vector<streaming::Leap>& leaps = partition.leaps;
     const streaming::Offset to =
-        partition.next() + lost.offsets.value_or(offsets_within(lost.from, lost.until));
+        partition.next() + lost.offsets.value_or(offsets_within(from, until));
     if (partition.next() == partition.end) {
         if (leaps.size() == streaming::kLeapsMax) {
             leaps.erase(leaps.begin());
@@ -46,7 +54,9 @@ void plan_leap(Partition& partition, const LostTime& lost) {
         leaps.push_back({partition.end, to});
     }
     leaps.back().to = to;
-    partition.paid = lost.until * kOffsetsPerMs;
+    partition.paid = until * kOffsetsPerMs;
 }
+
+bool owes_leap(const Partition& partition) { return partition.paid >= kOwesLeap; }
 
 }  // namespace causeway::state

@@ -18,7 +18,8 @@ inline constexpr std::uint64_t kFixedLeap = 1'000'000'000'000;
 // What is known of the time whose records are lost.
 struct LostTime {
     SetMs from = 0;                          // the time of the state that was kept
-    SetMs until = 0;                         // The lost hub gives no offset later than this.
+    // The lost hub gives no offset later than this. Nothing: the set's next time stamp will say.
+    std::optional<SetMs> until{};
     std::optional<std::uint64_t> offsets{};  // the operator's leap, in the place of the bound
 };
 
@@ -26,7 +27,9 @@ struct LostTime {
 [[nodiscard]] std::uint64_t offsets_within(SetMs from, SetMs until);
 [[nodiscard]] bool is_in_debt(const Partition& partition, SetMs now);
 void pay_offsets(Partition& partition, std::uint64_t count, SetMs now);
-// Effect: the partition's next record gets an offset that was not given in that time.
+// Effect: the partition's next record gets an offset that was not given in that time. If the end of
+// that time is needed and not known, the partition owes its leap until this is called again.
 void plan_leap(Partition& partition, const LostTime& lost);
+[[nodiscard]] bool owes_leap(const Partition& partition);
 
 }  // namespace causeway::state

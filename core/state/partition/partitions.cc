@@ -25,6 +25,7 @@ void set_oldest(Partition& partition, streaming::Offset last, const BatchRow& ro
 }  // namespace
 
 bool Partitions::load() {
+    may_owe_leaps_ = true;
     return load_table<Partition>(
         context_.kv, Table::kPartition,
         [this](ByteReader, const Partition& row) { schedule(all_[row.id] = row); });
@@ -233,6 +234,19 @@ void Partitions::plan_leaps(const LostTime& lost) {
     for (auto& [id, partition] : all_) {
         plan_leap(partition, lost);
         mark(partition);
+    }
+    may_owe_leaps_ = true;
+}
+
+void Partitions::plan_owed_leaps() {
+    if (!std::exchange(may_owe_leaps_, false)) {
+        return;
+    }
+    for (auto& [id, partition] : all_) {
+        if (owes_leap(partition)) {
+            plan_leap(partition, {.until = context_.now()});
+            mark(partition);
+        }
     }
 }
 

@@ -54,7 +54,10 @@ public:
     void skip_offsets(std::uint64_t count);
     // Effect: each partition leaps with its next record.
     void plan_leaps(const LostTime& lost);
-    // The same for those that a recovery has made since, in the place of ones that were lost.
+    // Effect: plans the leaps that are owed, with the set's time as the end of what was lost.
+    void plan_owed_leaps();
+    // Effect: plans leaps for those that a recovery has made since, in the place of ones that were
+    // lost.
     void plan_leaps_of_lost(SetMs now);
 
     // Effect: visits the batches that end at `from` or later, until `visit` returns false.
@@ -87,6 +90,7 @@ private:
     absl::btree_set<std::pair<SetMs, streaming::PartitionId>> due_;
     std::vector<streaming::PartitionId> changed_;
     std::string scratch_;
+    bool may_owe_leaps_ = true;
 };
 
 }  // namespace causeway::state

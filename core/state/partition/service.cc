@@ -164,6 +164,8 @@ void StreamService::flush() {
     }
 }
 
+void StreamService::begin_entry() { parts_->partitions.plan_owed_leaps(); }
+
 void StreamService::end_entry() { parts_->intake.end_entry(); }
 
 void StreamService::step() {

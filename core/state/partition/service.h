@@ -30,6 +30,8 @@ public:
 
     bool load();
     void flush();
+    // Before the commands of an entry that has a time.
+    void begin_entry();
     void end_entry();
     void step();
     // It may have passed: then work is waiting. 0: none.

@@ -210,19 +210,25 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request,
         }
         end(command, State::kCancelled, row.result);
     } else if (holds != std::exchange(row.held, holds)) {
-        // A connection may have passed its number meanwhile. One that has it needs it no more.
-        if (confirms && !holds && row.state == State::kPending) {
-            disarm(command);
-            arm(command);
-        }
-        uses_.table.put(command.place, row);
-        if (holds && !confirms) {
-            withdraw(command);
-        } else {
-            offer(command, !holds && (!confirms || row.state == State::kPending));
-        }
+        on_hold_changed(command, confirms);
     }
     return {200, command.json()};
+}
+
+void DeviceCalls::on_hold_changed(Found& command, bool confirms) {
+    const shadow::CommandRow& row = command.row;
+    const bool holds = row.held;
+    // A connection may have passed its number meanwhile. One that has it needs it no more.
+    if (confirms && !holds && row.state == State::kPending) {
+        disarm(command);
+        arm(command);
+    }
+    uses_.table.put(command.place, row);
+    if (holds && !confirms) {
+        withdraw(command);
+    } else {
+        offer(command, !holds && (!confirms || row.state == State::kPending));
+    }
 }
 
 shadow::Answer DeviceCalls::perform(const shadow::Request& request,

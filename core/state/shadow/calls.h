@@ -75,6 +75,8 @@ private:
     [[nodiscard]] shadow::Answer check(const shadow::Request& request, const Found& command) const;
     // Effect: the command's topic retains what its state calls for, and subscribers get that.
     void offer(const Found& command, bool publishes = true);
+    // `confirms`: connections ask before they write a request.
+    void on_hold_changed(Found& command, bool confirms);
     void withdraw(const Found& command);
     // Effect: the command is written, and its job hears if the device was unheard or silent.
     void hear(Found& command);

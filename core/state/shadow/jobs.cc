@@ -344,9 +344,12 @@ void FleetJobs::sweep(Job& job) {
         row.swept = device.key;
     }
     row.sweeps = devices.size() == kJobSlice && (ends || row.swept < row.sent);
-    if (!row.sweeps && row.phase == JobPhase::kDeleted) {
+    if (row.sweeps) {
+        return;
+    }
+    if (row.phase == JobPhase::kDeleted) {
         erase_row(ShadowTable::key(ShadowTable::Kind::kJob, job.first, {}));
-    } else if (!row.sweeps && row.phase != JobPhase::kRunning) {
+    } else if (row.phase != JobPhase::kRunning) {
         row.due_at = 0;
     }
 }

@@ -130,6 +130,9 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
     {"job_stopped", "No further device gets the job's command.",
      "`causeway job devices NAME --state failed` and `--state silent` show the devices. Then run "
      "`causeway job cancel NAME` or `causeway job resume NAME`."},
+    {"zone_risk", "The loss of one zone can stop the cluster, or a part of it.",
+     "`causeway cluster status` shows the zones. Start the nodes that are away, give every core "
+     "node its node.zone, and have core nodes in three zones."},
 }};
 
 const Meaning& meaning_of(Kind kind) { return kMeanings.at(static_cast<std::size_t>(kind)); }

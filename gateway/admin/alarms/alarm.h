@@ -50,8 +50,9 @@ enum class Kind : std::uint8_t {
     kParked,
     kParkingFull,
     kJobStopped,
+    kZoneRisk,
 };
-inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kJobStopped) + 1;
+inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kZoneRisk) + 1;
 
 enum class Severity : std::uint8_t { kNone, kWarning, kCritical };
 

@@ -319,6 +319,29 @@ struct Examination {
         }
     }
 
+    // Whoever has all nodes in one zone expects nothing of zones.
+    void zones() {
+        const placement::Survival& survival = facts.survival;
+        std::vector<std::string> fatal;
+        for (const placement::ZoneLoss& loss : survival.zones) {
+            if (!loss.lost.empty()) {
+                fatal.push_back(loss.zone);
+            }
+        }
+        if (!fatal.empty() && survival.zones.size() > 1) {
+            add(Severity::kWarning, Kind::kZoneRisk, {}, {},
+                StrCat("The cluster is not safe from the loss of zone ",
+                       absl::StrJoin(fatal, " or "), "."));
+        } else if (!survival.zoneless.empty()) {
+            add(Severity::kWarning, Kind::kZoneRisk, {}, {},
+                StrCat("The zone of ",
+                       facts.vitals.members.contains(survival.zoneless.front())
+                           ? facts.vitals.members.at(survival.zoneless.front()).name
+                           : "a core node",
+                       " is not known."));
+        }
+    }
+
     void late() {
         std::vector<std::uint64_t> sets;
         for (const auto& [id, group] : facts.vitals.groups) {
@@ -398,6 +421,7 @@ std::vector<Finding> findings_of(const Facts& facts, const Options& options) {
     examine.members();
     examine.links();
     examine.groups();
+    examine.zones();
     examine.late();
     examine.stuck();
     examine.lag();

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster/members/vitals.h"
+#include "cluster/placement/zones.h"
 #include "core/state/queue_survey.h"
 #include "gateway/admin/alarms/alarm.h"
 #include "gateway/admin/alarms/growth_facts.h"
@@ -34,6 +35,7 @@ struct Facts {
     StreamsState streams;
     std::map<std::uint64_t, std::uint64_t> streams_full_percent;  // of the sets that are led here
     GrowthFacts growth;
+    placement::Survival survival;  // known only to the control group's leader
     CampusState campus;
 };
 

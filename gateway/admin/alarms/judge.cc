@@ -17,14 +17,16 @@ bool is_out_of_sight(const Finding& alarm, const Round& round) {
                             alarm.kind == Kind::kMessagesLost || alarm.kind == Kind::kInboxFull ||
                             alarm.kind == Kind::kWaysFull || alarm.kind == Kind::kWayOld ||
                             alarm.kind == Kind::kRuleFailing || alarm.kind == Kind::kParked ||
-                            alarm.kind == Kind::kParkingFull || alarm.kind == Kind::kJobStopped;
+                            alarm.kind == Kind::kParkingFull || alarm.kind == Kind::kJobStopped ||
+                            alarm.kind == Kind::kZoneRisk;
     return round.silent.contains(alarm.node) || (of_leaders && !round.all_sets);
 }
 
 // The other causes hold figures that differ with every look, and stay as they were.
 bool cause_is_kept_fresh(Kind kind) {
     return kind == Kind::kSetLeaderless || kind == Kind::kSetStuck || kind == Kind::kSetWeak ||
-           kind == Kind::kCertificate || kind == Kind::kFileRefused || kind == Kind::kLinkBroken;
+           kind == Kind::kCertificate || kind == Kind::kFileRefused || kind == Kind::kLinkBroken ||
+           kind == Kind::kZoneRisk;
 }
 
 // A loss or a stopped job is no passing state, and a burst may fill the other half of a share

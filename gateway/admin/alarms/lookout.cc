@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/members/problems.h"
 #include "cluster/node/node.h"
 #include "gateway/admin/api/questions.h"
 #include "gateway/clients/net/gateway.h"
@@ -89,6 +90,7 @@ void Lookout::ask_growth() {
         asked_.growth = false;
         GrowthFacts& known = facts_.growth;
         known.advance(node::growth_of(view.model, view.reports), parts_.loop.now_ms());
+        facts_.survival = node::survival_of(view);
         known.failed_tries = view.model.growth.failed_tries;
         known.advice = node::advise_growth(view.model, view.reports, view.hot_load);
     });
@@ -112,6 +114,7 @@ void Lookout::take(const node::Vitals& vitals) {
     if (vitals.level < kLevelOfSplits ||
         vitals.groups.at(control::kControlGroup).leader != vitals.self) {
         facts_.growth = {};
+        facts_.survival = {};
     } else if (!std::exchange(asked_.growth, true)) {
         ask_growth();
     }

@@ -59,7 +59,11 @@ Json node_json(const node::ClusterView& view, const control::Node& node) {
               {"address", node.address},   {"roles", roles},
               {"draining", node.draining}, {"alive", alive},
               {"replicas", replicas},      {"leads", leads}};
+    if (!node.zone.empty()) {
+        json["zone"] = node.zone;
+    }
     if (alive) {
+        json["leaving"] = report->second.leaving;
         json["version"] = report->second.version;
         json["level"] = report->second.level;
         json["boot"] = report->second.boot;
@@ -84,6 +88,18 @@ void add_share(const node::ClusterView& view, GroupId set, const node::GroupRepo
         json["load"] = leading->load / 1000.0;
         json["bytes"] = leading->bytes;
     }
+}
+
+std::vector<GroupId> covered_by(const node::ClusterView& view, const node::GroupReport& partner) {
+    std::vector<GroupId> sets;
+    if (const auto leader = view.reports.find(partner.leader); leader != view.reports.end()) {
+        for (const node::CoverReport& cover : leader->second.covers) {
+            if (cover.partner == partner.group) {
+                sets.push_back(cover.set);
+            }
+        }
+    }
+    return sets;
 }
 
 // A set as its leader reports it; without one as the control group knows it.
@@ -118,6 +134,13 @@ Json set_json(const node::ClusterView& view, GroupId group, const control::Membe
             {"lag", lag},
             {"alive", member.heard},
             {"refilled", member.refilled}});
+        if (const std::string why = node::against_leading(view, group, member.id);
+            !why.empty() && member.id != leading->leader) {
+            replicas.back()["against_leading"] = why;
+        }
+    }
+    for (const GroupId covered : covered_by(view, *leading)) {
+        json["covers"].push_back(covered.value());
     }
     json["replicas"] = replicas;
     return json;
@@ -153,6 +176,13 @@ Json under_way(const node::ClusterView& view) {
         if (leading == nullptr) {
             continue;
         }
+        for (const GroupId covered : covered_by(view, *leading)) {
+            lines.push_back(group_text(group) +
+                            (node::leading(view.reports, covered) == nullptr
+                                 ? " covers "
+                                 : " hands back what it has held for ") +
+                            group_text(covered));
+        }
         for (const node::MemberReport& member : leading->members) {
             if (member.refilled || !member.caught_up) {
                 const std::uint64_t lag =
@@ -164,6 +194,18 @@ Json under_way(const node::ClusterView& view) {
         }
     }
     return lines;
+}
+
+Json survival_json(const placement::Survival& survival) {
+    Json zones = Json::array();
+    for (const placement::ZoneLoss& loss : survival.zones) {
+        Json lost = Json::array();
+        for (const GroupId group : loss.lost) {
+            lost.push_back(group.value());
+        }
+        zones.push_back({{"zone", loss.zone}, {"survives", lost.empty()}, {"lost_sets", lost}});
+    }
+    return {{"nodes", survival.nodes}, {"zones", zones}};
 }
 
 // Null: none is under way.
@@ -212,7 +254,8 @@ ClusterApi::ClusterApi(io::Loop& loop, node::Node& node, Routes& routes)
     // clang-format off
     routes.add("api.md", {
         {"GET /v1/cluster", kReader, by(this, &ClusterApi::show), "Show the cluster",
-         "{cluster! healthy!:bool level!:int nodes!:[{id!:int name!}] sets!:[{set!:int}]}"},
+         "{cluster! healthy!:bool level!:int nodes!:[{id!:int name!}] sets!:[{set!:int}] "
+         "survives!:{nodes!:int zones!:[{zone! survives!:bool lost_sets!:[int]}]}}"},
         {"POST /v1/cluster/transfer", kSteer, by(this, &ClusterApi::transfer), "Move a leadership",
          "{done!}", "{set!:int node!:any}"},
         {"POST /v1/cluster/drain", kSteer, by(this, &ClusterApi::drain), "Drain a node", "{done!}",
@@ -250,6 +293,7 @@ void ClusterApi::show(io::HttpResponder responder) {
                                   {"replicas", view.model.voters_per_set},
                                   {"nodes", nodes},
                                   {"sets", sets},
+                                  {"survives", survival_json(node::survival_of(view))},
                                   {"under_way", under_way(view)},
                                   {"problems", wrong}}));
     });

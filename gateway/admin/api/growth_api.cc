@@ -56,6 +56,7 @@ Json growth_json(const node::ClusterView& view) {
               {"bytes_per_s", view.model.growth.bytes_per_s},
               {"left_bytes", now.left_bytes},
               {"left_s", (now.left_ms + 999) / 1000},
+              {"blocked", now.blocked},
               {"split", nullptr},
               {"waits_for", Json::array()},
               {"gave_up", now.gave_up},
@@ -267,7 +268,7 @@ void add_growth_routes(Routes& routes, node::Node& node) {
     routes.add("api.md", {
         {"GET /v1/cluster/grow", kReader, with_node(get_growth), "Show growth",
          "{sets!:int target!:int growing!:bool failed!:bool summary! bytes_per_s!:int "
-         "left_bytes!:int left_s!:int split!:any waits_for!:[text] gave_up! advice!:[text]}"},
+         "left_bytes!:int left_s!:int blocked!:bool split!:any waits_for!:[text] gave_up! advice!:[text]}"},
         {"GET /v1/cluster/grow/plan?sets!:1..256 bytes_per_s:int", kReader,
          with_node(get_growth_plan), "Plan growth",
          "{sets!:int target!:int splits!:[{parent!:int child!:int slots!:int bytes!:int}] "

@@ -1,9 +1,9 @@
 #include "gateway/admin/backup/recover.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "cluster/members/address.h"
@@ -11,12 +11,12 @@
 #include "cluster/members/control_image.h"
 #include "cluster/members/identity.h"
 #include "cluster/members/level_mark.h"
-#include "cluster/node/disk_layers.h"
 #include "core/replica/snapshot_install.h"
 #include "core/state/broken_split.h"
 #include "gateway/admin/backup/files.h"
 #include "gateway/admin/backup/replacement.h"
-#include "gateway/admin/backup/survivor.h"
+#include "gateway/admin/backup/standby_sets.h"
+#include "gateway/admin/backup/survivors.h"
 
 namespace causeway::backup {
 namespace {
@@ -24,7 +24,7 @@ namespace {
 // More nodes than can have joined the old cluster without this one hearing of it.
 constexpr std::uint64_t kSkippedNodes = 100;
 constexpr std::string_view kWithoutSets =
-    ": take a node that has every set, or restore a backup; with "
+    ": name the data directories of the other survivors with --with, or restore a backup; with "
     "--empty-missing-sets the cluster goes on without the sessions, messages and "
     "devices that were there";
 
@@ -52,15 +52,33 @@ Result<> check_alone(const control::Model& model, const node::NodeOptions& node)
     return {};
 }
 
-Result<> check_sets(const Survivor& survivor, const RecoverOptions& options) {
-    const control::Model& model = survivor.control().model();
+Result<> check_campus(const control::Campus& campus, const RecoverOptions& options) {
+    if (control::serves(campus) || (campus.cut.generation != 0 && options.other_is_down)) {
+        return {};
+    }
+    return fail(options.node.data_dir + " belongs to a campus that does not serve" +
+                (campus.cut.generation == 0 ? ", and has no whole copy yet" : "") +
+                ": found that campus anew in empty directories, and let it follow " + campus.other +
+                (campus.cut.generation == 0
+                     ? ""
+                     : "; only if that is down, promote this copy with `causeway cluster recover "
+                       "--other-is-down`"));
+}
+
+std::string survivors_lack(const RecoverOptions& options) {
+    return options.survivors.empty() ? options.node.name + " has no replica of "
+                                     : "no survivor has a replica of ";
+}
+
+Result<> check_sets(const Survivors& survivors, const RecoverOptions& options) {
+    const control::Model& model = survivors.model();
     std::string missing;
     std::uint32_t held = 0;
     for (const auto& [set, members] : model.groups) {
-        if (set == control::kControlGroup || control::is_mirror(model, set)) {
+        if (set == control::kControlGroup || model.slots.count(set) == 0) {
             continue;
         }
-        if (survivor.holds(set)) {
+        if (survivors.of_set(set) != nullptr) {
             ++held;
             continue;
         }
@@ -73,8 +91,7 @@ Result<> check_sets(const Survivor& survivor, const RecoverOptions& options) {
                     "restore a backup");
     }
     if (!missing.empty() && !options.empty_missing_sets) {
-        return fail(options.node.name + " has no replica of " + missing +
-                    std::string(kWithoutSets));
+        return fail(survivors_lack(options) + missing + std::string(kWithoutSets));
     }
     return {};
 }
@@ -82,22 +99,28 @@ Result<> check_sets(const Survivor& survivor, const RecoverOptions& options) {
 // Writes the data of the new cluster's only node into an empty folder.
 class Refounder {
 public:
-    Refounder(const Survivor& survivor, const RecoverOptions& options, std::string folder)
-        : survivor_(survivor),
+    Refounder(const Survivors& survivors, const RecoverOptions& options, std::string folder)
+        : survivors_(survivors),
           options_(options),
           folder_(std::move(folder)),
           store_(folder_ + "/store", "a copy of the data") {}
 
     Result<Findings> run() {
-        const control::Model& old = survivor_.control().model();
+        const control::Model& old = survivors_.model();
         for (const auto& [id, node] : old.nodes) {
-            if (id != survivor_.id()) {
+            if (id != own_id_) {
                 findings_.others.push_back(node.name);
             }
         }
         findings_.control_last = old.applied;
         findings_.active_rules = old.active_rules;
         findings_.control_may_have_left = old.nodes.size() > old.voters_per_set;
+        findings_.control_whole = survivors_.are_majority_of(control::kControlGroup);
+        if (!control::serves(old.campus)) {
+            findings_.other_campus = old.campus.other;
+            promotion_ = {old.campus.cut, options_.node.random | 1U,
+                          options_.now_ms + options_.node.campus.grace_ms};
+        }
         return store_.open(options_.fatal)
             .and_then([this] { return take_sets(); })
             .and_then([this] { return judge_sets(); })
@@ -127,7 +150,7 @@ private:
             }
             std::vector<GroupId> named = slots_.sets();
             named.push_back(machine.split().child);
-            named.push_back(survivor_.control().model().growth.split.child);
+            named.push_back(survivors_.model().growth.split.child);
             for (const GroupId id : named) {
                 if (id && std::ranges::count(ids, id) == 0) {
                     ids.push_back(id);
@@ -156,47 +179,76 @@ private:
     }
 
     [[nodiscard]] bool has_grown() const {
-        return slots_.sets().size() > control::founding_sets(survivor_.control().model());
+        return slots_.sets().size() > control::founding_sets(survivors_.model());
     }
 
     Result<> judge_sets() {
-        const auto& groups = survivor_.control().model().groups;
+        const auto& groups = survivors_.model().groups;
         for (const GroupId id : slots_.sets()) {
             if (has_grown() && !state::can_reach(*sets_.at(id).machine, slots_)) {
                 if (!options_.empty_missing_sets) {
-                    return fail(options_.node.name + " has no replica of set " +
-                                std::to_string(id.value()) + " that has followed the last splits" +
-                                std::string(kWithoutSets));
+                    return fail(survivors_lack(options_) + "set " + std::to_string(id.value()) +
+                                " that has followed the last splits" + std::string(kWithoutSets));
                 }
                 drop_set(id);
                 CW_CHECK(load_set(id).has_value(), "an empty table cannot be damaged");
             }
             const std::vector<NodeId> voters =
                 groups.contains(id) ? groups.at(id).voters : std::vector<NodeId>();
-            const bool left_out =
-                !voters.empty() && std::ranges::count(voters, survivor_.id()) == 0;
+            const Survivor* source = survivors_.of_set(id);
+            const NodeId from = source == nullptr ? NodeId{} : survivors_.id_of(*source);
+            const bool left_out = !voters.empty() && std::ranges::count(voters, from) == 0;
             const state::Machine& machine = *sets_.at(id).machine;
-            findings_.sets.push_back({id, machine.applied(), machine.time(), left_out});
+            findings_.sets.push_back(
+                {id, machine.applied(), machine.time(), left_out,
+                 survivors_.count() == 1 ? "" : names_of({from}, survivors_.model()),
+                 !promotion_ && survivors_.are_majority_of(id)});
         }
         return {};
     }
 
     Result<> take_set(GroupId id) {
-        const bool held = survivor_.holds(id);
-        if (auto copied = held ? survivor_.copy_table(id, store_) : Result<>(); !copied) {
+        const Survivor* source = survivors_.of_set(id);
+        if (auto copied = source != nullptr ? source->copy_table(id, store_) : Result<>();
+            !copied) {
             return copied;
         }
         auto done = load_set(id);
         const Set& set = sets_.at(id);
-        if (done && held) {
-            done = survivor_.perform_log(id, *set.machine, *set.kv, store_).and_then([&] {
-                return survivor_.follow_parent(*set.machine, *set.kv, store_);
+        if (done && source != nullptr) {
+            done = source->perform_log(id, *set.machine, *set.kv, store_).and_then([&] {
+                const GroupId parent = set.machine->split().parent;
+                const Survivor* of_parent = parent ? survivors_.of_set(parent) : nullptr;
+                return (of_parent != nullptr ? of_parent : source)
+                    ->follow_parent(*set.machine, *set.kv, store_);
             });
         }
-        level_ = std::max(level_, set.machine->limits().level);
+        if (done && promotion_) {
+            done = promote(id);
+        }
+        level_ = std::max(level_, sets_.at(id).machine->limits().level);
         if (done && level_ > options_.node.level) {
             return fail(node::too_old_for("the data in " + options_.node.data_dir, level_,
                                           options_.node.level));
+        }
+        return done;
+    }
+
+    // A replica may have no whole table yet, and its set then counts as missing.
+    Result<> promote(GroupId id) {
+        const Set& set = sets_.at(id);
+        const auto commit = [&] {
+            return store_.check_space().and_then(
+                [&] { return store_.commit(*set.machine, *set.kv); });
+        };
+        auto done = promote_offline(id, *set.machine, *promotion_, commit);
+        if (done && set.machine->campus().standby) {
+            if (slots_.count(id) != 0 && !options_.empty_missing_sets) {
+                return fail(survivors_lack(options_) + "set " + std::to_string(id.value()) +
+                            " that has its whole copy" + std::string(kWithoutSets));
+            }
+            drop_set(id);
+            return load_set(id);
         }
         return done;
     }
@@ -222,9 +274,13 @@ private:
 
     [[nodiscard]] control::Machine new_control(const node::Identity& identity) const {
         const node::NodeOptions& own = options_.node;
-        control::Machine machine = survivor_.control();
+        control::Machine machine = survivors_.of_control().control();
         control::Refounding how;
-        how.id = survivor_.id();
+        how.id = own_id_;
+        if (promotion_) {
+            how.promoted_to = promotion_->cut;
+            how.era = promotion_->era;
+        }
         how.node = {node::uuid_text(identity.id), own.name, node::address_text(own.host, own.port),
                     control::Roles{own.gateway, own.core}, ""};
         how.cluster = own.cluster;
@@ -247,7 +303,7 @@ private:
         const node::ControlImage image{true, machine.model().applied, "", machine.snapshot()};
         return node::store_control(files, node::encode(image))
             .and_then([&] {
-                return node::store_membership(files, {survivor_.id(), true});
+                return node::store_membership(files, {own_id_, true});
             })
             .and_then([this] { return open_folder(folder_ + "/wal"); })
             .and_then([&](const auto& disk) { return write_log(*disk, *identity, image.applied); });
@@ -264,7 +320,7 @@ private:
         for (auto group = groups.begin(); done && group != groups.end(); ++group) {
             raft::SnapshotMeta meta{
                 *group ? sets_.at(*group).machine->applied() : control_at, Term(1), {}};
-            meta.configuration.voters.push_back(survivor_.id());
+            meta.configuration.voters.push_back(own_id_);
             const auto batch =
                 replica::unrecorded_snapshot(*group, std::nullopt, replica::encode(meta));
             done = (*log)->stage(**batch).map([](wal::Epoch) {});
@@ -277,12 +333,14 @@ private:
             });
     }
 
-    const Survivor& survivor_;
+    const Survivors& survivors_;
+    NodeId own_id_ = survivors_.own().id();
     const RecoverOptions& options_;
     std::string folder_;
     NewStore store_;
     std::map<GroupId, Set> sets_;
-    SlotMap slots_ = survivor_.control().model().slots;
+    SlotMap slots_ = survivors_.model().slots;
+    std::optional<OfflinePromotion> promotion_;
     GroupId last_id_;          // that any split has used
     std::uint32_t level_ = 0;  // The highest of the sets: the control state may be behind them.
     Findings findings_;
@@ -290,35 +348,20 @@ private:
 
 Result<Findings> build(wal::Disk& files, const RecoverOptions& options, const std::string& folder) {
     // Opening the old store writes to it, too.
-    const auto survivor = NewStore(folder, "a copy of the data").check_space().and_then([&] {
-        return Survivor::open(files, options.node, options.fatal);
+    const auto survivors = NewStore(folder, "a copy of the data").check_space().and_then([&] {
+        return Survivors::open(files, options.node, options.survivors, options.fatal);
     });
-    if (!survivor) {
-        return tl::unexpected(survivor.error());
+    if (!survivors) {
+        return tl::unexpected(survivors.error());
     }
-    const control::Model& model = (*survivor)->control().model();
+    const control::Model& model = survivors->model();
     return (options.grow ? check_alone(model, options.node) : Result<>())
-        .and_then([&] { return check_sets(**survivor, options); })
-        .and_then([&] { return Refounder(**survivor, options, folder).run(); });
+        .and_then([&] { return check_campus(model.campus, options); })
+        .and_then([&] { return check_sets(*survivors, options); })
+        .and_then([&] { return Refounder(*survivors, options, folder).run(); });
 }
 
 }  // namespace
-
-Result<std::shared_ptr<wal::Disk>> lock_data(const std::string& data_dir) {
-    const std::filesystem::path data(data_dir);
-    if (std::error_code unknown;
-        !exists(data / "wal", unknown) && !unknown && !exists(data / kPreviousFolder, unknown)) {
-        return fail(data_dir + " holds no data of a hub: mount its volume, or mend node.data_dir");
-    }
-    if (const auto owned = check_owner(data_dir); !owned) {
-        return tl::unexpected(owned.error());
-    }
-    return node::open_layered_disk(data_dir).map_error([&](const wal::DiskError& error) {
-        return error.fault == wal::DiskFault::kBusy
-                   ? Error{data_dir + " is in use: stop the hub that runs there"}
-                   : error_of(error);
-    });
-}
 
 Result<Recovered> recover(const RecoverOptions& options) {
     const auto files = lock_data(options.node.data_dir);

@@ -1,5 +1,5 @@
-// Makes a new cluster of one node out of the data directory of a node that does not run: of the
-// only one that is left of its cluster, or of a hub that has run alone
+// Makes a new cluster of one node out of the data directory of a node that does not run: of one
+// that is left of its cluster, with those of the other survivors, or of a hub that has run alone
 // (docs/decisions/0037-one-survivor.md). Other nodes can join it. It waits, and is for a command.
 #pragma once
 
@@ -21,6 +21,8 @@ struct Findings {
         Index last;  // 0: the node lacks the set, and it begins empty.
         SetMs time = 0;
         bool moved_away = false;  // The node holds a copy that the cluster had given up.
+        std::string from{};       // The survivor whose replica is taken, if there are several.
+        bool whole = false;       // A majority of its voters is among them, so it lacks nothing.
     };
     std::vector<std::string> others;  // The names of the old members.
     Index control_last;
@@ -28,6 +30,8 @@ struct Findings {
     // There were more nodes than replicas. A node that the control group has left keeps the control
     // state of that moment on its disk, and cannot always tell.
     bool control_may_have_left = false;
+    bool control_whole = false;  // as Set::whole
+    std::string other_campus;    // Not empty: this one did not serve, and is promoted.
     std::vector<Set> sets;
     std::vector<state::MissedItems> missed;
 };
@@ -36,7 +40,9 @@ struct RecoverOptions {
     node::NodeOptions node;  // As it will serve, with `version`, `level` and `random`.
     // Nothing can be lost, because the hub has never had another node. Any other hub is refused.
     bool grow = false;
+    std::vector<std::string> survivors;  // The data directories of the other nodes that are left.
     bool empty_missing_sets = false;
+    bool other_is_down = false;  // A campus that does not serve may be promoted.
     std::uint64_t now_ms = 0;  // by the wall clock
     // It is asked when the new data is ready, and before anything is replaced.
     std::function<bool(const Findings&)> agrees;
@@ -53,9 +59,5 @@ enum class Recovered : std::uint8_t {
 // After an error or a crash it holds what it held, or no hub starts there until this is called
 // again. The old data ends up in its folder kPreviousFolder.
 Result<Recovered> recover(const RecoverOptions& options);
-
-// The data directory of a node that does not run, locked while the result lives. Errors: it holds
-// no data, is in use, or is another user's.
-Result<std::shared_ptr<wal::Disk>> lock_data(const std::string& data_dir);
 
 }  // namespace causeway::backup

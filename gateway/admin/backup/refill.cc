@@ -15,7 +15,7 @@
 #include "cluster/node/disk_layers.h"
 #include "core/replica/wal_reader.h"
 #include "gateway/admin/backup/files.h"
-#include "gateway/admin/backup/recover.h"
+#include "gateway/admin/backup/survivors.h"
 
 namespace causeway::backup {
 namespace {

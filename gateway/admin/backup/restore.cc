@@ -101,7 +101,7 @@ public:
                     return take(backup, part, piece, last);
                 }).map([](const Manifest&) {});
         }
-        return done.and_then([this] { return sets_.finish(options_.now_ms, options_.offset_leap); })
+        return done.and_then([this] { return sets_.finish(options_.offset_leap); })
             .and_then([this] { return write_control(); })
             .and_then([this] { return hand_over_rules(); })
             .map([this] { return control::founding_sets(control_.model()); });
@@ -245,9 +245,13 @@ Result<> restore(const std::vector<Stored>& chain, const RestoreOptions& options
     if (!data) {
         return tl::unexpected(data.error());
     }
+    // Nodes compare it, and those with different leaps would not be replicas of each other.
+    const std::string origin =
+        head.cut.id +
+        (options.offset_leap ? "+offset-leap=" + std::to_string(*options.offset_leap) : "");
     const auto mark = [&](std::uint32_t founded_with) {
         NewFile marker(*data, std::string(node::kRestoringFile));
-        return marker.append(node::encode(node::BackupOrigin{head.cut.id, founded_with}))
+        return marker.append(node::encode(node::BackupOrigin{origin, founded_with}))
             .and_then([&marker] { return marker.finish(); });
     };
     auto done = check_unused(options.data_dir).and_then([&] { return mark(0); }).and_then([&] {

@@ -21,7 +21,6 @@ struct RestoreOptions {
     std::string certificates_dir;  // empty: they stay in the backup
     std::string passphrase;
     std::vector<keyring::Key> keys;            // that the node will run with
-    std::uint64_t now_ms = 0;                  // by the wall clock
     std::optional<std::uint64_t> offset_leap;  // of every partition; nothing: a safe one
     Progress progress;
     // Puts in place the rule files that the old nodes read from a folder, if they did. A copy is in

@@ -77,7 +77,7 @@ Result<> SetsRestorer::load(const node::CutSet& set) {
     return machine_->load();
 }
 
-Result<> SetsRestorer::finish(SetMs now, std::optional<std::uint64_t> offset_leap) {
+Result<> SetsRestorer::finish(std::optional<std::uint64_t> offset_leap) {
     for (auto set = last_.sets.begin() + 1; set != last_.sets.end(); ++set) {
         if (auto loaded = load(*set); !loaded) {
             return loaded;
@@ -90,8 +90,7 @@ Result<> SetsRestorer::finish(SetMs now, std::optional<std::uint64_t> offset_lea
         if (const SetLayout* layout = machine_->layout()) {
             slots_ = layout->slots;
         }
-        machine_->skip_numbers(Index(restored_index(*set)), state::kSkippedNumbers, now,
-                               offset_leap);
+        machine_->skip_numbers(Index(restored_index(*set)), state::kSkippedNumbers, offset_leap);
         if (auto committed = store_.commit(*machine_, *kv_); !committed) {
             return committed;
         }

@@ -27,7 +27,7 @@ public:
     Result<> add(const node::CutSet& set, std::string_view piece, bool last);
     // Effect: the sets are ready for a new cluster, and durable. Error: one does not hold what the
     // backup says.
-    Result<> finish(SetMs now, std::optional<std::uint64_t> offset_leap);
+    Result<> finish(std::optional<std::uint64_t> offset_leap);
     // After finish(). Nothing: there is one set, and it has never split.
     [[nodiscard]] const std::optional<SlotMap>& slots() const { return slots_; }
 

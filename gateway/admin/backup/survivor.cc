@@ -3,7 +3,7 @@
 #include <optional>
 #include <utility>
 
-#include "cluster/control/campus.h"
+#include "cluster/members/control.h"
 #include "cluster/members/control_image.h"
 #include "cluster/members/identity.h"
 #include "cluster/members/level_mark.h"
@@ -52,11 +52,6 @@ Result<std::unique_ptr<Survivor>> Survivor::open(wal::Disk& files, const node::N
         return fail(
             node::too_old_for("the data in " + node.data_dir, model.level_required, node.level));
     }
-    if (!control::serves(model.campus)) {
-        return fail(node.data_dir +
-                    " belongs to a campus that does not serve; found that campus "
-                    "anew in empty directories, and let it follow the other");
-    }
     auto store = open_store(node.data_dir + "/store", fatal);
     if (!store) {
         return tl::unexpected(store.error());
@@ -72,6 +67,7 @@ Result<> Survivor::open_log(wal::Disk& files, const node::NodeOptions& node) {
         return tl::unexpected(membership ? identity.error() : membership.error());
     }
     id_ = membership->value_or(node::Membership{node.self}).self;
+    uuid_ = node::uuid_text(identity->id);
     auto folder = open_folder(node.data_dir + "/wal");
     if (!folder) {
         return tl::unexpected(folder.error());
@@ -100,6 +96,7 @@ Result<> Survivor::read_control(wal::Disk& files) {
     if (*loaded && !control_.restore(image.state)) {
         return fail("the file control is of a version that this program cannot read");
     }
+    control_origin_ = image.origin;
     control::Machine own = image.replica ? control_ : control::Machine();
     auto done = read_log(control::kControlGroup, own.model().applied, image.origin,
                          [&own](const std::vector<wal::Entry>& entries) {
@@ -148,6 +145,16 @@ Result<> Survivor::read_log(GroupId group, Index applied, std::string_view origi
 bool Survivor::holds(GroupId set) const {
     const auto summary = replica::summary_of(*log_, set);
     return summary && (summary->last || store_->flushed_applied(set));
+}
+
+std::pair<Term, Index> Survivor::end_of(GroupId group) const {
+    const auto summary = replica::summary_of(*log_, group);
+    const std::string origin = group ? store_->snapshot_meta(group) : control_origin_;
+    if (const auto installed = replica::unrecorded_snapshot(group, summary, origin);
+        installed && *installed && (*installed)->compaction) {
+        return {(*installed)->compaction->term, (*installed)->compaction->index};
+    }
+    return summary ? std::pair(summary->last_term, summary->last) : std::pair<Term, Index>();
 }
 
 Result<> Survivor::copy_table(GroupId set, NewStore& to) const {

@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "cluster/control/machine.h"
@@ -24,10 +25,16 @@ public:
                                                   const Fatal& fatal);
 
     [[nodiscard]] NodeId id() const { return id_; }
+    // Of its data directory, as the control state names it.
+    [[nodiscard]] const std::string& uuid() const { return uuid_; }
     // The newest control state that the node has.
     [[nodiscard]] const control::Machine& control() const { return control_; }
     // False: the node never had a replica of the set, has erased it, or has got nothing of it yet.
     [[nodiscard]] bool holds(GroupId set) const;
+
+    // Where its log of the group ends. Of a majority of the voters, the one whose log ends latest
+    // has every entry that was committed («Raft thesis §3.6.1»).
+    [[nodiscard]] std::pair<Term, Index> end_of(GroupId group) const;
 
     // Effect: `to` has the table of the set as the node last stored it.
     Result<> copy_table(GroupId set, NewStore& to) const;
@@ -48,6 +55,8 @@ private:
                       const TakeEntries& take) const;
 
     NodeId id_;
+    std::string uuid_;
+    std::string control_origin_;
     control::Machine control_;
     std::shared_ptr<wal::Disk> log_folder_;
     std::unique_ptr<wal::Log> log_;

@@ -11,6 +11,7 @@
 
 #include "cluster/campus/tail.h"
 #include "core/message/body.h"
+#include "core/message/device_facts.h"
 #include "core/message/queue_attributes.h"
 #include "core/message/queue_sends.h"
 #include "core/message/topic.h"
@@ -76,6 +77,19 @@ Json publish_json(const Publish& publish) {
     }
     for (const auto& [name, value] : properties.user_properties) {
         json["user_properties"].push_back(Json::array({name, value}));
+    }
+    return json;
+}
+
+Json sender_json(const Publish& publish) {
+    Json json{{"username", publish.username}, {"peer_host", publish.peer_host}};
+    if (const DeviceFacts device = decode_device_facts(publish.device); !device.name.empty()) {
+        json["product"] = device.product;
+        json["device"] = device.name;
+        for (ByteReader in(device.tags); !in.at_end() && !in.failed();) {
+            const std::string name(in.string());
+            json["tags"][name] = in.string();
+        }
     }
     return json;
 }
@@ -151,6 +165,7 @@ private:
         } else if (command.kind == CommandKind::kPublish && !command.publish.outputs_only) {
             request("POST", "/v1/publish", publish_json(command.publish));
             lines_.back()["client_id"] = command.publish.client_id;
+            lines_.back()["sender"] = sender_json(command.publish);
         } else if (mq::Command queue; command.kind == CommandKind::kQueue && decode(in, queue)) {
             add_of_queue(queue, command.failed);
         } else if (streaming::Command stream;

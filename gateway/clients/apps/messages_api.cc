@@ -25,6 +25,18 @@ io::HttpResponse refusal_of(ResultCode code) {
     }
 }
 
+Publish publish_of(const PublishOptions& options) {
+    Publish command;
+    command.qos = options.qos;
+    command.expiry_s = options.expiry_s;
+    command.first_at = options.replayed.at;
+    command.client_id = options.replayed.client_id;
+    command.username = options.replayed.username;
+    command.peer_host = options.replayed.peer_host;
+    command.device = options.replayed.device;
+    return command;
+}
+
 }  // namespace
 
 MessagesApi::MessagesApi(Submitter& submitter, Marking& marking, Routes& routes,
@@ -39,7 +51,8 @@ MessagesApi::MessagesApi(Submitter& submitter, Marking& marking, Routes& routes,
           "{subscribers!:bool}",
           "{topic! payload! encoding:utf8|base64 retain:bool qos:0..2 expiry_s:1..4294967295 "
           "payload_is_utf8:bool content_type response_topic correlation_data "
-          "user_properties:[[text]]}"}},
+          "user_properties:[[text]] replayed:{at_ms!:int client_id username peer_host product "
+          "device tags:{...}}}"}},
         &ApiLatencies::publish);
 }
 
@@ -54,6 +67,11 @@ void MessagesApi::publish(Call& call) {
     const auto options = publish_options_of(*body);
     if (!options) {
         responder.respond(error(400, options.error().message));
+        return;
+    }
+    if (options->replayed.at != 0 &&
+        !access::may(call.who, {access::Need::kAdmin, {}, Area::kCluster})) {
+        responder.respond(error(403, "only an admin may replay a message in a device's name"));
         return;
     }
     const auto payload = payload_of(*body);
@@ -90,11 +108,9 @@ void MessagesApi::publish(Call& call) {
         responder.respond(std::move(busy));
         return;
     }
-    Publish command;
+    Publish command = publish_of(*options);
     command.topic = name;
     command.body = message;
-    command.qos = options->qos;
-    command.expiry_s = options->expiry_s;
     command.retain = retain.get<bool>();
     std::string bytes;
     encode(CommandHeader{}, command, bytes);

@@ -1,5 +1,7 @@
 #include "gateway/clients/apps/publish_options.h"
 
+#include "core/message/cover.h"
+#include "core/message/device_facts.h"
 #include "core/message/topic.h"
 #include "gateway/clients/auth/crypto.h"
 #include "gateway/clients/mqtt/property.h"
@@ -33,7 +35,34 @@ bool read_user_properties(const Json& list, mqtt::UserProperties& out) {
     return true;
 }
 
-Result<std::string> published_properties_of(const Json& body) {
+// nullopt: it is malformed.
+std::optional<Replayed> replayed_of(const Json& given) {
+    constexpr std::size_t kDeviceBytesMax = 64U << 10;
+    bool sound = given.is_object();
+    const auto text_of = [&sound](const Json& json) {
+        const auto text = mqtt_string_of(json);
+        sound = sound && text && text->size() <= UINT16_MAX;
+        return std::string(text.value_or(""));
+    };
+    if (!sound) {
+        return std::nullopt;
+    }
+    const auto member = [&](const char* key) { return text_of(given.value(key, Json(""))); };
+    Replayed out{number(given, "at_ms", 1, INT64_MAX, 0).value_or(0), member("client_id"),
+                 member("username"), member("peer_host"), ""};
+    std::vector<std::pair<std::string, std::string>> tags;
+    const Json given_tags = given.value("tags", Json::object());
+    for (const auto& tag : given_tags.items()) {
+        tags.emplace_back(tag.key(), text_of(tag.value()));
+    }
+    if (const std::string device = member("device"); !device.empty()) {
+        out.device = encode_device_facts(member("product"), device, tags);
+    }
+    sound = sound && out.at != 0 && given_tags.is_object() && out.device.size() <= kDeviceBytesMax;
+    return sound ? std::optional(std::move(out)) : std::nullopt;
+}
+
+Result<std::string> published_properties_of(const Json& body, SetMs late_since) {
     mqtt::ForwardProperties forward;
     std::optional<std::string> correlation_data;
     if (const auto given = body.find("payload_is_utf8"); given != body.end()) {
@@ -65,6 +94,10 @@ Result<std::string> published_properties_of(const Json& body) {
         given != body.end() && !read_user_properties(*given, forward.user_properties)) {
         return fail("user_properties must be an array of up to 4096 [NAME, VALUE], both strings");
     }
+    const std::string late = std::to_string(late_since);
+    if (late_since != 0) {
+        forward.user_properties.push_back({kLateProperty, late});
+    }
     std::string bytes;
     if (!mqtt::append_forward_properties(forward, bytes)) {
         return fail("a property must have at most 65535 bytes");
@@ -80,12 +113,18 @@ Result<PublishOptions> publish_options_of(const Json& body) {
     if (!qos || !expiry_s) {
         return fail("qos must be 0, 1 or 2, and expiry_s a whole number from 1 to 4294967295");
     }
-    auto properties = published_properties_of(body);
+    auto replayed = body.contains("replayed") ? replayed_of(body.at("replayed")) : Replayed{};
+    if (!replayed) {
+        return fail(
+            "replayed must have at_ms, and may have the strings client_id, username, peer_host, "
+            "product and device, and an object of tags");
+    }
+    auto properties = published_properties_of(body, replayed->at);
     if (!properties) {
         return tl::unexpected(properties.error());
     }
     return PublishOptions{static_cast<std::uint8_t>(*qos), static_cast<std::uint32_t>(*expiry_s),
-                          std::move(*properties)};
+                          std::move(*properties), std::move(*replayed)};
 }
 
 }  // namespace causeway::api

@@ -6,14 +6,25 @@
 #include <string>
 
 #include "core/base/result.h"
+#include "core/base/time.h"
 #include "gateway/clients/http/json_body.h"
 
 namespace causeway::api {
+
+// Who first published a message that `causeway campus replay` sends, and when.
+struct Replayed {
+    SetMs at = 0;  // 0: the message is no such one
+    std::string client_id;
+    std::string username;
+    std::string peer_host;
+    std::string device;  // device_facts.h
+};
 
 struct PublishOptions {
     std::uint8_t qos = 1;
     std::uint32_t expiry_s = 0;  // 0: none
     std::string properties;      // as a body holds them
+    Replayed replayed{};
 };
 
 // Errors: the key, and what its value must be.

@@ -145,6 +145,8 @@ constexpr Words kWords[] = {
      "see the change in `causeway audit search`"},
     {Cause::kKicked, "kicked", "an operator closed its connection",
      "it may connect again, and `causeway audit search` shows who did it"},
+    {Cause::kRebalanced, "rebalanced", "an operator evened out the connections of the gateways",
+     "let it connect again"},
     {Cause::kStopping, "stopping", "the node was stopping",
      "let it connect again, or to another node"},
 };

@@ -80,6 +80,7 @@ enum class Cause : std::uint8_t {
     kCredentialsChanged,
     kPermissionsChanged,
     kKicked,
+    kRebalanced,
     kStopping,
 };
 inline constexpr std::size_t kCauses = static_cast<std::size_t>(Cause::kStopping) + 1;

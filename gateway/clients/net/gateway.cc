@@ -110,7 +110,7 @@ Result<std::unique_ptr<Gateway>> Gateway::open(const GatewayOptions& options,
                 listener.port = gateway->ports_[at];
                 listener.first = false;
             }
-            const auto port = shard->listen(listener);
+            const auto port = shard->listeners().listen(listener);
             if (!port) {
                 return tl::unexpected(port.error());
             }
@@ -118,6 +118,7 @@ Result<std::unique_ptr<Gateway>> Gateway::open(const GatewayOptions& options,
                 gateway->ports_.push_back(*port);
             }
         }
+        gateway->sheddings_.emplace_back(shard->connections());
         gateway->shards_.push_back(std::move(shard));
     }
     for (auto& shard : gateway->shards_) {
@@ -135,6 +136,26 @@ void Gateway::start() {
             shard->loop().run();
         });
     }
+}
+
+void Gateway::close_listeners() {
+    for (auto& shard : shards_) {
+        shard->loop().post([&shard] { shard->listeners().close(); });
+    }
+}
+
+void Gateway::shed(std::size_t count, Shed why) {
+    shed_from(shed_turn_++ % shards_.size(), shards_.size(), count, why);
+}
+
+// The loops take turns, and one that has too few passes the rest on.
+void Gateway::shed_from(std::size_t shard, std::size_t shards_left, std::size_t count, Shed why) {
+    shards_[shard]->loop().post([this, shard, shards_left, count, why] {
+        const std::size_t rest = count - sheddings_[shard].shed(count, why);
+        if (rest != 0 && shards_left > 1) {
+            shed_from((shard + 1) % shards_.size(), shards_left - 1, rest, why);
+        }
+    });
 }
 
 void Gateway::shut_down(std::uint64_t grace_ms) {

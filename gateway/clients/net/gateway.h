@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <thread>
@@ -14,6 +15,7 @@
 
 #include "gateway/clients/net/options.h"
 #include "gateway/clients/net/shard.h"
+#include "gateway/clients/net/shedding.h"
 #include "gateway/clients/net/sys_topics.h"
 
 namespace causeway::net {
@@ -32,6 +34,10 @@ public:
     // Each may be used only in a task that is posted to its loop.
     [[nodiscard]] const std::vector<std::unique_ptr<Shard>>& shards() const { return shards_; }
     void start();
+    // Effect: new clients are refused, and those that are there stay. Any thread.
+    void close_listeners();
+    // Effect: up to `count` clients are sent away. Any thread.
+    void shed(std::size_t count, Shed why);
     // Effect: stops accepting, answers what is in flight for at most `grace_ms`, closes every
     // connection. The loops keep running until stop(), so that the core's last results arrive.
     void shut_down(std::uint64_t grace_ms);
@@ -54,11 +60,15 @@ public:
 
 private:
     Gateway() = default;
+    void shed_from(std::size_t shard, std::size_t shards_left, std::size_t count, Shed why);
+
     identity::ProductCounts counts_;
     identity::PskChoices choices_;
     std::shared_ptr<std::atomic<std::size_t>> queue_consumers_ =
         std::make_shared<std::atomic<std::size_t>>(0);
     std::vector<std::unique_ptr<Shard>> shards_;
+    std::deque<Shedding> sheddings_;  // one for each shard
+    std::atomic<std::size_t> shed_turn_{0};
     std::unique_ptr<identity::SlowWorkers>
         workers_;  // posts to the shards' loops: ends before they do
     std::vector<std::thread> threads_;

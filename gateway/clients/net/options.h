@@ -36,6 +36,7 @@ struct GatewayOptions {
     // connections_max, half_open_max and accept_rate_max are of the whole gateway.
     ShardOptions shard;
     std::vector<ListenerOptions> listeners;
+    std::uint32_t listen_backlog = 4096;  // of those that the configuration makes
 };
 
 }  // namespace causeway::net

@@ -71,11 +71,8 @@ public:
     [[nodiscard]] identity::Memberships& memberships() { return authenticator_.memberships(); }
     // Before the loop runs.
     [[nodiscard]] Guest& guest() { return guest_; }
+    [[nodiscard]] transport::Listeners& listeners() { return listeners_; }
 
-    // Effect: listens; returns the port bound. Before the loop runs.
-    Result<std::uint16_t> listen(const ListenerOptions& options) {
-        return listeners_.listen(options);
-    }
     // Effect: connections of this listener (its place in the order of listen()) that begin TLS from
     // now on use these. With `recheck` every open connection is looked at again, some a turn, and
     // closed (0x87) if its certificate or key is not good for its listener any more.

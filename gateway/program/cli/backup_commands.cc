@@ -341,7 +341,6 @@ int restore_backup(const BackupArguments& arguments) {
     options.nodes = std::max<std::size_t>(config->node.members.size(), 1);
     options.certificates_dir = arguments.certificates;
     options.passphrase = *passphrase;
-    options.now_ms = io::SystemClock().wall_ms();
     options.offset_leap = arguments.offset_leap;
     options.progress = backup_progress(arguments);
     options.fatal = [](const std::string& line) { std::_Exit(backup_failed(kNone, {line})); };

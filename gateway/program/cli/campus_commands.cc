@@ -14,6 +14,7 @@
 #include <utility>
 
 #include <absl/strings/str_cat.h>
+#include <absl/time/time.h>
 #include <CLI/CLI.hpp>
 
 #include "gateway/program/cli/api_json.h"
@@ -307,6 +308,22 @@ bool is_replayable(const Json& line) {
             path.ends_with("/records"));
 }
 
+// A publish says who first sent it, and when.
+Json body_to_replay(const Json& line) {
+    Json body = line.at("body");
+    absl::Time at;
+    const Json time = line.value("at", Json());
+    if (line.at("path") != "/v1/publish" || !body.is_object() || !time.is_string() ||
+        !absl::ParseTime(absl::RFC3339_full, time.get<std::string>(), &at, nullptr)) {
+        return body;
+    }
+    Json replayed = line.value("sender", Json()).is_object() ? line.at("sender") : Json::object();
+    replayed["at_ms"] = absl::ToUnixMillis(at);
+    replayed["client_id"] = line.value("client_id", Json(""));
+    body["replayed"] = std::move(replayed);
+    return body;
+}
+
 // Empty: it was sent. Otherwise stderr has the cause, and this is the remedy.
 std::string replay_line(const CampusArguments& arguments, HttpClient& client, const Json& line,
                         std::uint64_t number) {
@@ -322,7 +339,7 @@ std::string replay_line(const CampusArguments& arguments, HttpClient& client, co
     }
     const HttpAnswer answer =
         client.request(line.at("method"), arguments.api + line.at("path").get<std::string>(),
-                       line.at("body").dump());
+                       body_to_replay(line).dump());
     const bool refused = answer.status >= 400 && answer.status < 500 && answer.status != 401;
     return good(answer) ? ""
                         : "Go on with " + from_here +

@@ -76,6 +76,7 @@ void print_nodes(const Json& view) {
         }
         const bool alive = node["alive"].get<bool>();
         const char* state = !alive                          ? "silent"
+                            : node.value("leaving", false)  ? "leaving"
                             : node["draining"].get<bool>()  ? "draining"
                             : node.value("disk_low", false) ? "disk low"
                                                             : "alive";
@@ -136,6 +137,36 @@ void print_shares(const Json& view) {
     }
 }
 
+void print_survival(const Json& view) {
+    if (!view.contains("survives")) {
+        return;
+    }
+    std::vector<TableRow> rows{{"ZONE", "NODES", "IF IT IS LOST"}};
+    for (const Json& zone : view["survives"]["zones"]) {
+        std::string nodes;
+        for (const Json& node : view["nodes"]) {
+            if (zone["zone"] == node.value("zone", "")) {
+                nodes += (nodes.empty() ? "" : ",") + node["name"].get<std::string>();
+            }
+        }
+        std::string lost;
+        for (const Json& set : zone["lost_sets"]) {
+            lost += (lost.empty() ? "no majority in: " : ", ") +
+                    (set == 0 ? "the control group" : "set " + set.dump());
+        }
+        rows.push_back({zone["zone"], nodes, lost.empty() ? "the cluster goes on" : lost});
+    }
+    if (rows.size() > 1) {
+        std::cout << "\n";
+        print_list(rows, {"%-16 %-24 %"});
+    }
+    const std::uint64_t nodes = view["survives"]["nodes"];
+    std::cout << (nodes == 0 ? "\nThe cluster has no node to spare: the loss of one can stop it."
+                             : "\nThe cluster survives the loss of any " +
+                                   (nodes == 1 ? "one node." : std::to_string(nodes) + " nodes."))
+              << "\n";
+}
+
 int status(const ClusterArguments& arguments) {
     const Json view = view_of(arguments);
     if (view.is_null()) {
@@ -149,6 +180,7 @@ int status(const ClusterArguments& arguments) {
     print_nodes(view);
     print_sets(view);
     print_shares(view);
+    print_survival(view);
     if (const std::string level = level_text(view); !level.empty()) {
         std::cout << "\n" << level;
     }
@@ -187,18 +219,26 @@ int transfer(const ClusterArguments& arguments) {
     if (ask(arguments.api + "/v1/cluster/transfer", &body).is_null()) {
         return 2;
     }
+    std::string why =
+        "it declined for a passing reason, or has no time on which the clocks "
+        "agree: look at `causeway alarm list`, and try again";
     const bool done = wait(arguments, kTransferWaitS, [&](const Json& view) {
         const Json* node = find_node(view, arguments.node);
         for (const Json& set : view["sets"]) {
-            if (set["set"] == arguments.set && node != nullptr && set["leader"] == (*node)["id"]) {
-                return true;
+            if (set["set"] != arguments.set || node == nullptr) {
+                continue;
             }
+            for (const Json& replica : set["replicas"]) {
+                why =
+                    replica["node"] == (*node)["id"] ? replica.value("against_leading", why) : why;
+            }
+            return set["leader"] == (*node)["id"];
         }
         return false;
     });
     std::cout << "set " << arguments.set
               << (done ? " is led by " : ": the handover did not happen; it is not led by ")
-              << arguments.node << "\n";
+              << arguments.node << (done ? "" : ", because " + why) << "\n";
     return done ? 0 : 1;
 }
 
@@ -391,6 +431,7 @@ void add_cluster_commands(CLI::App& app, int& exit_code) {
     add_node_command(cluster, arguments, exit_code, "repair",
                      "Give up a dead node's replicas, so that it can join again, empty", repair);
     add_growth_commands(*cluster, exit_code);
+    add_rebalance_command(*cluster, exit_code);
     add_recover_commands(*cluster, exit_code);
     add_refill_command(*cluster, exit_code);
     add_upgrade_commands(*cluster, exit_code);

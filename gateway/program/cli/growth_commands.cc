@@ -69,7 +69,8 @@ std::string growth_plan_text(const Json& plan) {
     absl::StrAppend(&text, display::counted(plan.at("splits").size(), "split"), " will copy ",
                     display::size_text(plan.at("bytes")),
                     limit == 0 ? "" : " at up to " + display::size_text(limit) + "/s",
-                    ", and should take ", display::duration_text(plan.at("seconds")), "\n");
+                    ", and should take ", display::duration_text(plan.at("seconds")),
+                    plan.at("warnings").empty() ? "\n" : " once it can begin\n");
     for (const Json& warning : plan.at("warnings")) {
         absl::StrAppend(&text, "warning: ", warning.get<std::string>(), "\n");
     }
@@ -78,7 +79,10 @@ std::string growth_plan_text(const Json& plan) {
 
 std::string growth_text(const Json& state) {
     std::string text = state.at("summary");
-    if (state.at("growing") == true && state.at("left_bytes") != 0) {
+    if (state.value("blocked", false)) {
+        absl::StrAppend(&text, " (", display::size_text(state.at("left_bytes")),
+                        " are left, and nothing is copied until then)");
+    } else if (state.at("growing") == true && state.at("left_bytes") != 0) {
         absl::StrAppend(&text, " (", display::size_text(state.at("left_bytes")), " and about ",
                         display::duration_text(state.at("left_s")), " are left)");
     }

@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <array>
@@ -237,6 +238,25 @@ Result<InitPlan> initialize_folder(InitOptions options) {
         return tl::unexpected(filled.error());
     }
     return plan;
+}
+
+void close_secrets_to_group(const std::string& dir) {
+    std::vector<fs::path> secrets{fs::path(dir) / "bootstrap.json", fs::path(dir) / "admin-token"};
+    std::error_code error;
+    for (fs::recursive_directory_iterator at(fs::path(dir) / "certs", error), end;
+         !error && at != end; at.increment(error)) {
+        if (at->path().extension() == ".key") {
+            secrets.push_back(at->path());
+        }
+    }
+    for (const fs::path& path : secrets) {
+        struct stat file {};
+        if (::lstat(path.c_str(), &file) == 0 && S_ISREG(file.st_mode) &&
+            file.st_uid == ::geteuid() && file.st_uid != 0) {
+            // If this fails, the file is refused with its remedy when it is read.
+            fs::permissions(path, fs::perms::group_all, fs::perm_options::remove, error);
+        }
+    }
 }
 
 }  // namespace causeway::root

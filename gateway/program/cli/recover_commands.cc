@@ -24,7 +24,25 @@ struct RecoverArguments {
     std::string config;
     bool yes = false;
     bool empty_missing_sets = false;
+    bool other_is_down = false;
+    std::vector<std::string> survivors{};
 };
+
+constexpr const char* kWhole = "; a majority of its voters is here, so nothing of it is lost\n";
+
+void print_set(const backup::Findings::Set& set) {
+    std::cout << "  set " << set.id.value();
+    if (!set.last) {
+        std::cout << " is MISSING and begins empty: its sessions, messages and devices are lost\n";
+        return;
+    }
+    std::cout << " ends with entry " << set.last.value()
+              << (set.time == 0 ? "" : " of " + api::time_text(set.time))
+              << (set.from.empty() ? "" : " on " + set.from)
+              << (set.whole        ? kWhole
+                  : set.moved_away ? "; this node was no voter of it, so that may be long ago\n"
+                                   : "\n");
+}
 
 void print_findings(const backup::Findings& findings, const std::string& name) {
     std::cout << name << " would become a new cluster of one, with this data:\n"
@@ -33,24 +51,20 @@ void print_findings(const backup::Findings& findings, const std::string& name) {
     if (findings.active_rules != 0) {
         std::cout << " and version " << findings.active_rules << " of the rules";
     }
-    std::cout << (findings.control_may_have_left
+    std::cout << (findings.control_whole ? kWhole
+                  : findings.control_may_have_left
                       ? "; if the control group was moved off this node, that may be long ago\n"
                       : "\n");
     for (const backup::Findings::Set& set : findings.sets) {
-        std::cout << "  set " << set.id.value();
-        if (!set.last) {
-            std::cout << " is MISSING and begins empty: its sessions, messages and devices are "
-                         "lost\n";
-            continue;
-        }
-        std::cout << " ends with entry " << set.last.value()
-                  << (set.time == 0 ? "" : " of " + api::time_text(set.time))
-                  << (set.moved_away ? "; this node was no voter of it, so that may be long ago\n"
-                                     : "\n");
+        print_set(set);
     }
     for (const state::MissedItems& missed : findings.missed) {
         std::cout << "  set " << missed.to.value() << " has lost " << missed.count
                   << " messages or changes that set " << missed.from.value() << " had sent to it\n";
+    }
+    if (!findings.other_campus.empty()) {
+        std::cout << "  this campus is promoted, and " << findings.other_campus
+                  << " seals itself if it comes back\n";
     }
     std::string others;
     for (const std::string& other : findings.others) {
@@ -65,7 +79,8 @@ void print_findings(const backup::Findings& findings, const std::string& name) {
                  "    new rules may be gone. Repeat the latest revocations and changes.\n"
                  "The other nodes"
               << (others.empty() ? "" : others + ")")
-              << " are refused from then on, and their data cannot be merged.\n"
+              << " are refused from then on, and their data cannot be merged later.\n"
+                 "If any of them is left, stop it and name its data directory with --with.\n"
                  "If a majority of the nodes can be started again, do that instead: it loses "
                  "nothing.\n"
               << std::endl;
@@ -118,6 +133,8 @@ int refound(const RecoverArguments& arguments, bool grow) {
     options.grow = grow;
     options.now_ms = io::SystemClock().wall_ms();
     options.empty_missing_sets = arguments.empty_missing_sets;
+    options.other_is_down = arguments.other_is_down;
+    options.survivors = arguments.survivors;
     options.fatal = [failed](const std::string& line) { std::_Exit(failed(line)); };
     options.agrees = [&](const backup::Findings& findings) {
         if (!grow) {
@@ -146,16 +163,23 @@ int grow_into_cluster(const std::string& config) { return refound({config}, true
 void add_recover_commands(CLI::App& cluster, int& exit_code) {
     auto arguments = std::make_shared<RecoverArguments>();
     CLI::App* recovering = cluster.add_subcommand(
-        "recover", "Make a new cluster of the only node that is left; may lose data");
+        "recover", "Make a new cluster of the nodes that are left; may lose data");
     recovering->add_option("--config", arguments->config, "The configuration it will serve with")
         ->required(!has_config_variables());
     recovering->callback([arguments, &exit_code] { exit_code = refound(*arguments, false); });
     recovering->add_flag("-y,--yes", arguments->yes, "Do not ask");
+    recovering
+        ->add_option("--with", arguments->survivors,
+                     "The data directory of another stopped survivor, or a copy; give one for each")
+        ->type_name("DIR");
     recovering->add_flag("--empty-missing-sets", arguments->empty_missing_sets,
-                         "Let sets that this node has no replica of begin empty");
+                         "Let sets that no survivor has a replica of begin empty");
+    recovering->add_flag("--other-is-down", arguments->other_is_down,
+                         "Promote a second campus: your word that the first does not serve");
     recovering->footer(
-        "Only for a cluster whose majority is lost for good. Stop the node, and run this on its "
-        "machine as the hub's user. It shows what the node has and what may be lost, and asks "
+        "Only for a cluster whose majority is lost for good. Stop all nodes that are left, and run "
+        "this on the "
+        "machine of one, as the hub's user. It shows what they have and what may be lost, and asks "
         "before it changes anything. The old members are refused afterwards, and new ones come by "
         "`causeway cluster join`.");
 }

@@ -26,6 +26,7 @@ struct ServeArguments {
 // The credentials do not go into the log, which every reader of the API may see.
 bool initialize_if_new(const std::string& dir) {
     if (is_initialized(dir)) {
+        close_secrets_to_group(dir);
         return true;
     }
     InitOptions options;

@@ -17,8 +17,8 @@ bool host_covers(const std::string& wide, const std::string& host) {
 
 std::vector<Binding> bindings_of(const Config& config) {
     std::vector<Binding> all;
-    if (!config.link_tls.certificate.empty() && config.node.bind_port != 0) {
-        all.push_back({"cluster.bind", {config.node.bind_host, config.node.bind_port}, true});
+    if (!config.link_tls.certificate.empty() && config.node.bind.port != 0) {
+        all.push_back({"cluster.bind", {config.node.bind.host, config.node.bind.port}, true});
     } else if (!config.link_tls.certificate.empty()) {
         const std::string key =
             config.node.members.empty()

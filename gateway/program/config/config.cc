@@ -25,6 +25,12 @@ std::string read_node(const Json& json, Config& out) {
     Section section(json, "node");
     section.text("id", out.node.name);
     section.text("data_dir", out.node.data_dir);
+    section.text("zone", out.node.zone);
+    const auto is_visible = [](unsigned char c) { return c > ' ' && c < 0x7F; };
+    if (out.node.zone.size() > control::kNameBytesMax ||
+        !std::ranges::all_of(out.node.zone, is_visible)) {
+        section.fault("zone", "must have at most 64 characters of ASCII, without spaces");
+    }
     section.flag("keep_last_good", out.keep_last_good);
     section.seconds("finish_upgrade_after_s", out.node.finish_upgrade_ms, 0, 365 * 86'400);
     if (const Json* roles = section.take("roles")) {
@@ -39,6 +45,14 @@ std::string read_node(const Json& json, Config& out) {
             section.fault("roles", "must be [\"gateway\"], [\"core\"] or both");
         }
     }
+    return section.done();
+}
+
+std::string read_leave(const Json& json, LeaveConfig& out) {
+    Section section(json, "leave");
+    section.seconds("within_s", out.within_ms, 0, 86'400);
+    section.seconds("notice_s", out.notice_ms, 0, 3'600);
+    section.number("clients_per_s", out.clients_per_s, 1, 1'000'000);
     return section.done();
 }
 
@@ -63,8 +77,8 @@ std::string read_store(const Json& json, node::NodeOptions& out) {
     section.number("cache_bytes", out.store_cache_bytes, kMiB, kTiB);
     section.number("write_buffer_bytes", out.store_write_buffer_bytes, kMiB, 4096 * kMiB);
     section.number("disk_reserve_bytes", out.disk_reserve_bytes, 0, kTiB);
-    section.number("flush_bytes", out.flush_bytes, kMiB, kTiB);
-    section.number("flush_interval_s", out.flush_interval_s, 1, 86'400);
+    section.number("flush_bytes", out.flush.bytes, kMiB, kTiB);
+    section.number("flush_interval_s", out.flush.interval_s, 1, 86'400);
     return section.done();
 }
 
@@ -87,7 +101,7 @@ std::string read_limits(const Json& json, Config& out) {
     section.number("output_bytes_max", shard.output_bytes_max, 64 << 10, 1024 * kMiB);
     section.number("connect_timeout_s", client.connect_timeout_s, 1, 3600);
     section.number("packet_timeout_s", client.packet_timeout_s, 0, 86'400);
-    section.number("listen_backlog", out.listen_backlog, 1, 65'535);
+    section.number("listen_backlog", out.gateway.listen_backlog, 1, 65'535);
     section.number("accept_rate_max", admission.accept_rate_max, 0, 1'000'000);
     section.number("lobby_max", admission.lobby_max, 0, 1'000'000);
     section.number("half_open_max", admission.half_open_max, 1, 1'000'000);
@@ -276,8 +290,8 @@ std::string read_cluster(const Json& json, node::NodeOptions& out, certs::PeerTl
     }
     Endpoint bind{"", 0};
     section.endpoint("bind", bind);
-    out.bind_host = bind.host;
-    out.bind_port = bind.port;
+    out.bind.host = bind.host;
+    out.bind.port = bind.port;
     section.seconds("gateways_leave_after_s", out.gateways_leave_ms, 0, 86'400);
     section.text("certificate", tls.certificate);
     section.text("private_key", tls.private_key);
@@ -424,6 +438,7 @@ std::string read_config(const Json& json, Config& out) {
     section.adopt(find_self(out.node));
     inner("campus",
           [&](const Json& value) { return read_campus(value, out.node.campus, out.campus_tls); });
+    inner("leave", [&](const Json& value) { return read_leave(value, out.leave); });
     inner("trace", [&](const Json& value) { return read_trace(value, out.trace); });
     inner("wal", [&](const Json& value) { return read_wal(value, out.node.log, out.node.writer); });
     inner("store", [&](const Json& value) { return read_store(value, out.node); });

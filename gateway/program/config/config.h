@@ -115,6 +115,13 @@ struct RulesConfig {
     rules::EvalLimits limits;
 };
 
+// How a node of a cluster leaves at SIGTERM.
+struct LeaveConfig {
+    MonoMs within_ms = 0;  // 0: it stops at once
+    MonoMs notice_ms = 10'000;
+    std::uint32_t clients_per_s = 1'000;
+};
+
 // Keys are read straight into the options of the module that uses them. What no key can say, such
 // as seeds, callbacks and TLS contexts, is added when the module is opened.
 // Large because it is a plain record with a member for each section and each top-level key of the
@@ -128,8 +135,8 @@ struct Config {
     certs::PeerTlsConfig link_tls;
     certs::PeerTlsConfig campus_tls;
     bool keep_last_good = true;  // copies of the files it runs with, for a start with broken ones
-    std::uint32_t listen_backlog = 4096;
     std::vector<ListenerConfig> listeners;
+    LeaveConfig leave;
     std::uint32_t kafka_idle_timeout_s = 600;
     bool api_enabled = true;
     Endpoint api{"127.0.0.1", 8080};

@@ -11,14 +11,14 @@ void check_cluster(Section& section, const node::NodeOptions& out,
     if (out.gateways_leave_ms != 0 && out.gateways_leave_ms < kLeaveMinMs) {
         section.fault("gateways_leave_after_s", "must be 0 (never) or at least 10");
     }
-    if (!out.bind_host.empty() && out.bind_port == 0) {
+    if (!out.bind.host.empty() && out.bind.port == 0) {
         section.fault("bind", "needs a port other than 0, since other nodes must know it");
     }
     if (out.voters_per_set % 2 == 0) {
         section.fault("replicas", "must be odd: an even number bears no more losses than one less");
     }
     if (out.cluster.empty() && out.members.empty() && out.seeds.empty() && out.port == 0 &&
-        out.bind_host.empty() && tls.certificate.empty()) {
+        out.bind.host.empty() && tls.certificate.empty()) {
         return;  // a hub that runs alone
     }
     if (out.sets == 0) {

@@ -201,7 +201,7 @@ std::vector<net::ListenerOptions> listener_options(const Config& config,
         net::ListenerOptions made;
         made.host = listener.bind.host;
         made.port = listener.bind.port;
-        made.backlog = static_cast<int>(config.listen_backlog);
+        made.backlog = static_cast<int>(config.gateway.listen_backlog);
         made.policy = listener.policy;
         made.websocket = listener.websocket;
         made.proxy_protocol = listener.proxy_protocol;

@@ -42,8 +42,13 @@ std::vector<std::string> hindrances_of(const node::NodeStatus& status, bool atta
 
 class Probes {
 public:
-    Probes(io::Loop& loop, node::Node& node, net::Gateway& gateway, const ApiServer& api)
-        : loop_(loop), node_(node), gateway_(gateway), api_(api) {}
+    Probes(io::Loop& loop, node::Node& node, net::Gateway& gateway, const ApiServer& api,
+           Withdrawn withdrawn)
+        : loop_(loop),
+          node_(node),
+          gateway_(gateway),
+          api_(api),
+          withdrawn_(std::move(withdrawn)) {}
 
     // The answer goes through the core loop and every gateway loop, so none comes if one hangs.
     void live(io::HttpResponder responder) {
@@ -57,54 +62,80 @@ public:
         });
     }
 
-    void ready(io::HttpResponder responder) {
-        gateway_.status(loop_, [this, responder = std::move(responder)](
-                                   const net::ShardStatus& shards) mutable {
+    void ready(api::Call& call) {
+        const std::string strict = call.request.query_value("strict").value_or("false");
+        if (!strict.empty() && strict != "true" && strict != "once" && strict != "false") {
+            call.responder.respond(api::error(400, "strict must be true, once or false"));
+            return;
+        }
+        if (const std::string why = withdrawn_(); !why.empty()) {
+            call.responder.respond(ready_answer({why}));
+            return;
+        }
+        check(strict == "once" ? !was_strictly_ready_ : strict != "false",
+              [to = std::move(call.responder)](const std::vector<std::string>& lines) mutable {
+                  to.respond(ready_answer(lines));
+              });
+    }
+
+    void check(bool is_strict, TakeHindrances take) {
+        gateway_.status(loop_, [this, is_strict,
+                                take = std::move(take)](const net::ShardStatus& shards) mutable {
             const bool attached = shards.unavailable == 0 && api_.available();
-            node_.status(loop_, [this, attached, responder = std::move(responder)](
-                                    const node::NodeStatus& status) mutable {
-                const auto lines = hindrances_of(status, attached);
-                if (!lines.empty() || caught_up_) {
-                    responder.respond(ready_answer(lines));
-                } else {
-                    ask_leaders(status.peers, std::move(responder));
-                }
+            node_.status(loop_, [this, is_strict, attached,
+                                 take = std::move(take)](node::NodeStatus status) mutable {
+                judge(std::move(status), attached, is_strict, std::move(take));
             });
         });
     }
 
 private:
-    void ask_leaders(std::vector<node::PeerLink> links, io::HttpResponder responder) {
-        node_.view(loop_, [this, links = std::move(links), responder = std::move(responder)](
-                              const node::ClusterView& view) mutable {
-            const auto lines = arrears_of(view, links);
-            caught_up_ = caught_up_ || lines.empty();
-            responder.respond(ready_answer(lines));
-        });
+    void judge(node::NodeStatus status, bool attached, bool strict, TakeHindrances take) {
+        auto lines = hindrances_of(status, attached);
+        const bool may_excuse = !strict && status.founding.empty() && !status.stands_by;
+        if (lines.empty() ? (strict ? was_strictly_ready_ : caught_up_) : !may_excuse) {
+            take(lines);
+            return;
+        }
+        node_.stored_view(
+            loop_, [this, strict, status = std::move(status), lines = std::move(lines),
+                    take = std::move(take)](const node::ClusterView& view) mutable {
+                if (lines.empty() || is_as_good_as_any(view, status.sets)) {
+                    lines = !strict && caught_up_ ? std::vector<std::string>()
+                                                  : arrears_of(view, status.peers, strict);
+                    caught_up_ = caught_up_ || lines.empty();
+                    was_strictly_ready_ = was_strictly_ready_ || (strict && lines.empty());
+                }
+                take(lines);
+            });
     }
 
     io::Loop& loop_;
     node::Node& node_;
     net::Gateway& gateway_;
     const ApiServer& api_;
+    Withdrawn withdrawn_;
     // Once since the start is enough: a replica that lags under load must not cost its clients.
     bool caught_up_ = false;
+    bool was_strictly_ready_ = false;
 };
 
 }  // namespace
 
-void add_probes(io::Loop& loop, api::Routes& routes, node::Node& node, net::Gateway& gateway,
-                const ApiServer& api) {
-    const auto probes = std::make_shared<Probes>(loop, node, gateway, api);
+CheckReadiness add_probes(io::Loop& loop, api::Routes& routes, node::Node& node,
+                          net::Gateway& gateway, const ApiServer& api, Withdrawn withdrawn) {
+    const auto probes = std::make_shared<Probes>(loop, node, gateway, api, std::move(withdrawn));
     const api::Handler ready = api::with_patience(
         loop, api::kProbePatienceMs, ready_answer({"a thread of this node does not answer"}),
         api::by(probes, &Probes::ready));
     // clang-format off
     routes.add("api.md", {
         {"GET /livez", api::kAnybody, api::by(probes, &Probes::live), "Probe life", "{status!}"},
-        {"GET /readyz", api::kAnybody, ready, "Probe readiness", "{status! waits_for!:[text]}"},
+        {"GET /readyz?strict:true|once|false", api::kAnybody, ready, "Probe readiness",
+         "{status! waits_for!:[text]}"},
     });
     // clang-format on
+    return std::bind_front(&Probes::check, probes, false);
 }
 
 io::HttpResponse answer_before_start(const io::HttpRequest& request, const std::string& why) {
@@ -114,7 +145,7 @@ io::HttpResponse answer_before_start(const io::HttpRequest& request, const std::
 }
 
 std::vector<std::string> arrears_of(const node::ClusterView& view,
-                                    const std::vector<node::PeerLink>& links) {
+                                    const std::vector<node::PeerLink>& links, bool strict) {
     std::vector<std::string> lines;
     for (const auto& [group, members] : view.model.groups) {
         if (control::is_mirror(view.model, group)) {
@@ -122,7 +153,9 @@ std::vector<std::string> arrears_of(const node::ClusterView& view,
         }
         const node::GroupReport* leader = node::leading(view.reports, group);
         if (leader == nullptr) {
-            lines.push_back(node::group_text(group) + " has no leader that answers");
+            if (strict) {
+                lines.push_back(node::group_text(group) + " has no leader that answers");
+            }
             continue;
         }
         for (const node::MemberReport& member : leader->members) {
@@ -140,6 +173,27 @@ std::vector<std::string> arrears_of(const node::ClusterView& view,
         }
     }
     return lines;
+}
+
+// Nodes that this one does not hear may be serving the sets that it lacks. They can be better only
+// if they are the majority, and have more of the sets.
+bool is_as_good_as_any(const node::ClusterView& view, const std::vector<node::SetStatus>& sets) {
+    std::size_t served = 0;
+    for (const node::SetStatus& set : sets) {
+        const node::GroupReport* leader = node::leading(view.reports, set.set);
+        if (set.leader && !set.stuck) {
+            ++served;
+        } else if (leader != nullptr && leader->stuck_ms < node::kTroubleMs) {
+            return false;
+        }
+    }
+    std::size_t cores = 0;
+    std::size_t heard = 0;
+    for (const auto& [id, member] : view.model.nodes) {
+        cores += member.roles.core ? 1 : 0;
+        heard += member.roles.core && view.reports.contains(id) ? 1 : 0;
+    }
+    return served != 0 && served < sets.size() && (2 * served >= sets.size() || 2 * heard >= cores);
 }
 
 }  // namespace causeway::root

@@ -2,6 +2,7 @@
 // to send it clients and stop the next one (docs/api.md#probes). Admin loop.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -12,17 +13,30 @@
 
 namespace causeway::root {
 
+// Why the node wants no new clients although it could serve them; empty: it does.
+using Withdrawn = std::function<std::string()>;
+
+using TakeHindrances = absl::AnyInvocable<void(const std::vector<std::string>& lines)>;
+// Effect: says later why the node is not as good as any, whether it has withdrawn or not.
+using CheckReadiness = std::function<void(TakeHindrances)>;
+
 // Effect: `routes` answers both. Before the loop runs; all must live as long as it does.
-void add_probes(io::Loop& loop, api::Routes& routes, node::Node& node, net::Gateway& gateway,
-                const ApiServer& api);
+CheckReadiness add_probes(io::Loop& loop, api::Routes& routes, node::Node& node,
+                          net::Gateway& gateway, const ApiServer& api, Withdrawn withdrawn);
 
 // The answer to any request while there is no node yet: it is alive, and not ready because of
 // `why`.
 [[nodiscard]] io::HttpResponse answer_before_start(const io::HttpRequest& request,
                                                    const std::string& why);
 
-// Why the cluster could not yet count on this node if another one stopped, a line each. Pure.
+// Why the cluster could not yet count on this node if another one stopped, a line each. A group
+// without a leader is among the reasons only if `strict`. Pure.
 [[nodiscard]] std::vector<std::string> arrears_of(const node::ClusterView& view,
-                                                  const std::vector<node::PeerLink>& links);
+                                                  const std::vector<node::PeerLink>& links,
+                                                  bool strict = true);
+
+// Whether some sets do not serve this node, and yet no other node can be better for clients. Pure.
+[[nodiscard]] bool is_as_good_as_any(const node::ClusterView& view,
+                                     const std::vector<node::SetStatus>& sets);
 
 }  // namespace causeway::root

@@ -44,6 +44,7 @@
 #include "gateway/program/serve/joining.h"
 #include "gateway/program/serve/kafka_loops.h"
 #include "gateway/program/serve/kept_files.h"
+#include "gateway/program/serve/leaving.h"
 #include "gateway/program/serve/link_tls.h"
 #include "gateway/program/serve/listeners_tls.h"
 #include "gateway/program/serve/own_rules.h"
@@ -52,6 +53,7 @@
 #include "gateway/program/serve/program_log.h"
 #include "gateway/program/serve/random_number.h"
 #include "gateway/program/serve/readiness.h"
+#include "gateway/program/serve/rebalance.h"
 #include "gateway/program/serve/resources.h"
 #include "gateway/program/serve/sealing_keys.h"
 #include "gateway/program/serve/served_tls.h"
@@ -59,6 +61,7 @@
 #include "gateway/program/serve/sinks.h"
 #include "gateway/program/serve/standing.h"
 #include "gateway/program/serve/start_obstacles.h"
+#include "gateway/program/serve/sys_publisher.h"
 #include "gateway/program/serve/upkeep.h"
 #include "gateway/program/serve/watchdog.h"
 
@@ -86,7 +89,6 @@ public:
           rules_timer_(admin_, [this] { reload_rules(false); }),
           files_timer_(admin_, [this] { refresh_files(false); }),
           warn_timer_(admin_, [this] { warn_of_tls(); }),
-          sys_timer_(admin_, [this] { publish_sys(); }),
           auth_timer_(admin_, [this] { auth_.refresh(*gateway_); }),
           reload_signal_(admin_, {SIGHUP}, [this](int) { reload(); }),
           readiness_(admin_, config_) {}
@@ -115,7 +117,6 @@ private:
     void offer_to_backups(bool own_rules);
     void reload_rules(bool always);
     void reload();
-    void publish_sys();
     // Effect: reads certificates, keys, CAs, revocation lists and the secrets of sinks again.
     void refresh_files(bool always) {
         link_tls_.refresh(*node_, now_s(), always);
@@ -162,6 +163,7 @@ private:
     Sinks sinks_{admin_, config_.node.name, config_.rules.limits.parks};
     rulewatch::RuleWatch rule_watch_{admin_, router_,
                                      [](const auto& line) { spdlog::warn("{}", line); }};
+    Leaving leaving_{admin_, config_.leave};
     std::unique_ptr<node::Node> node_;
     ListenersTls tls_;
     LinkTls link_tls_;
@@ -174,6 +176,7 @@ private:
     api::Routes routes_;
     std::optional<api::Questions> questions_;
     std::optional<Resources> resources_;
+    std::optional<Rebalance> rebalance_;
     std::optional<sessions::ClientsApi> clients_;
     std::unique_ptr<live::Live> live_;
     std::optional<tracing::Tracing> tracing_;
@@ -186,7 +189,7 @@ private:
     io::Timer rules_timer_;
     io::Timer files_timer_;
     io::Timer warn_timer_;
-    io::Timer sys_timer_;
+    SysPublisher sys_{admin_, config_};
     io::Timer auth_timer_;
     // From before the first file is read until the end: a start and a stop may take a while, and
     // what it asks for during the start is done when the loop runs.
@@ -195,8 +198,6 @@ private:
     Watchdog watchdog_{admin_};
     std::uint64_t cluster_rules_ = 0;  // the version the cluster has active; 0: the directory's
     std::string cluster_rules_fault_;  // of a newer one
-    MonoMs started_at_ = 0;
-    std::unique_ptr<io::SignalWatcher> stop_signals_;
 };
 
 Result<> Hub::open() {
@@ -257,6 +258,8 @@ Result<> Hub::open() {
                                             std::move(reply));
                        });
     resources_.emplace(admin_, routes_, *questions_, config_.node.data_dir);
+    rebalance_.emplace(Rebalance::Parts{admin_, config_, *gateway_, *questions_, leaving_},
+                       routes_);
     clients_.emplace(sessions::ClientsApi::Parts{admin_, *node_, *gateway_, routes_, *questions_,
                                                  evaluated().active});
     live_ = std::make_unique<live::Live>(admin_, *node_, *gateway_, *questions_, recent_log());
@@ -316,7 +319,9 @@ Result<> Hub::open_api() {
                                               *api_->audit_log(), router_});
     own_rules_.on_change(std::bind_front(&ApiServer::record_own_rules, api_.get()));
     live_->serve(api_->served(), routes_, api_->public_url());
-    add_probes(admin_, routes_, *node_, *gateway_, *api_);
+    rebalance_->go_by(add_probes(admin_, routes_, *node_, *gateway_, *api_, [this] {
+        return leaving_.has_begun() ? leaving_.progress() : rebalance_->hindrance();
+    }));
     console::add_routes(routes_, [this](auto take) { live_->origins(std::move(take)); });
     return {};
 }
@@ -335,6 +340,7 @@ Result<> Hub::open_node(const std::string& restored_from) {
     options.level = program_level();
     options.disk_plan = disk_plan_of(config_);
     options.note = [](const std::string& line) { spdlog::warn("{}", line); };
+    options.is_leaving = [this] { return leaving_.has_begun(); };
     options.cut_off = end_cut_off_gateway;
     options.too_old = [](const std::string& line) {
         spdlog::error("stopping: {}", line);
@@ -471,13 +477,6 @@ void Hub::reload() {
     warn_of_tls();
 }
 
-void Hub::publish_sys() {
-    gateway_->status(admin_, [this](const net::ShardStatus& status) {
-        const std::uint64_t uptime_s = (admin_.now_ms() - started_at_) / 1000;
-        gateway_->publish(net::sys_messages(config_.node.name, status, uptime_s));
-    });
-}
-
 std::string Hub::more_metrics() {
     return router::rule_metrics(router_.statistics()) +
            router::untaken_metric(router_.untaken_recalls()) + standing_metrics(standings()) +
@@ -521,11 +520,7 @@ void Hub::start_watchdog() {
 }
 
 void Hub::run() {
-    stop_signals_ = std::make_unique<io::SignalWatcher>(
-        admin_, std::initializer_list<int>{SIGTERM, SIGINT}, [this](int) {
-            spdlog::info("stopping");
-            admin_.stop();
-        });
+    leaving_.watch_signals(*node_, *gateway_);
     if (!config_.rules_dir.empty()) {
         rules_timer_.start(kRulesPollMs, kRulesPollMs);
     }
@@ -536,11 +531,7 @@ void Hub::run() {
     files_timer_.start(kFilesPollMs, kFilesPollMs);
     warn_of_tls();
     warn_timer_.start(kTlsWarnMs, kTlsWarnMs);
-    started_at_ = admin_.now_ms();
-    if (config_.sys_interval_s != 0) {
-        const std::uint64_t interval_ms = std::uint64_t{config_.sys_interval_s} * 1000;
-        sys_timer_.start(interval_ms, interval_ms);
-    }
+    sys_.start(*gateway_);
     readiness_.start(*gateway_, api_.get());
     start_watchdog();
     admin_.run();
@@ -550,7 +541,7 @@ void Hub::run() {
 
 // From the outside in: nobody new, what is in flight, then the core, then the loops.
 void Hub::stop() {
-    stop_signals_.reset();
+    leaving_.release_signals();
     if (api_) {
         api_->served().shut_down();
     }

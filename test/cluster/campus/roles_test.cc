@@ -113,7 +113,7 @@ TEST_F(Roles, ACopyIsNotOverwrittenByACampusOfAnotherHistory) {
     EXPECT_THAT(against_following(model, first), HasSubstr("restored"));
     first.origin = cut_at(8);
     EXPECT_EQ(against_following(model, first), "");
-    ++first.founding_sets;
+    ++first.sets.founded;
     EXPECT_THAT(against_following(model, first), HasSubstr("cluster.sets"));
     ++first.level;
     EXPECT_THAT(against_following(model, first), HasSubstr("upgrade this campus first"));
@@ -139,7 +139,7 @@ TEST_F(Roles, ACampusHasOneSecondAndOnlyWhileItServes) {
 TEST_F(Roles, ACampusSealsItsSetsBeforeItFollows) {
     const control::Model model;
     Word first = word_of(east, west);
-    first.founding_sets = control::founding_sets(model);
+    first.sets.founded = control::founding_sets(model);
     control::Campus alone;
     ASSERT_TRUE(begin_following(first, model, kNewEra, alone));
     EXPECT_EQ(alone.role, Role::kSealed);

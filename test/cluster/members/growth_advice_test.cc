@@ -34,6 +34,21 @@ TEST(Advice, AHotLaneGetsTheCommandOnlyIfAnotherIsIdle) {
     EXPECT_EQ(advice_of(cluster).remedy, "run `causeway cluster grow --sets 4`");
 }
 
+TEST(Advice, AReplicaThatCatchesUpIsNoSignOfLoad) {
+    const control::Model model = Cluster(2).model();
+    Reports reports;
+    GroupReport& leader = reports[NodeId(1)].groups.emplace_back();
+    GroupReport& follower = reports[NodeId(2)].groups.emplace_back();
+    leader.group = follower.group = kFirst;
+    leader.leads = true;
+    leader.commit = Index(9'000);
+    follower.applied = Index(1'000);
+    follower.load = 950;
+    EXPECT_TRUE(advise_growth(model, reports).empty());
+    follower.applied = Index(8'900);
+    EXPECT_EQ(advise_growth(model, reports).size(), 1U);
+}
+
 TEST(Advice, ALargeSetIsNamedWhileItCanStillSplit) {
     for (const std::uint64_t nodes : {3U, 5U}) {
         Cluster cluster(nodes);

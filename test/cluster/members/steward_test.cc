@@ -334,10 +334,10 @@ TEST(Balance, GivesNothingToANodeWithoutRoom) {
 
 TEST(FullDisks, TheirGroupsAreSpreadOverTheVotersWithRoom) {
     Balanced cluster;
-    EXPECT_THAT(off_full_disks(cluster.model, cluster.reports), IsEmpty());
+    EXPECT_THAT(off_unfit_leaders(cluster.model, cluster.reports), IsEmpty());
     cluster.reports[NodeId(1)].disk_low = true;
     std::map<NodeId, int> given;
-    for (const Order& order : off_full_disks(cluster.model, cluster.reports)) {
+    for (const Order& order : off_unfit_leaders(cluster.model, cluster.reports)) {
         EXPECT_EQ(order.leader, NodeId(1));
         EXPECT_EQ(order.step.kind, StepKind::kTransfer);
         ++given[order.step.node];
@@ -352,7 +352,7 @@ TEST(FullDisks, NothingMovesUnlessAMajorityHasRoom) {
     dead.dead(2);
     for (Balanced* cluster : {&full, &dead}) {
         cluster->reports[NodeId(1)].disk_low = true;
-        EXPECT_THAT(off_full_disks(cluster->model, cluster->reports), IsEmpty());
+        EXPECT_THAT(off_unfit_leaders(cluster->model, cluster->reports), IsEmpty());
     }
 }
 

@@ -125,6 +125,17 @@ TEST(NextStep, TheDeadGoFirst) {
     EXPECT_THAT(c.steps(), ElementsAre(Case::step(StepKind::kRemove, 3)));
 }
 
+TEST(NextStep, OfTwoThatGoTheFirstIsTheOneWhoseZoneHasGotAnother) {
+    Case c(5);
+    for (auto& [id, node] : c.model.nodes) {
+        node.zone = std::string(1, "-abcba"[id.value()]);
+        node.draining = id.value() <= 2;
+    }
+    c.status.leader = NodeId(3);
+    c.status.voters = ids({1, 2, 3, 4});
+    EXPECT_THAT(c.steps(), ElementsAre(Case::step(StepKind::kRemove, 2)));
+}
+
 TEST(NextStep, ADeadNodeIsNotAdded) {
     Case c(3);
     c.status.voters = ids({1, 2});

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "cluster/placement/zones.h"
 #include "core/base/random.h"
 #include "test/cluster/placement/support.h"
 
@@ -56,6 +57,48 @@ TEST(Place, WithNobodyToHoldThingsStayWhereTheyAre) {
     model.groups[GroupId(1)].voters = ids({1});
     model.nodes.at(NodeId(1)).draining = true;
     EXPECT_EQ(place(model).at(GroupId(1)), ids({1}));
+}
+
+control::Model in_zones(std::string_view zones, std::uint32_t sets) {
+    control::Model model = cluster(zones.size(), sets);
+    for (auto& [id, node] : model.nodes) {
+        node.zone = zones.substr(id.value() - 1, zones[id.value() - 1] == '-' ? 0 : 1);
+    }
+    return model;
+}
+
+TEST(Place, EqualZonesAreSpreadAndBalanced) {
+    for (const std::uint32_t voters : {3U, 5U}) {
+        control::Model model = in_zones("aaabbbccc", 29);
+        model.voters_per_set = voters;
+        hold(model, place(model));
+        expect_balanced(model, place(model));
+        const auto all = ids({1, 2, 3, 4, 5, 6, 7, 8, 9});
+        const Survival survival = survival_of(model, {all.begin(), all.end()});
+        EXPECT_EQ(survival.nodes, voters / 2);
+        ASSERT_EQ(survival.zones.size(), 3U);
+        for (const ZoneLoss& loss : survival.zones) {
+            EXPECT_THAT(loss.lost, testing::IsEmpty()) << loss.zone;
+        }
+    }
+}
+
+TEST(Place, AChildWaitsForANodeInEachZone) {
+    control::Model model = in_zones("aabbc", 1);
+    hold(model, place(model));
+    EXPECT_THAT(place_child(model, GroupId(1), ids({1, 2, 3, 4})), testing::IsEmpty());
+    EXPECT_THAT(place_child(model, GroupId(1), ids({1, 2, 3, 5})),
+                testing::ElementsAre(testing::_, NodeId(3), NodeId(5)));
+}
+
+TEST(Place, SurvivalCountsTheNodesThatAreAwayAndThoseWithoutAZone) {
+    control::Model model = in_zones("ab-", 0);
+    hold(model, place(model));
+    const Survival survival = survival_of(model, {NodeId(2), NodeId(3)});
+    EXPECT_EQ(survival.nodes, 0U);
+    EXPECT_THAT(survival.zones.at(0).lost, testing::IsEmpty());
+    EXPECT_THAT(survival.zones.at(1).lost, testing::ElementsAre(control::kControlGroup));
+    EXPECT_EQ(survival.zoneless, ids({3}));
 }
 
 TEST(Place, NothingMovesWithoutNeed) {

@@ -43,6 +43,14 @@ public:
         }
     }
 
+    // Nodes that join later get zones too. With `count` 0 none has one.
+    void draw_zones(std::uint64_t count) {
+        zones_ = count;
+        for (auto& [id, node] : model_.nodes) {
+            node.zone = any_zone();
+        }
+    }
+
     void restless(int events) {
         for (int i = 0; i < events && !testing::Test::HasFailure(); ++i) {
             if (random_.chance(1, 12)) {
@@ -74,6 +82,7 @@ public:
         for (const auto& [id, group] : groups_) {
             EXPECT_EQ(Ids(group.voters.begin(), group.voters.end()), placement.at(id));
             EXPECT_TRUE(group.learners.empty());
+            expect_spread(group);
         }
     }
 
@@ -103,6 +112,22 @@ private:
             group.doing = step;
             ++steps;
         }
+    }
+
+    std::string any_zone() { return zones_ == 0 ? "" : std::to_string(random_.below(zones_)); }
+
+    void expect_spread(const Group& group) const {
+        std::set<std::string> there;
+        std::set<std::string> used;
+        for (const auto& [id, node] : model_.nodes) {
+            if (!node.draining) {
+                there.insert(node.zone);
+            }
+            if (group.voters.contains(id)) {
+                used.insert(node.zone);
+            }
+        }
+        EXPECT_EQ(used.size(), std::min(there.size(), group.voters.size()));
     }
 
     void elect() {
@@ -177,6 +202,7 @@ private:
             case 0:
                 if (model_.nodes.size() < 8) {
                     add_node(model_, next_id_);
+                    model_.nodes.at(NodeId(next_id_)).zone = any_zone();
                     alive_.insert(NodeId(next_id_++));
                 }
                 return;
@@ -267,6 +293,7 @@ private:
     std::map<GroupId, Group> groups_;
     std::set<NodeId> alive_;
     std::uint64_t next_id_;
+    std::uint64_t zones_ = 0;
 };
 
 TEST(PlacementProperty, ClustersThatLive) {
@@ -282,6 +309,7 @@ TEST(PlacementProperty, ClustersThatLive) {
             if (seed % 2 == 0) {
                 world.weigh();
             }
+            world.draw_zones(seed % 5);
             world.restless(200);
             world.quiet();
         }

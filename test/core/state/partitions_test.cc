@@ -343,6 +343,12 @@ TEST(Leaps, NoRestoreGivesWhatTheLostHubOrAnEarlierRestoreCanHaveGiven) {
     };
     EXPECT_GE(restored(160'000).next(), flood({}, 100'000, 170'000)) << "its clock was 10 s ahead";
     EXPECT_GE(restored(260'000).next(), flood(restored(160'000), 160'000, 258'000));
+    Partition owing;
+    plan_leap(owing, {100'000});
+    EXPECT_TRUE(owes_leap(owing));
+    plan_leap(owing, {130'000, 160'000});
+    EXPECT_EQ(owing.next(), restored(160'000).next())
+        << "the time counts from the state that was kept";
     EXPECT_GE(flood({}, 100'000, 160'000), 120'000'000U);
     EXPECT_FALSE(is_in_debt(restored(9'000'000), 200'000)) << "a wrong clock stops no producer";
 }

@@ -116,7 +116,7 @@ CampusTotals Campuses::totals() const {
 // cut.
 bool Campuses::cannot_follow() const {
     const control::Model& first = serving().truth();
-    campus::Word word{.founding_sets = control::founding_sets(first),
+    campus::Word word{.sets = {control::founding_sets(first)},
                       .has_own_rules = first.active_rules == 0};
     for (const GroupId set : first.slots.sets()) {
         word.cut.sets.push_back({set, {}, control::first_slot_of(first.slots, set)});

@@ -27,7 +27,7 @@ core:
   nodeSelector: {}
   tolerations: []
   affinity: {}  # empty: they prefer different machines
-  topologySpreadConstraints: []
+  topologySpreadConstraints: []  # empty: they prefer an even spread over the zones
   priorityClassName: ""
 
 # The nodes that hold the connections of clients, and no data.
@@ -50,7 +50,8 @@ gateway:
   priorityClassName: ""
 
 # Each has a `port` and any keys of a listener in docs/configuration.md. Its name is that of the service's port.
-# The chart adds `bind`, and for TLS the certificate. Set one to null to remove it.
+# The chart adds `bind`, and for TLS and DTLS the certificate. Set one to null to remove it.
+# For a port below 1024, the service has that port, and the pods listen 10000 higher.
 listeners:
   mqtts:
     port: 8883
@@ -62,7 +63,20 @@ service:
   type: ClusterIP
   annotations: {}
   externalTrafficPolicy: ""  # Local keeps the addresses of clients
+  sessionAffinity: ""  # ClientIP keeps a silent device of CoAP on its pod
   loadBalancerSourceRanges: []
+
+# The link to another campus.
+campus:
+  name: ""  # empty: there is no other campus
+  peers: []  # HOST:PORT of the other campus's service
+  # A secret with tls.crt, tls.key and ca.crt for the link. Empty: FULLNAME-campus.
+  secret: ""
+  # The service on port 7100, by which the other campus reaches this one.
+  service:
+    type: ClusterIP
+    annotations: {}
+    loadBalancerSourceRanges: []
 
 tls:
   # A secret with tls.crt, tls.key and ca.crt for the links between nodes and for the API. Empty: FULLNAME-nodes.
@@ -90,6 +104,8 @@ disruptionBudget:
 
 # So long a pod goes on serving after it was taken out of its services.
 stopDelaySeconds: 5
+# After that it has so long to hand over what it leads, and to send its clients away at a rate. 0: all at once.
+stopWithinSeconds: 60
 podAnnotations: {}
 podLabels: {}
 # Set runAsUser, runAsGroup and fsGroup to null where the platform chooses them.

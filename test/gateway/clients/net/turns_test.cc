@@ -85,7 +85,7 @@ protected:
           shard_(completed(options), workers_, counts_, choices_, consumers_) {
         ListenerOptions listener;
         listener.policy.anonymous = true;
-        port_ = *shard_.listen(listener);
+        port_ = *shard_.listeners().listen(listener);
         shard_.attach([this](io::Loop& loop, SubmitterEvents& events) {
             auto core = std::make_unique<YesCore>(loop, events, core_full_, core_away_);
             core_ = core.get();

@@ -5,6 +5,7 @@
 
 #include "gateway/program/config/bindings.h"
 #include "gateway/program/serve/probes.h"
+#include "gateway/program/serve/shed_pace.h"
 
 namespace causeway::root {
 namespace orchestration_test {
@@ -66,6 +67,47 @@ TEST(Orchestration, ANodeIsInArrearsUntilTheClusterCanCountOnIt) {
                 ElementsAre("n2 has not found this node yet"));
     EXPECT_THAT(arrears_of(view, {{other, "n2", true, true, 0}}), ElementsAre());
     EXPECT_THAT(arrears_of(view, {{other, "n2", false, false, 0}}), ElementsAre()) << "it is down";
+}
+
+TEST(Orchestration, ANodeThatLacksASetIsAsGoodAsAnyUnlessAnotherCanBeBetter) {
+    node::ClusterView view;
+    for (const std::uint64_t id : {1, 2, 3, 4, 5}) {
+        view.model.nodes[NodeId(id)].roles.core = true;
+    }
+    view.reports[NodeId(1)];
+    view.reports[NodeId(2)];
+    std::vector<node::SetStatus> sets(3);
+    sets[0].set = GroupId(1);
+    sets[0].leader = NodeId(1);
+    sets[1].set = GroupId(2);
+    sets[2].set = GroupId(3);
+    EXPECT_FALSE(is_as_good_as_any(view, sets)) << "three nodes may be serving two sets";
+    view.reports[NodeId(3)];
+    EXPECT_TRUE(is_as_good_as_any(view, sets));
+
+    node::GroupReport& led = view.reports[NodeId(3)].groups.emplace_back();
+    led.group = GroupId(2);
+    led.leads = true;
+    EXPECT_FALSE(is_as_good_as_any(view, sets)) << "only this node lacks set 2";
+    led.stuck_ms = node::kTroubleMs;
+    EXPECT_TRUE(is_as_good_as_any(view, sets));
+    sets[0].leader = {};
+    EXPECT_FALSE(is_as_good_as_any(view, sets)) << "it serves nobody";
+}
+
+TEST(Orchestration, ClientsGoAtTheirRateUnlessTheDeadlineNeedsMore) {
+    const auto ms_for = [](std::uint64_t clients, std::uint64_t per_s, MonoMs deadline) {
+        ShedPace pace;
+        MonoMs now = 0;
+        for (; clients != 0; now += kShedTickMs) {
+            clients -=
+                std::min(clients, pace.due(rate_to_meet(per_s, clients, deadline - now), now));
+        }
+        return static_cast<double>(now);
+    };
+    EXPECT_NEAR(ms_for(30, 3, 100'000), 10'000, 50);
+    EXPECT_NEAR(ms_for(1'000'000, 1'000, 100'000), 100'000, 50);
+    EXPECT_EQ(ShedPace().due(1'000, 60'000), 100U) << "a stall is not made up for";
 }
 
 }  // namespace orchestration_test

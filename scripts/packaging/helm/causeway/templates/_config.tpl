@@ -29,8 +29,8 @@ by variables, and the number of replicas is not in it, so scaling restarts no po
   {{- $roles = append $roles "gateway" | uniq -}}
   {{- range $.Values.listeners -}}
     {{- if . -}}
-      {{- $listener := set (omit . "port") "bind" (printf "%s:%d" $bind (int .port)) -}}
-      {{- if and (has .type (list "tls" "wss")) (not (hasKey . "certificate")) -}}
+      {{- $listener := set (omit . "port") "bind" (printf "%s:%s" $bind (include "causeway.podPort" .)) -}}
+      {{- if include "causeway.showsMqttSecret" . -}}
         {{- $_ := set $listener "certificate" "/etc/causeway/mqtt/tls.crt" -}}
         {{- $_ := set $listener "private_key" "/etc/causeway/mqtt/tls.key" -}}
       {{- end -}}
@@ -48,5 +48,16 @@ by variables, and the number of replicas is not in it, so scaling restarts no po
       "api" (merge (dict "bind" (printf "%s:8080" $bind)) $own)
       "listeners" $listeners
       "rules_dir" "/etc/causeway/rules" -}}
+{{- if not (include "causeway.isBefore114" $) -}}
+  {{- /* `cluster rebalance` waits for the notice too, and the readiness probe takes up to 10 s to tell the service. */ -}}
+  {{- $_ := set $config "leave" (dict "within_s" (int $.Values.stopWithinSeconds) "notice_s" (add $.Values.stopDelaySeconds 10)) -}}
+{{- end -}}
+{{- if ($.Values.campus).name -}}
+  {{- if not $.Values.campus.peers -}}
+    {{- fail "campus.peers: the address of the other campus is needed" -}}
+  {{- end -}}
+  {{- $_ := set $config "campus" (dict "name" $.Values.campus.name "bind" (printf "%s:7100" $bind) "peers" $.Values.campus.peers
+        "certificate" "/etc/causeway/campus/tls.crt" "private_key" "/etc/causeway/campus/tls.key" "ca" "/etc/causeway/campus/ca.crt") -}}
+{{- end -}}
 {{- mustMergeOverwrite $config (deepCopy $.Values.config) | toPrettyJson -}}
 {{- end -}}

@@ -17,15 +17,39 @@
 {{ .Values.tls.mqttSecret | default (printf "%s-mqtt" (include "causeway.name" .)) }}
 {{- end -}}
 
+{{- define "causeway.campusSecret" -}}
+{{ .Values.campus.secret | default (printf "%s-campus" (include "causeway.name" .)) }}
+{{- end -}}
+
+{{/* Not empty if the image's tag is a version that refuses the keys for zones and for leaving. */}}
+{{- define "causeway.isBefore114" -}}
+{{- if regexMatch `^v?1\.([0-9]|1[0-3])\.[0-9]` (.Values.image.tag | default "") }}yes{{ end -}}
+{{- end -}}
+
 {{/* "core" or "gateway": the pods that have the listeners. */}}
 {{- define "causeway.front" -}}
 {{ .Values.gateway.enabled | ternary "gateway" "core" }}
 {{- end -}}
 
-{{/* Not empty if a listener shows the certificate of the secret for MQTT. */}}
+{{/* These three take a listener. A pod without privileges cannot listen below 1024. */}}
+{{- define "causeway.podPort" -}}
+{{ lt (int .port) 1024 | ternary (add .port 10000) (int .port) }}
+{{- end -}}
+
+{{- define "causeway.transport" -}}
+{{ has .type (list "udp" "dtls") | ternary "UDP" "TCP" }}
+{{- end -}}
+
+{{/* Not empty if it shows the certificate of the secret for MQTT. DTLS with only pre-shared keys needs none. */}}
+{{- define "causeway.showsMqttSecret" -}}
+{{- $dtls := and (has .type (list "dtls")) (ne (join "," .auth) "psk") -}}
+{{- if and (or $dtls (has .type (list "tls" "wss"))) (not (hasKey . "certificate")) }}yes{{ end -}}
+{{- end -}}
+
+{{/* Not empty if any listener does. */}}
 {{- define "causeway.usesMqttSecret" -}}
 {{- range .Values.listeners -}}
-{{- if and . (has .type (list "tls" "wss")) (not (hasKey . "certificate")) }}yes{{ end -}}
+{{- with . }}{{ include "causeway.showsMqttSecret" . }}{{ end -}}
 {{- end -}}
 {{- end -}}
 

@@ -6,6 +6,8 @@
 {{- $own := index $.Values $role -}}
 {{- $listens := eq $role (include "causeway.front" $) -}}
 {{- $showsMqttSecret := and $listens (include "causeway.usesMqttSecret" $) -}}
+{{- $hasCampus := ($.Values.campus).name -}}
+{{- $isCurrent := not (include "causeway.isBefore114" $) -}}
 metadata:
   labels:
     {{- include "causeway.selector" . | nindent 4 }}
@@ -16,7 +18,7 @@ metadata:
 spec:
   automountServiceAccountToken: false
   enableServiceLinks: false
-  terminationGracePeriodSeconds: {{ add $.Values.stopDelaySeconds 60 }}
+  terminationGracePeriodSeconds: {{ add $.Values.stopDelaySeconds $.Values.stopWithinSeconds 60 }}
   securityContext: {{- toYaml $.Values.podSecurityContext | nindent 4 }}
   {{- with $.Values.imagePullSecrets }}
   imagePullSecrets: {{- toYaml . | nindent 4 }}
@@ -25,6 +27,19 @@ spec:
   {{- with index $own $key }}
   {{ $key }}: {{- toYaml . | nindent 4 }}
   {{- end }}
+  {{- end }}
+  {{- if not $own.topologySpreadConstraints }}
+  # Only a preference: machines may have no zone, and a volume holds its pod where it is.
+  topologySpreadConstraints:
+    - topologyKey: topology.kubernetes.io/zone
+      maxSkew: 1
+      whenUnsatisfiable: ScheduleAnyway
+      labelSelector:
+        matchLabels: {{- include "causeway.selector" . | nindent 10 }}
+      {{- if eq $role "gateway" }}
+      # The pods that an upgrade is about to stop do not count.
+      matchLabelKeys: [pod-template-hash]
+      {{- end }}
   {{- end }}
   {{- if not $own.affinity }}
   affinity:
@@ -47,6 +62,11 @@ spec:
           valueFrom: {fieldRef: {fieldPath: metadata.name}}
         - name: CAUSEWAY__NODE__ID
           value: $(POD_NAME)
+        {{- if $isCurrent }}
+        # Kubernetes copies this label from the machine, by default from 1.35 on. Without it the variable is empty.
+        - name: CAUSEWAY__NODE__ZONE
+          valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+        {{- end }}
         {{- if eq $role "core" }}
         - name: CAUSEWAY__CLUSTER__ADDRESS
           value: $(POD_NAME).{{ include "causeway.domain" $ }}:7000
@@ -67,9 +87,14 @@ spec:
       ports:
         - {name: nodes, containerPort: 7000}
         - {name: api, containerPort: 8080}
+        {{- if and $hasCampus (eq $role "core") }}
+        - {name: campus, containerPort: 7100}
+        {{- end }}
         {{- range $port, $listener := $.Values.listeners }}
         {{- if and $listens $listener }}
-        - {name: {{ $port | quote }}, containerPort: {{ int $listener.port }}}
+        - name: {{ $port | quote }}
+          containerPort: {{ include "causeway.podPort" $listener }}
+          protocol: {{ include "causeway.transport" $listener }}
         {{- end }}
         {{- end }}
       # The API opens when the log has been replayed, which may take an hour here.
@@ -83,9 +108,9 @@ spec:
         periodSeconds: 10
         timeoutSeconds: 10
         failureThreshold: 12
-      # An election must not take every pod out of its service.
+      # An election must not take every pod out of its service. A core pod is first ready when the next may be stopped.
       readinessProbe:
-        httpGet: {path: /readyz, port: api, scheme: HTTPS}
+        httpGet: {path: "/readyz{{ if and $isCurrent (eq $role "core") }}?strict=once{{ end }}", port: api, scheme: HTTPS}
         periodSeconds: 3
         timeoutSeconds: 3
         failureThreshold: 3
@@ -106,6 +131,9 @@ spec:
         {{- if $showsMqttSecret }}
         - {name: mqtt, mountPath: /etc/causeway/mqtt, readOnly: true}
         {{- end }}
+        {{- if $hasCampus }}
+        - {name: campus, mountPath: /etc/causeway/campus, readOnly: true}
+        {{- end }}
         {{- with $.Values.extraVolumeMounts }}{{ toYaml . | nindent 8 }}{{ end }}
   volumes:
     {{- if eq $role "gateway" }}
@@ -122,6 +150,10 @@ spec:
     {{- if $showsMqttSecret }}
     - name: mqtt
       secret: {secretName: {{ include "causeway.mqttSecret" $ | quote }}, defaultMode: 288}
+    {{- end }}
+    {{- if $hasCampus }}
+    - name: campus
+      secret: {secretName: {{ include "causeway.campusSecret" $ | quote }}, defaultMode: 288}
     {{- end }}
     {{- with $.Values.extraVolumes }}{{ toYaml . | nindent 4 }}{{ end }}
 {{- end -}}

@@ -15,6 +15,8 @@ spec:
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
+    # So a pod that is deleted comes back as the newest revision, also where none becomes ready.
+    rollingUpdate: {partition: 0}
   selector:
     matchLabels: {{- include "causeway.selector" (list . "core") | nindent 6 }}
   template: {{- include "causeway.pod" (list . "core") | nindent 4 }}

@@ -12,6 +12,9 @@ spec:
   {{- with .Values.service.externalTrafficPolicy }}
   externalTrafficPolicy: {{ . }}
   {{- end }}
+  {{- with .Values.service.sessionAffinity }}
+  sessionAffinity: {{ . }}
+  {{- end }}
   {{- with .Values.service.loadBalancerSourceRanges }}
   loadBalancerSourceRanges: {{- toYaml . | nindent 4 }}
   {{- end }}
@@ -19,7 +22,10 @@ spec:
   ports:
     {{- range $port, $listener := .Values.listeners }}
     {{- if $listener }}
-    - {name: {{ $port | quote }}, port: {{ int $listener.port }}, targetPort: {{ $port | quote }}}
+    - name: {{ $port | quote }}
+      port: {{ int $listener.port }}
+      targetPort: {{ $port | quote }}
+      protocol: {{ include "causeway.transport" $listener }}
     {{- end }}
     {{- end }}
 ---
@@ -45,3 +51,25 @@ spec:
   selector: {{- include "causeway.selector" (list . "core") | nindent 4 }}
   ports:
     - {name: nodes, port: 7000, targetPort: nodes}
+{{- if (.Values.campus).name }}
+{{- $service := .Values.campus.service | default dict }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-campus
+  labels: {{- include "causeway.labels" . | nindent 4 }}
+  {{- with $service.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  type: {{ $service.type | default "ClusterIP" }}
+  {{- with $service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{- toYaml . | nindent 4 }}
+  {{- end }}
+  # No pod is ready while its campus stands by, and the other campus must reach it all the same.
+  publishNotReadyAddresses: true
+  selector: {{- include "causeway.selector" (list . "core") | nindent 4 }}
+  ports:
+    - {name: campus, port: 7100, targetPort: campus}
+{{- end }}

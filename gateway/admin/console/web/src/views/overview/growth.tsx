@@ -13,6 +13,7 @@ export interface Growth {
   gave_up: string;
   left_bytes: number;
   left_s: number;
+  blocked?: boolean;
 }
 
 interface Plan {
@@ -62,7 +63,8 @@ export const GrowthButton = ({ growing, sets }: Growth) =>
 export const Progress = (now: Growth) => (
   <>
     <Notice>
-      {now.growing && `${now.summary}. ${bytes(now.left_bytes)} and about ${duration(now.left_s)} are left.`}
+      {now.growing &&
+        `${now.summary}. ${bytes(now.left_bytes)}${now.blocked ? "" : ` and about ${duration(now.left_s)}`} are left.`}
     </Notice>
     <Notice tone="warn">
       {(now.growing || now.failed) && now.gave_up && `The last try was given up: ${now.gave_up}.`}

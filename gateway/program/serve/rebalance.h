@@ -1,0 +1,78 @@
+// Evens out the clients of the gateways (docs/balancers.md). The node that is asked tells all their
+// mean. A gateway that has as many turns unready, so that balancers choose the others, and one that
+// has more sends the surplus away. Each watches the others by itself, and ends when none could take
+// its clients. Admin loop.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/io/timer.h"
+#include "gateway/admin/api/questions.h"
+#include "gateway/clients/http/routes.h"
+#include "gateway/clients/net/gateway.h"
+#include "gateway/program/config/config.h"
+#include "gateway/program/serve/leaving.h"
+#include "gateway/program/serve/probes.h"
+
+namespace causeway::root {
+
+class Rebalance {
+public:
+    // All must live as long as the loop runs.
+    struct Parts {
+        io::Loop& loop;
+        const Config& config;
+        net::Gateway& gateway;
+        api::Questions& questions;
+        const Leaving& leaving;
+    };
+    Rebalance(const Parts& parts, api::Routes& routes);
+
+    // Effect: a node that is not ready for other reasons has no part in a rebalance.
+    void go_by(CheckReadiness check) { check_ = std::move(check); }
+
+    // Why balancers should pass this node by; empty: they need not.
+    [[nodiscard]] std::string hindrance() const;
+
+private:
+    // What all gateways are told. One without a rate ends a rebalance.
+    struct Plan {
+        std::uint64_t mean = 0;
+        std::uint64_t per_s = 0;  // of each that sheds
+    };
+    struct Share {
+        std::string node;
+        std::uint64_t clients = 0;
+        bool rebalancing = false;
+    };
+    using TakeShares = absl::AnyInvocable<void(const std::vector<Share>&)>;
+
+    // Effect: tells all nodes the plan, if there is one. `take` gets the gateways that stay.
+    void ask(const Plan* plan, TakeShares take);
+    void respond(const Plan* plan, io::HttpResponder responder);
+    void start(api::Call& call);
+    void answer(std::string_view details, api::Questions::Reply reply);
+    void follow(const Plan& plan, std::uint64_t clients);
+    void tick();
+    void shed(std::uint64_t clients);
+    void judge(const std::vector<Share>& shares);
+    void end();
+
+    Parts parts_;
+    Plan plan_;
+    CheckReadiness check_ = [](TakeHindrances take) { take({}); };
+    std::uint64_t lacking_ = 0;  // The fewest clients that all together have lacked of the mean.
+    MonoMs ends_at_ = 0;         // unless that falls
+    MonoMs full_since_ = 0;      // 0: it has fewer clients than the mean
+    MonoMs judge_at_ = 0;
+    std::uint64_t may_shed_ = 0;  // Clients that always come back here are not chased for ever.
+    bool counting_ = false;
+    ShedPace pace_;
+    io::Timer timer_;
+};
+
+}  // namespace causeway::root
