@@ -156,6 +156,7 @@ rocksdb::Options rocks_options(Store::Impl& impl) {
     options.max_background_jobs = 2;  // One flush at a time, and one compaction.
     options.target_file_size_base = impl.options.file_bytes;
     options.max_bytes_for_level_base = 4 * impl.options.file_bytes;
+    options.level_compaction_dynamic_level_bytes = false;  // RocksDB 8.4 has changed the default.
     options.bytes_per_sync = 1U << 20;  // A whole file at once would hold up the syncs of the log.
     arrange_queue_files(options);
     options.avoid_flush_during_shutdown = !impl.options.flush_on_close;
@@ -167,6 +168,10 @@ rocksdb::Options rocks_options(Store::Impl& impl) {
         std::find(supported.begin(), supported.end(), rocksdb::kLZ4Compression) != supported.end();
     options.compression = lz4 ? rocksdb::kLZ4Compression : rocksdb::kNoCompression;
     rocksdb::BlockBasedTableOptions table;
+    // What RocksDB 7.8 of Debian 12 writes. It cannot read the default of later ones, and data must
+    // be able to go back to a program that was built there.
+    table.format_version = 5;
+    table.checksum = rocksdb::kXXH3;
     table.block_cache =
         rocksdb::NewLRUCache(impl.options.block_cache_bytes, shard_bits(impl.options));
     table.cache_index_and_filter_blocks = true;  // Else they grow outside the bound.

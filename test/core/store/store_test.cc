@@ -59,6 +59,26 @@ TEST(Store, WhatIsFlushedIsThereAndTheRestIsNot) {
     EXPECT_FALSE(kv->get("b", value));
 }
 
+// The footer has 53 bytes. It begins with the kind of checksum, and ends with the version of the
+// format and a magic number of 8 bytes.
+TEST(Store, TableFilesHaveTheFormatThatDebian12Reads) {
+    const TempDir dir;
+    const auto store = open(dir);
+    const auto kv = store->kv(GroupId(1));
+    kv->put("a", "1");
+    kv->commit(Index(1));
+    ASSERT_TRUE(store->flush());
+    std::vector<std::string> formats;
+    for (const auto& file : std::filesystem::directory_iterator(dir.path())) {
+        if (file.path().extension() == ".sst") {
+            std::string footer(53, '\0');
+            std::ifstream(file.path()).seekg(-53, std::ios::end).read(footer.data(), 53);
+            formats.push_back(footer.substr(0, 1) + footer.substr(41, 4));
+        }
+    }
+    EXPECT_EQ(formats, std::vector{std::string("\4\5\0\0\0", 5)});
+}
+
 // A reader keeps the old value in the file that is flushed meanwhile, beside the new one.
 TEST(Store, RewrittenFilesHaveNothingThatWasOverwritten) {
     const TempDir dir;
