@@ -25,6 +25,18 @@ constexpr unsigned char kSessionIdContext[] = "causeway";
 
 using Context = std::shared_ptr<SslContext>;
 
+// X25519MLKEM768 comes first where OpenSSL has it, which is from 3.5 on. A server takes the first
+// group for which the client has sent a key, so older clients need no second hello. A client sends
+// keys for the groups with a star, so older servers need none either.
+bool set_groups(SSL_CTX* context, const char* groups) {
+    if (SSL_CTX_set1_groups_list(context, (std::string("*X25519MLKEM768:*") + groups).c_str()) ==
+        1) {
+        return true;
+    }
+    ERR_clear_error();
+    return SSL_CTX_set1_groups_list(context, groups) == 1;
+}
+
 Result<Context> new_context(const SSL_METHOD* method, TlsVersion min_version) {
     const int version = min_version == TlsVersion::kDtls12  ? DTLS1_2_VERSION
                         : min_version == TlsVersion::kTls13 ? TLS1_3_VERSION
@@ -34,8 +46,7 @@ Result<Context> new_context(const SSL_METHOD* method, TlsVersion min_version) {
     SSL_CTX* raw = context.get();
     if (raw == nullptr || SSL_CTX_set_min_proto_version(raw, version) != 1 ||
         SSL_CTX_set_cipher_list(raw, kTls12Ciphers) != 1 ||
-        SSL_CTX_set_ciphersuites(raw, kTls13Ciphers) != 1 ||
-        SSL_CTX_set1_groups_list(raw, kGroups) != 1) {
+        SSL_CTX_set_ciphersuites(raw, kTls13Ciphers) != 1 || !set_groups(raw, kGroups)) {
         return fail("cannot set up TLS: " + openssl_reason());
     }
     // CHACHA20 first for a client that lists it first: it has no AES instructions.
@@ -64,7 +75,7 @@ Result<> choose_ciphers(SSL_CTX* context, const ServerTlsConfig& config) {
             ciphers += ":ECDHE-ECDSA-AES128-CCM8";  // «RFC 7252» §9.1.3.3
         }
     }
-    if (config.psk && SSL_CTX_set1_groups_list(context, kPskGroups) != 1) {
+    if (config.psk && !set_groups(context, kPskGroups)) {
         return fail("cannot set up TLS: " + openssl_reason());
     }
     SSL_CTX_set_dh_auto(context, 1);  // Without a group OpenSSL passes over the DHE suites.

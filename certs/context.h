@@ -2,11 +2,12 @@
 // ciphers. Called at start-up and on reload (make a new one and use it for new connections; the old
 // one lives as long as its sessions). A context may be shared by threads.
 //
-// Rules for all: TLS 1.2 with ECDHE and AEAD only, TLS 1.3, AES-128-GCM first; groups X25519,
-// P-256, P-384, P-521; session tickets, no session cache, no renegotiation, no compression. Every
-// CA of a CA file is trusted for itself, root or not, unless a list says that it, or who signed it,
-// is revoked. Every error is one line that says what to fix: a missing file, a key of another
-// certificate, an expired certificate, a key that others may read.
+// Rules for all: TLS 1.2 with ECDHE and AEAD only, TLS 1.3, AES-128-GCM first; groups
+// X25519MLKEM768 where OpenSSL has it, X25519, P-256, P-384, P-521; session tickets, no session
+// cache, no renegotiation, no compression. Every CA of a CA file is trusted for itself, root or
+// not, unless a list says that it, or who signed it, is revoked. Every error is one line that says
+// what to fix: a missing file, a key of another certificate, an expired certificate, a key that
+// others may read.
 #pragma once
 
 #include <cstdint>

@@ -5,6 +5,7 @@
 #include <openssl/ssl.h>
 
 #include "certs/issue.h"
+#include "test/certs/handshake.h"
 #include "test/certs/support.h"
 
 namespace causeway::certs {
@@ -59,6 +60,46 @@ TEST_F(Context, OffersOnlyForwardSecretAuthenticatedCiphers) {
     for (int i = 0; i < sk_SSL_CIPHER_num(ciphers); ++i) {
         const SSL_CIPHER* cipher = sk_SSL_CIPHER_value(ciphers, i);
         EXPECT_EQ(SSL_CIPHER_is_aead(cipher), 1) << SSL_CIPHER_get_name(cipher);
+    }
+}
+
+// The group of a handshake, and how many hellos the client has sent.
+std::string agreed(SslContext* server, SslContext* client) {
+    int hellos = 0;
+    SSL_CTX_set_msg_callback_arg(client, &hellos);
+    SSL_CTX_set_msg_callback(
+        client, [](int sent, int, int type, const void* bytes, std::size_t, SSL*, void* count) {
+            if (sent == 1 && type == SSL3_RT_HANDSHAKE &&
+                *static_cast<const unsigned char*>(bytes) == SSL3_MT_CLIENT_HELLO) {
+                ++*static_cast<int*>(count);
+            }
+        });
+    const Handshake made = shake_hands(server, client);
+    if (!made.done) {
+        return "none";
+    }
+    SSL* ssl = made.server.get();
+    return SSL_group_to_name(ssl, static_cast<int>(SSL_get_negotiated_group(ssl))) +
+           (" " + std::to_string(hellos));
+}
+
+TEST_F(Context, AgreesOnAPostQuantumKeyAndCostsOlderPeersNoSecondHello) {
+    if (OpenSSL_version_num() < 0x30500000) {
+        GTEST_SKIP() << "X25519MLKEM768 needs OpenSSL 3.5";
+    }
+    ClientTlsConfig trusting;
+    trusting.ca = folder_ / "ca.crt";
+    for (const bool psk : {false, true}) {
+        config_.psk = psk;
+        const auto server = make_server_context(config_).value();
+        const auto client = make_client_context(trusting).value();
+        EXPECT_EQ(agreed(server.get(), client.get()), "X25519MLKEM768 1");
+        ASSERT_EQ(SSL_CTX_set1_groups_list(client.get(), "X25519:X25519MLKEM768"), 1);
+        EXPECT_EQ(agreed(server.get(), client.get()), "x25519 1");
+        ASSERT_EQ(SSL_CTX_set1_groups_list(client.get(), "P-256"), 1);
+        EXPECT_EQ(agreed(server.get(), client.get()), "secp256r1 1");
+        ASSERT_EQ(SSL_CTX_set1_groups_list(server.get(), "X25519:P-256"), 1);
+        EXPECT_EQ(agreed(server.get(), make_client_context(trusting)->get()), "x25519 1");
     }
 }
 
