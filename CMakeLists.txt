@@ -33,12 +33,14 @@ if(MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
 
+# The presets with sanitizers and .ci/run make these errors. A user's compiler or libraries may warn of more than ours.
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual
                     -fno-omit-frame-pointer)
 # Replicas on different processors must add to the same bits (core/keyed).
 add_compile_options(-ffp-contract=off)
-if(NOT DEFINED CMAKE_COMPILE_WARNING_AS_ERROR)  # -D...=OFF for a compiler that warns of more
-  set(CMAKE_COMPILE_WARNING_AS_ERROR ON)
+# For the same reason a char has the sign that it has on x86.
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+  add_compile_options(-fsigned-char)
 endif()
 # GCC 12's uninitialized analyses misfire on absl::InlinedVector when an empty one is moved; clang's, and
 # the sanitizers, are not affected.

@@ -18,7 +18,7 @@ causeway_add_test(lint_test LONG tools SECONDS 10 LABELS lint
 causeway_add_test(built_by_gcc LONG tools SECONDS 240 QUARTERS 8
   COMMAND ${CMAKE_CTEST_COMMAND} --build-and-test ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}/gcc --build-generator Ninja
           --build-noclean --build-target causeway --build-options -DCMAKE_CXX_COMPILER=g++ -DCAUSEWAY_TESTS=OFF
-          -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG=-O0)
+          -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG=-O0 -DCMAKE_COMPILE_WARNING_AS_ERROR=ON)
 
 add_library(fuzz_replay_main OBJECT EXCLUDE_FROM_ALL fuzz/replay_main.cc)
 

@@ -24,10 +24,15 @@ class Runs(unittest.TestCase):
     def test_a_commit_decides_its_share(self):
         self.assertEqual(share.draw("a", SETUPS, TESTS, {}), share.draw("a", SETUPS, TESTS, {}))
 
-    def test_shares_reach_every_long_test_but_the_heavy_nemesis(self):
+    def test_shares_reach_every_long_test_but_the_heavy_nemesis_and_the_platforms(self):
         drawn = {name for commit in range(2000) for name in share.draw(str(commit), SETUPS, TESTS, {})[1]}
         never = [test.name for test in TESTS if "long" in test.labels and test.name not in drawn]
-        self.assertEqual([name for name in never if not name.startswith("heavy_")], [])
+        self.assertEqual([name for name in never if not name.startswith(("heavy_", "platform_"))], [])
+
+    def test_no_share_is_of_the_platforms(self):
+        tests = [areas.Test(area, 1, 1, [f"long_{area}"]) for area in ("a", "platforms")]
+        drawn = {share.draw(str(commit), {"a": 0, "platforms": 0}, tests, {"platforms": 1})[0] for commit in range(50)}
+        self.assertEqual(drawn, {"a"})
 
     def test_a_share_keeps_to_its_time(self):
         tests = [areas.Test(str(number), 100, 4, ["long_a"]) for number in range(20)]

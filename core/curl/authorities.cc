@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <map>
 #include <thread>
 
@@ -93,6 +94,10 @@ std::shared_ptr<const Authorities> AuthorityFile::current() {
 }
 
 std::string system_ca_file() {
+    if (const char* found = std::getenv("CAUSEWAY_SYSTEM_CA_FILE");
+        found != nullptr && *found != '\0') {
+        return found;
+    }
     const char* path = curl_version_info(CURLVERSION_NOW)->cainfo;
     return path == nullptr ? "" : path;
 }

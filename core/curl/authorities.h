@@ -53,7 +53,8 @@ private:
     Clock::time_point read_at_;
 };
 
-// Returns the file of CAs that libcurl was built to use. Empty: it has none.
+// Returns the file of CAs that libcurl was built to use. Empty: it has none. An archive's libcurl
+// was built for another system, so scripts/packaging/launcher names the file in a variable.
 [[nodiscard]] std::string system_ca_file();
 
 }  // namespace causeway::curl

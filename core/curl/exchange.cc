@@ -107,6 +107,8 @@ void Exchange::set_tls() {
         set(CURLOPT_CAPATH, nullptr);  // else the system's count, too
         // Else libcurl goes on with what the file held for a day after it was changed.
         set(CURLOPT_CA_CACHE_TIMEOUT, 0L);
+    } else if (const std::string file = system_ca_file(); !file.empty()) {
+        set(CURLOPT_CAINFO, file.c_str());
     }
     if (!options_.cert_file.empty()) {
         set(CURLOPT_SSLCERT, options_.cert_file.c_str());

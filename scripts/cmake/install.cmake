@@ -1,8 +1,8 @@
 # What `cmake --install` puts where. The package is made of the same rules (scripts/packaging/CMakeLists.txt), for the
-# program that CAUSEWAY_PROGRAM names.
+# program that CAUSEWAY_PROGRAM names. CAUSEWAY_RUNNABLE runs it on this machine, which may be of another architecture.
 get_filename_component(causeway_root ${CMAKE_CURRENT_LIST_DIR}/../.. ABSOLUTE)
 if(TARGET causeway)
-  set(CAUSEWAY_PROGRAM $<TARGET_FILE:causeway>)
+  set(CAUSEWAY_RUNNABLE $<TARGET_FILE:causeway>)
   install(TARGETS causeway DESTINATION bin)
 else()
   install(PROGRAMS ${CAUSEWAY_PROGRAM} DESTINATION bin RENAME causeway)
@@ -17,5 +17,5 @@ install(DIRECTORY ${causeway_root}/docs DESTINATION share/doc/causeway)
 install(FILES ${causeway_root}/README.md ${causeway_root}/ARCHITECTURE.md ${causeway_root}/CHANGELOG.md
         DESTINATION share/doc/causeway)
 
-install(CODE "set(causeway_root [[${causeway_root}]])\nset(causeway_program [[${CAUSEWAY_PROGRAM}]])")
+install(CODE "set(causeway_root [[${causeway_root}]])\nset(causeway_program [[${CAUSEWAY_RUNNABLE}]])")
 install(SCRIPT ${CMAKE_CURRENT_LIST_DIR}/install_generated.cmake)

@@ -22,6 +22,11 @@ pkg_check_modules(batches REQUIRED IMPORTED_TARGET snappy liblz4 libzstd libisal
 pkg_check_modules(json REQUIRED IMPORTED_TARGET nlohmann_json)
 pkg_check_modules(pq REQUIRED IMPORTED_TARGET libpq)
 pkg_check_modules(mariadb REQUIRED IMPORTED_TARGET libmariadb)
+# Of these only headers are used. Without this a system that lacks one would learn it minutes into the build.
+foreach(header boost/beast.hpp CLI/CLI.hpp tl/expected.hpp google/protobuf/compiler/parser.h)
+  string(MAKE_C_IDENTIFIER folder_of_${header} folder)
+  find_path(${folder} ${header} REQUIRED)
+endforeach()
 if(CAUSEWAY_TESTS)
   find_package(GTest REQUIRED)
   find_package(benchmark REQUIRED)

@@ -1,7 +1,7 @@
 # The Debian packages of a program that is already built; scripts/package runs this. It is a project of its own so
 # that packaging never starts a compiler.
 cmake_minimum_required(VERSION 3.25)
-execute_process(COMMAND ${CAUSEWAY_PROGRAM} --version OUTPUT_VARIABLE said COMMAND_ERROR_IS_FATAL ANY)
+execute_process(COMMAND ${CAUSEWAY_RUNNABLE} --version OUTPUT_VARIABLE said COMMAND_ERROR_IS_FATAL ANY)
 if(NOT said MATCHES "^causeway ([0-9.]+)")
   message(FATAL_ERROR "${CAUSEWAY_PROGRAM} is not causeway: its --version says ${said}")
 endif()
@@ -12,9 +12,10 @@ set(CPACK_PACKAGE_CONTACT "Causeway maintainers <maintainers@causeway.invalid>")
 if(DEFINED ENV{DEBFULLNAME} AND DEFINED ENV{DEBEMAIL})
   set(CPACK_PACKAGE_CONTACT "$ENV{DEBFULLNAME} <$ENV{DEBEMAIL}>")
 endif()
+cmake_host_system_information(RESULT suite QUERY DISTRIB_VERSION_CODENAME)
 string(TIMESTAMP now "%a, %d %b %Y %H:%M:%S +0000" UTC)
 file(WRITE ${PROJECT_BINARY_DIR}/changelog
-     "causeway (${PROJECT_VERSION}) bookworm; urgency=medium\n\n"
+     "causeway (${PROJECT_VERSION}) ${suite}; urgency=medium\n\n"
      "  * The changes are in /usr/share/doc/causeway/CHANGELOG.md.\n\n -- ${CPACK_PACKAGE_CONTACT}  ${now}\n")
 execute_process(COMMAND gzip -9nf ${PROJECT_BINARY_DIR}/changelog COMMAND_ERROR_IS_FATAL ANY)
 install(FILES copyright ${PROJECT_BINARY_DIR}/changelog.gz DESTINATION share/doc/causeway)
@@ -39,6 +40,18 @@ set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA conffiles postinst prerm postrm)
 list(TRANSFORM CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA PREPEND ${PROJECT_SOURCE_DIR}/)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_DEBUGINFO_PACKAGE ON)
-find_program(CPACK_OBJCOPY_EXECUTABLE objcopy REQUIRED)
+if(CAUSEWAY_ARM64_ROOT)  # what scripts/packaging/sysroot has filled
+  set(CPACK_DEBIAN_PACKAGE_ARCHITECTURE arm64)
+  set(tools aarch64-linux-gnu-)
+  # CPack cannot tell dpkg-shlibdeps of other libraries than the installed ones.
+  set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS OFF)
+  file(WRITE ${PROJECT_BINARY_DIR}/debian/control "")
+  execute_process(COMMAND env DEB_HOST_ARCH=arm64 dpkg-shlibdeps -O --admindir=${CAUSEWAY_ARM64_ROOT}/var/lib/dpkg
+                          -l${CAUSEWAY_ARM64_ROOT}/usr/lib/aarch64-linux-gnu ${CAUSEWAY_PROGRAM}
+                  WORKING_DIRECTORY ${PROJECT_BINARY_DIR} OUTPUT_VARIABLE libraries OUTPUT_STRIP_TRAILING_WHITESPACE
+                  COMMAND_ERROR_IS_FATAL ANY)
+  string(REPLACE "shlibs:Depends=" "${CPACK_DEBIAN_PACKAGE_DEPENDS}, " CPACK_DEBIAN_PACKAGE_DEPENDS "${libraries}")
+endif()
+find_program(CPACK_OBJCOPY_EXECUTABLE ${tools}objcopy REQUIRED)
 find_program(CPACK_READELF_EXECUTABLE readelf REQUIRED)
 include(CPack)

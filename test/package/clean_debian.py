@@ -1,4 +1,4 @@
-"""A Debian 12 with its base packages only, booted with systemd in namespaces of its own, where there is only loopback.
+"""A Debian with its base packages only, booted with systemd in namespaces of its own, where there is only loopback.
 
 The system and what apt has downloaded for it are kept in ~/.cache/causeway/debian; each test works on a copy.
 """
@@ -6,6 +6,8 @@ import contextlib
 import fcntl
 import os
 import pathlib
+import platform
+import shlex
 import shutil
 import signal
 import subprocess
@@ -15,16 +17,17 @@ import tempfile
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 from hub import wait_until  # noqa: E402
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "causeway/debian"
-SUITE = "bookworm"
+SUITE = platform.freedesktop_os_release().get("VERSION_CODENAME")  # of this machine
 ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "LANG": "C.UTF-8",
                "DEBIAN_FRONTEND": "noninteractive"}
 
 
-def run(*command, status=0, **options):
+def run(*command, status=0, timeout=1200, **options):
     """What it printed. Fails unless it ends with `status`; None: with any."""
     done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                          text=True, errors="replace", timeout=1200, **options)
+                          text=True, errors="replace", timeout=timeout, **options)
     assert status in (None, done.returncode), f"{command} ended with {done.returncode}:\n{done.stdout}"
     return done.stdout
 
@@ -33,14 +36,14 @@ def can_boot():
     return os.geteuid() == 0 and subprocess.run(["unshare", "--mount", "--net", "--pid", "true"]).returncode == 0
 
 
-def bootstrap():
-    base = CACHE / SUITE
+def bootstrap(suite):
+    base = CACHE / suite
     if not base.exists():
         mirrors = run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Origin: Debian", f"Codename: {SUITE}")
         assert mirrors.split(), f"apt knows no mirror of Debian {SUITE}: run apt-get update"
         fresh = tempfile.mkdtemp(prefix="unfinished-", dir=CACHE)
         os.chmod(fresh, 0o755)
-        run("unshare", "--mount", "debootstrap", "--variant=minbase", "--include=systemd-sysv", SUITE, fresh,
+        run("unshare", "--mount", "debootstrap", "--variant=minbase", "--include=systemd-sysv", suite, fresh,
             mirrors.split()[0])
         run("chroot", fresh, "apt-get", "clean")
         os.rename(fresh, base)
@@ -79,14 +82,15 @@ def own_cgroups():
 
 
 class Debian:
-    def __init__(self, root, needs):
+    def __init__(self, root, needs="", suite=SUITE):
         self.root = root
         self.init = None  # the pid of its systemd
         CACHE.mkdir(parents=True, exist_ok=True)
         with open(CACHE / "lock", "w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
-            base = bootstrap()
-            download(base, needs)
+            base = bootstrap(suite)
+            if needs:
+                download(base, needs)
             run("cp", "-a", "--reflink=auto", base, root)
         self.write("/etc/apt/apt.conf.d/yes", 'APT::Get::Assume-Yes "true";\nAPT::Keep-Downloaded-Packages "true";\n')
         self.write("/etc/dpkg/dpkg.cfg.d/quick", "force-unsafe-io\n")
@@ -105,6 +109,14 @@ class Debian:
         assert self.init, "not booted"
         return run("nsenter", "--target", self.init, "--mount", "--uts", "--ipc", "--net", "--pid", "--root", "--wd",
                    "bash", "-ec", f"cd; {line}", status=status, env=ENVIRONMENT)
+
+    def chroot(self, *words, binds=(), namespaces=()):
+        """The command that runs `words` there, without booting. `binds` are pairs of our folder and its place."""
+        lines = [["mount", "--bind", self.root, self.root], ["mount", "-t", "proc", "proc", self.path("/proc")]]
+        for folder, place in (("/dev", "/dev"), ("/sys", "/sys"), *binds):
+            lines += [["mkdir", "-p", self.path(place)], ["mount", "--rbind", folder, self.path(place)]]
+        lines.append(["exec", "chroot", self.root, *words])
+        return ["unshare", "--mount", *namespaces, "sh", "-ec", "\n".join(shlex.join(map(str, one)) for one in lines)]
 
     @contextlib.contextmanager
     def booted(self, systemd=True):

@@ -11,7 +11,7 @@ import shutil
 import sys
 import tempfile
 
-from clean_debian import Debian, can_boot, run
+from clean_debian import SUITE, Debian, can_boot, run
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "test/e2e"))
@@ -212,29 +212,32 @@ def take_steps(debian, *steps):
         raise
 
 
+def live_through(package, folder, suite=SUITE):
+    needs = [run("dpkg-deb", "--field", package, field).strip() for field in ("Depends", "Recommends", "Suggests")]
+    assert "libcurl4 (>= 7.87)" in needs[0], needs[0]
+    debian = Debian(folder / "root", ", ".join(needs), suite)
+    shutil.move(package, debian.path("/root"))
+    # The leak check of a test build needs ptrace, which the unit forbids.
+    debian.write(f"{DROP_INS}/sanitizer.conf", "[Service]\nEnvironment=ASAN_OPTIONS=detect_leaks=0\n")
+    with debian.booted():
+        take_steps(debian, the_first_installation_starts_and_says_what_to_type, the_lines_of_the_readme_work,
+                   the_lines_of_the_manual_work, the_watchdog_restarts_a_hub_that_hangs,
+                   an_upgrade_does_not_stop_a_hub_that_could_not_start_again,
+                   an_upgrade_does_not_start_a_hub_that_was_stopped, removal_keeps_data_and_configuration,
+                   a_taken_port_is_named, data_that_a_purge_kept_waits_for_its_configuration)
+    with debian.booted():  # every process was killed
+        take_steps(debian, has_its_data, an_upgrade_hands_the_leadership_over_first,
+                   a_purge_deletes_the_data_when_asked)
+    with debian.booted(systemd=False):
+        take_steps(debian, without_systemd_it_says_how_to_start)
+
+
 def main():
     if not can_boot():
         assert os.environ.get("CI") != "true", "this test needs root and namespaces"
         skip("it needs root and namespaces")
     with tempfile.TemporaryDirectory(prefix="causeway-package-") as folder:
-        package = make_package(pathlib.Path(folder))
-        needs = [run("dpkg-deb", "--field", package, field).strip() for field in ("Depends", "Recommends", "Suggests")]
-        assert "libcurl4 (>= 7.87)" in needs[0], needs[0]
-        debian = Debian(pathlib.Path(folder, "root"), ", ".join(needs))
-        shutil.move(package, debian.path("/root"))
-        # The leak check of a test build needs ptrace, which the unit forbids.
-        debian.write(f"{DROP_INS}/sanitizer.conf", "[Service]\nEnvironment=ASAN_OPTIONS=detect_leaks=0\n")
-        with debian.booted():
-            take_steps(debian, the_first_installation_starts_and_says_what_to_type, the_lines_of_the_readme_work,
-                       the_lines_of_the_manual_work, the_watchdog_restarts_a_hub_that_hangs,
-                       an_upgrade_does_not_stop_a_hub_that_could_not_start_again,
-                       an_upgrade_does_not_start_a_hub_that_was_stopped, removal_keeps_data_and_configuration,
-                       a_taken_port_is_named, data_that_a_purge_kept_waits_for_its_configuration)
-        with debian.booted():  # every process was killed
-            take_steps(debian, has_its_data, an_upgrade_hands_the_leadership_over_first,
-                       a_purge_deletes_the_data_when_asked)
-        with debian.booted(systemd=False):
-            take_steps(debian, without_systemd_it_says_how_to_start)
+        live_through(make_package(pathlib.Path(folder)), pathlib.Path(folder))
 
 
 if __name__ == "__main__":
