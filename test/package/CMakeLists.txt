@@ -4,6 +4,8 @@ causeway_add_test(package LONG systemd SECONDS 110 LABELS package
                   COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/package_test.py $<TARGET_FILE:causeway>)
 causeway_add_test(image LONG containers SECONDS 40 LABELS package
                   COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/image_test.py $<TARGET_FILE:causeway>)
+causeway_add_test(image_under_runc LONG containers SECONDS 40 LABELS package
+                  COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/runc_test.py $<TARGET_FILE:causeway>)
 
 function(causeway_platform name seconds quarters)
   causeway_add_test(platform_${name} LONG platforms SECONDS ${seconds} QUARTERS ${quarters} LABELS package
