@@ -163,17 +163,19 @@ void fields(auto& a, flat::Is<PeerItem> auto& v) {
     });
     fields_from_level_6(a, v);
     const bool group = v.kind == Kind::kGroup;
-    a.when("kind 3 or 7", group || v.kind == Kind::kInterestAdd, [&] {
-        a.trailing("it is set", group ? !v.passed.empty() : v.qos0_only, [&] {
-            a.when("kind 3, from level 13", !group,
+    const bool interest = v.kind == Kind::kInterestAdd;
+    const bool publish = v.kind == Kind::kPublish;
+    const bool is_set = group ? !v.passed.empty() : publish ? v.session != 0 : v.qos0_only;
+    a.when("kind 2, 3 or 7", publish || interest || group, [&] {
+        a.trailing("it is set", is_set, [&] {
+            a.when("kind 2 that is retained or replayed, from level 15", publish, [&] {
+                a.varint("twice the time at which it was accepted, and 1 if it is replayed",
+                         v.session);
+            });
+            a.when("kind 3, from level 13", interest,
                    [&] { a.boolean("only at QoS 0", v.qos0_only); });
             a.when("kind 7, from level 6", group,
                    [&] { a.string("sets that have passed it on (a varint each)", v.passed); });
-        });
-    });
-    a.when("kind 2", v.kind == Kind::kPublish, [&] {
-        a.trailing("it is retained or replayed, from level 15", v.session != 0, [&] {
-            a.varint("twice the time at which it was accepted, and 1 if it is replayed", v.session);
         });
     });
 }

@@ -30,6 +30,8 @@ def make(program: str, shape: str, archive: Path) -> None:
     with deployment(program, SHAPES[shape]) as hub:
         hub.configure()
         hub.environment.update(SEALING if shape == "three-nodes" else {})  # earlier programs do not read it
+        for node in hub.nodes:
+            node.config["node"]["zone"] = f"zone-of-{node.folder.name}"
         hub.start()
         level = hub.ask("GET", "cluster").get("level")
         sealed = shape == "three-nodes" and (level or 0) >= LEVEL_OF_SEALING

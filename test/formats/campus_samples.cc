@@ -45,7 +45,7 @@ void add_campus_samples(std::vector<Sample>& all) {
                             {},
                             campus::Word::Wish::kBack,
                             10,
-                            5,
+                            {5},
                             true,
                             6,
                             7,
@@ -65,7 +65,9 @@ void add_campus_samples(std::vector<Sample>& all) {
     all.push_back(
         campus_word("request", campus::Request{campus::Step::kChunk, NodeId(1), GroupId(2), 3,
                                                Index(4), Index(300), 5, true, true, "bytes"}));
+    all.push_back(campus_word("request_hold", campus::Request{.hold_ms = 300}));
     all.push_back(campus_word("word", word));
+    all.push_back(campus_word("word_with_sets", campus::Word{.sets = {1, cut}}));
     all.push_back(campus_word(
         "status", campus::Status{{"east"}, {"west"}, "west", 300, {"a"}, {"b"}, {"c"}}));
     all.push_back(campus_word("piece", campus::Piece{true, true, 300, "bytes"}));

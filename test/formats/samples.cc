@@ -176,11 +176,11 @@ void add_contents(Samples& all) {
         ++kind;
         plain(all, name,
               PeerItem{static_cast<PeerItemKind>(kind), "a/b", "body", "c", kTime, 300, 2,
-                       kind == 1, kind == 2, kind == 6, kind == 7, "a/+", 400});
+                       kind == 1, kind == 2, kind == 6, kind == 7, "a/+", kind == 2 ? 0U : 400U});
     }
-    PeerItem replayed{PeerItemKind::kPublish, "a/b", "body", "c"};
-    replayed.session = kTime;
-    plain(all, "content/peer_publish_replayed", replayed);
+    plain(all, "content/peer_publish_replayed",
+          PeerItem{PeerItemKind::kPublish, "a/b", "body", "c", 0, 0, 0, false, false, false, false,
+                   "", kTime});
     Publish publish;
     publish.topic = "t";
     publish.first_at = kTime;
