@@ -179,8 +179,8 @@ void Retained::put(const Outgoing& message) {
     context_.meta.retained_bytes += size_of(message.topic, message.body);
     if (message.expires_at != 0) {
         context_.kv.put(due_key(message.expires_at, message.topic), {});
-        if (const SetMs at = due_at(message.expires_at); timer_at_ == 0 || at < timer_at_) {
-            arm(at);
+        if (const SetMs due = due_at(message.expires_at); timer_at_ == 0 || due < timer_at_) {
+            arm(due);
         }
     }
 }

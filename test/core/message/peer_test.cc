@@ -93,7 +93,7 @@ PeerItem full(PeerItemKind kind) {
     item.from_event = true;
     item.will = true;
     item.filter = "plant/+/up";
-    item.session = 77;
+    item.session = kind == PeerItemKind::kPublish ? 0 : 77;
     return item;
 }
 
@@ -106,11 +106,13 @@ TEST(PeerItem, ComesBackAndMayGrow) {
         // What a later version adds comes behind the last field that this one knows.
         PeerItem longest = item;
         longest.passed = "\x02";
+        longest.session = 77;
         std::string grown;
         encode(longest, grown);
         grown += "of a later version";
         ASSERT_TRUE(decode(grown, out)) << kind;
         EXPECT_EQ(out.passed, kind == 7 ? longest.passed : "");
+        EXPECT_EQ(out.session, kind == 2 || kind == 5 || kind == 6 ? 77U : 0U);
         out = {};
         ASSERT_TRUE(decode(bytes, out));
         EXPECT_EQ(out.kind, item.kind);
