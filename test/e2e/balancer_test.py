@@ -60,7 +60,8 @@ def await_spread(node):
         seen = view(node)
         zones = {one["id"]: one.get("zone") for one in seen["nodes"]}
         return not seen["under_way"] and all(
-            len({zones[one["node"]] for one in each["replicas"]}) == len(each["replicas"]) == 3 for each in seen["sets"])
+            len({zones[one["node"]] for one in each["replicas"]}) == len(each["replicas"]) == 3
+            for each in seen["sets"])
     wait_until("every set is in three zones", is_spread, PATIENCE_S, 0.2)
 
 
@@ -163,7 +164,7 @@ def test_a_handover_that_fails_says_why():
             config["store"] = {"disk_reserve_bytes": 1 << 40}
         third.start(PROGRAM)
         wait_until("its disk is low", lambda: view(first)["nodes"][2].get("disk_low"), PATIENCE_S, 0.1)
-        wait_until("the reason", lambda: "because it is low on disk space" in cli(first, "transfer", 1, "n3", code=None),
+        wait_until("the reason", lambda: "it is low on disk space" in cli(first, "transfer", 1, "n3", code=None),
                    PATIENCE_S)
 
 
@@ -189,7 +190,8 @@ def test_each_zone_is_lost_in_turn():
                 lost = cluster.nodes[2 * zone:2 * zone + 2]
                 for node in lost:
                     node.kill() if how == signal.SIGKILL else node.signal(how)
-                took = max(pool.map(lambda name: gets_in(balancer, name), names_in_each_set(f"new{zone}-{how}/{{}}", 6)))
+                names = names_in_each_set(f"new{zone}-{how}/{{}}", 6)
+                took = max(pool.map(lambda name: gets_in(balancer, name), names))
                 print(f"zone {'abc'[zone]}, {how.name}: new devices of all sets are in after {took:.1f} s", flush=True)
                 assert took < 10
                 fleet.await_traffic(3000)

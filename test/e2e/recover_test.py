@@ -307,7 +307,8 @@ def lose_two_of_five(pair):
         served = [index for index in kept if len(voters[index + 1] - {first.number, *pair}) >= 2]
         for index in served:
             wait_until("it is taken", lambda: others[0].post("/v1/publish", {
-                "topic": topics[index], "payload": json.dumps({"word": "meanwhile", "topic": topics[index]})})[0] == 200)
+                "topic": topics[index],
+                "payload": json.dumps({"word": "meanwhile", "topic": topics[index]})})[0] == 200)
         first.start(PROGRAM)
         status = wait_until("the status", lambda: run("cluster", "status", "--api", others[0].api, code=None).stdout)
         way = "recover" if any(set(pair) < held for held in voters) else "repair"

@@ -303,7 +303,8 @@ def test_what_is_served_meanwhile():
             got = ask(node, "POST", f"/v1/queues/{queue}/receive", {"wait_s": 20, "max": 9})["messages"]
             assert len(got) == count, got
         assert meter.read(1) is None and not scene.inbox()
-        assert any(line.startswith(f"set {scene.partner} covers set ") for line in node.read("/v1/cluster")["under_way"])
+        under_way = node.read("/v1/cluster")["under_way"]
+        assert any(line.startswith(f"set {scene.partner} covers set ") for line in under_way)
         scene.await_hand_back()
         assert {meter.read(PATIENCE_S)[0] for _ in range(2)} == {PUBREC, SUBACK}
         got = [payload for payload, _ in scene.inbox()]
