@@ -55,14 +55,13 @@ def zone_alarm(node):
 
 
 def await_spread(node):
-    """No set has two voters in one zone."""
-    def is_spread():
-        seen = view(node)
-        zones = {one["id"]: one.get("zone") for one in seen["nodes"]}
-        return not seen["under_way"] and all(
-            len({zones[one["node"]] for one in each["replicas"]}) == len(each["replicas"]) == 3
-            for each in seen["sets"])
-    wait_until("every set is in three zones", is_spread, PATIENCE_S, 0.2)
+    """Once nothing is under way, no set has two voters in one zone."""
+    seen = wait_until("nothing is under way", lambda: (now := view(node))["healthy"] and not now["under_way"] and now,
+                      PATIENCE_S, 0.01)
+    zones = {one["id"]: one.get("zone") for one in seen["nodes"]}
+    assert all(len({zones[one["node"]] for one in each["replicas"]}) == len(each["replicas"]) == 3
+               for each in seen["sets"]), seen
+    assert [one["survives"] for one in seen["survives"]["zones"]] == [True] * 3, seen
 
 
 def test_zones_hold_through_joins_splits_and_drains():
@@ -70,7 +69,7 @@ def test_zones_hold_through_joins_splits_and_drains():
         first = cluster.node(1)
         assert "zone a" in wait_until("the alarm", lambda: zone_alarm(first), PATIENCE_S, 0.2)
         assert "no majority in: the control group, set 1, set 2" in cli(first, "status", code=None)
-        for zone in "cbc":
+        for zone in "cBc":
             with configuration(first) as config:  # A new node's is made of it.
                 config["node"]["zone"] = zone
             cluster.add_node(limit_s=PATIENCE_S)

@@ -358,8 +358,16 @@ def test_the_newest_replica_of_several_survivors_is_taken():
         with LocalCluster.fresh(PROGRAM, 1, SETS, overrides=SMALL) as namesake:
             namesake.down()
             offline("recover", behind, "--with", namesake.node(1).folder / "data", code=1, says="another cluster")
+        offline("recover", behind, "--with", copy, "--with", f"{copy}/", code=1, says="named twice")
+        offline("recover", behind, "--with", behind.folder / "data", code=1, says="own data directory")
+
+        said = offline("recover", behind, "--yes").stdout.decode()
+        assert "No data of n2, n3 is used" in said and said.count("it may lack") == SETS, said
+        offline("recover", behind, "--with", copy, "--yes", code=1, says="a survivor that was forgotten")
+        with configuration(behind) as config:
+            config["node"]["data_dir"] += "/previous"
         said = offline("recover", behind, "--with", copy, "--yes").stdout.decode()
-        assert said.count(" on n2; a majority") == SETS, said
+        assert "No data of n3 is used" in said and said.count(" on n2; a majority") == SETS, said
         start(cluster, behind)
         expect_in_inbox(behind, APPS[0], messages(["without n1"]))
         ask(behind, "GET", "/v1/products/late")

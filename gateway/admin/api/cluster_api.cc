@@ -163,6 +163,22 @@ std::string step_text(const node::ClusterView& view, const placement::Step& step
     return "";
 }
 
+// Placement has no next step while the last one is being committed or recorded.
+void add_unsettled(const node::ClusterView& view, Json& lines) {
+    for (const control::SetZone& told : node::zones_to_record(view.model, view.reports)) {
+        lines.push_back("the zone of " + name_of(view, told.node) + " is being recorded");
+    }
+    for (const control::SetMembers& told : node::to_record(view.model, view.reports)) {
+        lines.push_back(group_text(told.group) + ": its members are being recorded");
+    }
+    for (const auto& [group, members] : view.model.groups) {
+        const node::GroupReport* leading = node::leading(view.reports, group);
+        if (leading != nullptr && !leading->settled) {
+            lines.push_back(group_text(group) + ": its members are changing");
+        }
+    }
+}
+
 Json under_way(const node::ClusterView& view) {
     Json lines = Json::array();
     if (control::is_growing(view.model)) {
@@ -171,6 +187,7 @@ Json under_way(const node::ClusterView& view) {
     for (const placement::Step& step : view.under_way) {
         lines.push_back(step_text(view, step));
     }
+    add_unsettled(view, lines);
     for (const auto& [group, members] : view.model.groups) {
         const node::GroupReport* leading = node::leading(view.reports, group);
         if (leading == nullptr) {
@@ -184,7 +201,7 @@ Json under_way(const node::ClusterView& view) {
                             group_text(covered));
         }
         for (const node::MemberReport& member : leading->members) {
-            if (member.refilled || !member.caught_up) {
+            if (member.heard && (member.refilled || !member.caught_up)) {
                 const std::uint64_t lag =
                     leading->last.value() - std::min(leading->last, member.match).value();
                 lines.push_back(group_text(group) + ": " + name_of(view, member.id) + " is " +

@@ -111,6 +111,9 @@ public:
             if (id != own_id_) {
                 findings_.others.push_back(node.name);
             }
+            if (node.roles.core && !survivors_.includes(node)) {
+                findings_.absent.push_back(node.name);
+            }
         }
         findings_.control_last = old.applied;
         findings_.active_rules = old.active_rules;

@@ -25,6 +25,7 @@ struct Findings {
         bool whole = false;       // A majority of its voters is among them, so it lacks nothing.
     };
     std::vector<std::string> others;  // The names of the old members.
+    std::vector<std::string> absent;  // The core nodes among them whose data is not given.
     Index control_last;
     std::uint64_t active_rules = 0;
     // There were more nodes than replicas. A node that the control group has left keeps the control

@@ -42,8 +42,9 @@ Result<> Replacement::check_movable(std::string_view name) const {
 Result<std::string> Replacement::begin() {
     if (const fs::path previous = data_ / kPreviousFolder; is_there(previous)) {
         return fail(previous.string() +
-                    " is there, with the old data of an earlier `recover` or `grow`: move that "
-                    "folder away or delete it, and run this command again");
+                    " is there, with the old data of an earlier `recover` or `grow`. To do that "
+                    "one again, as with a survivor that was forgotten, name this folder as "
+                    "node.data_dir. Otherwise move that folder away, and run this command again");
     }
     for (const std::string_view name : kReplaced) {
         if (const auto movable = check_movable(name); !movable) {

@@ -10,11 +10,38 @@
 #include "gateway/admin/backup/replacement.h"
 
 namespace causeway::backup {
+namespace {
+
+// False if that cannot be told.
+bool lacks_data(const std::filesystem::path& data) {
+    std::error_code unknown;
+    return !exists(data / "wal", unknown) && !unknown && !exists(data / kPreviousFolder, unknown);
+}
+
+// The first of `folders` is the node's own, and the others are those of --with.
+Result<> check_given(const std::vector<std::string>& folders) {
+    for (std::size_t i = 1; i < folders.size(); ++i) {
+        if (lacks_data(folders[i])) {
+            return fail(
+                "--with " + folders[i] +
+                " holds no data of a hub: name the folder that has `wal` and `store` in it");
+        }
+        for (std::size_t k = 0; k < i; ++k) {
+            if (std::error_code unknown;
+                std::filesystem::equivalent(folders[i], folders[k], unknown)) {
+                return fail("--with " + folders[i] +
+                            (k == 0 ? " is this node's own data directory" : " is named twice") +
+                            ": name each other survivor once");
+            }
+        }
+    }
+    return {};
+}
+
+}  // namespace
 
 Result<std::shared_ptr<wal::Disk>> lock_data(const std::string& data_dir) {
-    const std::filesystem::path data(data_dir);
-    if (std::error_code unknown;
-        !exists(data / "wal", unknown) && !unknown && !exists(data / kPreviousFolder, unknown)) {
+    if (lacks_data(data_dir)) {
         return fail(data_dir + " holds no data of a hub: mount its volume, or mend node.data_dir");
     }
     if (const auto owned = check_owner(data_dir); !owned) {
@@ -31,6 +58,9 @@ Result<Survivors> Survivors::open(wal::Disk& files, const node::NodeOptions& nod
                                   const std::vector<std::string>& others, const Fatal& fatal) {
     std::vector<std::string> folders = others;
     folders.insert(folders.begin(), node.data_dir);
+    if (const auto given = check_given(folders); !given) {
+        return tl::unexpected(given.error());
+    }
     Survivors survivors;
     node::NodeOptions options = node;
     for (const std::string& folder : folders) {
@@ -38,8 +68,7 @@ Result<Survivors> Survivors::open(wal::Disk& files, const node::NodeOptions& nod
         if (!survivors.all_.empty()) {
             auto lock = lock_data(folder);
             if (!lock) {
-                return fail("--with: " + lock.error().message +
-                            "; name each other node's data directory once");
+                return fail("--with: " + lock.error().message);
             }
             survivors.locks_.push_back(std::move(*lock));
         }
@@ -104,6 +133,10 @@ const Survivor* Survivors::of_set(GroupId set) const {
         }
     }
     return newest;
+}
+
+bool Survivors::includes(const control::Node& node) const {
+    return std::ranges::any_of(all_, [&node](const auto& one) { return one->uuid() == node.uuid; });
 }
 
 NodeId Survivors::id_of(const Survivor& one) const {

@@ -29,6 +29,7 @@ public:
     // Null: none holds the set.
     [[nodiscard]] const Survivor* of_set(GroupId set) const;
 
+    [[nodiscard]] bool includes(const control::Node& node) const;
     // Its number in the newest control state; 0: it is no member any more.
     [[nodiscard]] NodeId id_of(const Survivor& one) const;
     // They are a majority of the group's recorded voters.

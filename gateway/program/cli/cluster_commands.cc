@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <functional>
 #include <iostream>
+#include <map>
 #include <memory>
 #include <thread>
 
@@ -142,19 +143,22 @@ void print_survival(const Json& view) {
         return;
     }
     std::vector<TableRow> rows{{"ZONE", "NODES", "IF IT IS LOST"}};
+    std::map<std::string, std::string> nodes_of;
+    for (const Json& node : view["nodes"]) {
+        std::string& names = nodes_of[node.value("zone", "")];
+        names += (names.empty() ? "" : ",") + node["name"].get<std::string>();
+    }
     for (const Json& zone : view["survives"]["zones"]) {
-        std::string nodes;
-        for (const Json& node : view["nodes"]) {
-            if (zone["zone"] == node.value("zone", "")) {
-                nodes += (nodes.empty() ? "" : ",") + node["name"].get<std::string>();
-            }
-        }
         std::string lost;
         for (const Json& set : zone["lost_sets"]) {
             lost += (lost.empty() ? "no majority in: " : ", ") +
                     (set == 0 ? "the control group" : "set " + set.dump());
         }
-        rows.push_back({zone["zone"], nodes, lost.empty() ? "the cluster goes on" : lost});
+        rows.push_back(
+            {zone["zone"], nodes_of[zone["zone"]], lost.empty() ? "the cluster goes on" : lost});
+    }
+    if (rows.size() > 1 && nodes_of.contains("")) {
+        rows.push_back({"-", nodes_of[""], "not known: give these nodes a node.zone"});
     }
     if (rows.size() > 1) {
         std::cout << "\n";

@@ -4,6 +4,7 @@
 #include <iostream>
 #include <memory>
 #include <thread>
+#include <utility>
 
 #include <CLI/CLI.hpp>
 
@@ -55,14 +56,19 @@ int rebalance(const RebalanceArguments& arguments) {
         body["clients_per_s"] = arguments.clients_per_s;
     }
     auto text = good(send_request("POST", url + (arguments.cancel ? "/cancel" : ""), body.dump()));
-    for (; text; text = good(send_request("GET", url))) {
+    const bool waits = !arguments.no_wait && !arguments.cancel;
+    int looks_left = 5;  // for the last clients that were sent away to arrive
+    for (nlohmann::json shown; text; text = good(send_request("GET", url))) {
         const nlohmann::json answer = nlohmann::json::parse(*text);
         const nlohmann::json& gateways = answer.at("gateways");
-        const bool waits = !arguments.no_wait && !arguments.cancel;
-        if (!arguments.json) {
+        if (!arguments.json && shown.is_null() && is_rebalancing(gateways)) {
+            std::cout << "The full gateways turn unready, and send clients away after "
+                         "leave.notice_s.\n";
+        }
+        if (!arguments.json && std::exchange(shown, gateways) != gateways) {
             print_clients(gateways);
         }
-        if (waits && is_rebalancing(gateways)) {
+        if (waits && (is_rebalancing(gateways) || (!are_even(gateways) && looks_left-- > 0))) {
             std::this_thread::sleep_for(kLook);
             continue;
         }
@@ -70,8 +76,9 @@ int rebalance(const RebalanceArguments& arguments) {
             print_answer(answer);
         }
         if (waits && !are_even(gateways)) {
-            std::cerr << "The gateways are not even. Clients must connect through a balancer that "
-                         "asks /readyz, and notices a change within leave.notice_s.\n";
+            std::cerr << "The gateways are not even. Unless this was cancelled, check that clients "
+                         "connect through a balancer that asks /readyz, and notices a change "
+                         "within leave.notice_s.\n";
             return 1;
         }
         return 0;

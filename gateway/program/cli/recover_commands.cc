@@ -6,6 +6,7 @@
 #include <iostream>
 #include <memory>
 
+#include <absl/strings/str_join.h>
 #include <CLI/CLI.hpp>
 
 #include "core/io/clock.h"
@@ -41,7 +42,7 @@ void print_set(const backup::Findings::Set& set) {
               << (set.from.empty() ? "" : " on " + set.from)
               << (set.whole        ? kWhole
                   : set.moved_away ? "; this node was no voter of it, so that may be long ago\n"
-                                   : "\n");
+                                   : "; it may lack what was acknowledged last\n");
 }
 
 void print_findings(const backup::Findings& findings, const std::string& name) {
@@ -66,10 +67,7 @@ void print_findings(const backup::Findings& findings, const std::string& name) {
         std::cout << "  this campus is promoted, and " << findings.other_campus
                   << " seals itself if it comes back\n";
     }
-    std::string others;
-    for (const std::string& other : findings.others) {
-        others += (others.empty() ? " (" : ", ") + other;
-    }
+    const std::string others = absl::StrJoin(findings.others, ", ");
     std::cout << "\nWhatever the old cluster did after that is undone, even if it was "
                  "acknowledged:\n"
                  "  - Messages, sessions and subscriptions may be lost, and delivered messages may "
@@ -78,10 +76,13 @@ void print_findings(const backup::Findings& findings, const std::string& name) {
                  "again. Bans and\n"
                  "    new rules may be gone. Repeat the latest revocations and changes.\n"
                  "The other nodes"
-              << (others.empty() ? "" : others + ")")
-              << " are refused from then on, and their data cannot be merged later.\n"
-                 "If any of them is left, stop it and name its data directory with --with.\n"
-                 "If a majority of the nodes can be started again, do that instead: it loses "
+              << (others.empty() ? "" : " (" + others + ")")
+              << " are refused from then on, and their data cannot be merged later.\n";
+    if (!findings.absent.empty()) {
+        std::cout << "No data of " << absl::StrJoin(findings.absent, ", ")
+                  << " is used. If any of that is left, stop its node and name it with --with.\n";
+    }
+    std::cout << "If a majority of the nodes can be started again, do that instead: it loses "
                  "nothing.\n"
               << std::endl;
 }
@@ -178,10 +179,9 @@ void add_recover_commands(CLI::App& cluster, int& exit_code) {
                          "Promote a second campus: your word that the first does not serve");
     recovering->footer(
         "Only for a cluster whose majority is lost for good. Stop all nodes that are left, and run "
-        "this on the "
-        "machine of one, as the hub's user. It shows what they have and what may be lost, and asks "
-        "before it changes anything. The old members are refused afterwards, and new ones come by "
-        "`causeway cluster join`.");
+        "this on the machine of one, as the hub's user. It shows what they have and what may be "
+        "lost, and asks before it changes anything. The old members are refused afterwards, and "
+        "new ones come by `causeway cluster join`.");
 }
 
 }  // namespace causeway::root

@@ -6,6 +6,8 @@
 #include <system_error>
 #include <utility>
 
+#include <absl/strings/ascii.h>
+
 #include "core/curl/url.h"
 #include "core/io/loopback.h"
 #include "core/message/parking.h"
@@ -26,6 +28,7 @@ std::string read_node(const Json& json, Config& out) {
     section.text("id", out.node.name);
     section.text("data_dir", out.node.data_dir);
     section.text("zone", out.node.zone);
+    absl::AsciiStrToLower(&out.node.zone);
     const auto is_visible = [](unsigned char c) { return c > ' ' && c < 0x7F; };
     if (out.node.zone.size() > control::kNameBytesMax ||
         !std::ranges::all_of(out.node.zone, is_visible)) {
