@@ -17,7 +17,7 @@ inline constexpr std::uint64_t kFixedLeap = 1'000'000'000'000;
 
 // What is known of the time whose records are lost.
 struct LostTime {
-    SetMs from = 0;                          // the time of the state that was kept
+    SetMs from = 0;  // the time of the state that was kept
     // The lost hub gives no offset later than this. Nothing: the set's next time stamp will say.
     std::optional<SetMs> until{};
     std::optional<std::uint64_t> offsets{};  // the operator's leap, in the place of the bound

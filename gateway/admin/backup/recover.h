@@ -44,7 +44,7 @@ struct RecoverOptions {
     std::vector<std::string> survivors;  // The data directories of the other nodes that are left.
     bool empty_missing_sets = false;
     bool other_is_down = false;  // A campus that does not serve may be promoted.
-    std::uint64_t now_ms = 0;  // by the wall clock
+    std::uint64_t now_ms = 0;    // by the wall clock
     // It is asked when the new data is ready, and before anything is replaced.
     std::function<bool(const Findings&)> agrees;
     Fatal fatal;
