@@ -1,6 +1,7 @@
 """Debian's haproxy in front of a cluster, configured as docs/balancers.md has it, and devices that go through it."""
 import asyncio
 import contextlib
+import gc
 import pathlib
 import random
 import re
@@ -86,6 +87,7 @@ class Fleet:
         self.refusals, self.ends, self.waits = [], [], []
 
     def __enter__(self):
+        gc.disable()  # With thousands of tasks a collection stops them all, and their times would bunch.
         self.task = self.loop.create_task(self.run())
         self.thread = threading.Thread(target=self.loop.run_until_complete, args=[asyncio.wait([self.task])])
         self.thread.start()
@@ -100,6 +102,7 @@ class Fleet:
     def __exit__(self, *_):
         self.loop.call_soon_threadsafe(self.task.cancel)
         self.thread.join()
+        gc.enable()
 
     def await_online(self):
         wait_until("all devices are online", lambda: self.task.done() or len(self.online) == self.count, 120, 0.1)
