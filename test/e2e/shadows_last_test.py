@@ -93,9 +93,11 @@ class Fleet:
         self.ids = {}
         for job in JOBS[:2]:
             self.start_job(job, stages=[25, 100], stage_wait_s=3600)
+        for device in DEVICES[:6]:  # The first stage admits those that appear.
+            await_requests(node, device, {"pending", "running", *self.ids.values()})
+        for job in JOBS[:2]:
             self.await_job(job, "running", queued=18, pending=6)
         for device in DEVICES[:3]:
-            wait_until("the jobs' commands", lambda: len(self.commands(device)) == len(STATES) + 2, PATIENCE_S)
             self.answer(device, JOBS[:2])
         self.expect_first_stage()
 
