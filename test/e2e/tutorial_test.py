@@ -73,7 +73,7 @@ def follow(terminal, page):
     assert sum(len(lines.splitlines()) for lines, _ in steps) == len(re.findall("(?m)^    ", page))
     assert sum(bool(promised) for _, promised in steps) == page.count("It prints") >= 5
     for lines, promised in steps:
-        logs = [terminal.folder / name for name in re.findall(r">(\S+\.log) &", lines)]
+        logs = [terminal.folder / name for name in re.findall(r" >(\w+\.log) &", lines)]
         for log in logs:
             assert not findings(log), findings(log)
             log.write_text("")
