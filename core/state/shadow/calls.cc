@@ -184,7 +184,8 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request,
     }
     if (command.there && command.is_queued() && request.sender != shadow::Sender::kApp) {
         if (steer.action == Action::kCancel) {
-            remove_queued(command, Reported::kRemoved);
+            // A job that wants no outcome has given the device one already.
+            remove_queued(command, steer.job.empty() ? Reported::kAbsent : Reported::kRemoved);
         }
         return {};
     }

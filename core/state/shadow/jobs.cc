@@ -182,7 +182,9 @@ shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::
     const bool admits = row.phase == JobPhase::kRunning && !stages::is_last(row) &&
                         (stages::room(row) != 0 || CAUSEWAY_BUG(kStageOverfilled));
     const auto skip = [&](State outcome) {
-        rollout.skipped += move(*job, report.device, State::kQueued, {outcome, {}}) ? 1 : 0;
+        const bool moved = move(*job, report.device, State::kQueued, {outcome, {}});
+        rollout.skipped += moved ? 1 : 0;
+        return moved;
     };
     if (report.kind == Kind::kStopped) {
         rollout.unconfirmed -= report.stop == rollout.stops && rollout.unconfirmed != 0 ? 1 : 0;
@@ -199,10 +201,14 @@ shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::
         }
     } else if (report.kind == Kind::kRemoved) {
         skip(State::kCancelled);
+        // An app may have cancelled an announcement that was being withdrawn, as below.
+        move(*job, report.device, State::kExpired, {State::kCancelled, {}});
     } else if (report.kind == Kind::kAbsent) {
         // While its stage had no room for it, a device has missed nothing.
-        if (admits && report.device <= rollout.cursor) {
-            skip(State::kExpired);
+        if (admits && report.device <= rollout.cursor && skip(State::kExpired)) {
+            // This report may have crossed a new announcement.
+            voice_.post({shadow::Sender::kSet, report.device, row.id,
+                         shadow::SteerCommand{shadow::SteerCommand::Action::kCancel, {}}});
         }
     } else if (admits && move(*job, report.device, State::kQueued, {State::kPending, {}})) {
         rollout.admitted_at = context_.now();
