@@ -15,6 +15,16 @@
 namespace causeway::rules {
 namespace {
 
+// Later versions of simdjson have an error of its own for an integer beyond 64 bits.
+template <typename Code>
+bool is_bad_number(Code fault) {
+    if constexpr (requires { Code::BIGINT_ERROR; }) {
+        return fault == Code::NUMBER_ERROR || fault == Code::BIGINT_ERROR;
+    } else {
+        return fault == Code::NUMBER_ERROR;
+    }
+}
+
 namespace dom = simdjson::dom;
 
 Value range_of(const Value& value, std::int64_t first, std::int64_t last) {
@@ -232,7 +242,7 @@ struct Document::Impl {
             }
         };
         go_deeper(text);
-        if (fault == simdjson::NUMBER_ERROR && take_out_wide(text, bytes_max, narrowed, to.wide)) {
+        if (is_bad_number(fault) && take_out_wide(text, bytes_max, narrowed, to.wide)) {
             fault = run(to, narrowed, depth);
             go_deeper(narrowed);
         }

@@ -25,7 +25,7 @@ class Client:
         options = {} if version == V5 else {"clean_session": clean}
         self.version, self.clean, self.expiry = version, clean, expiry
         self.websocket = websocket
-        self.mqtt = mqtt.Client(client_id, protocol=version,
+        self.mqtt = mqtt.Client(client_id=client_id, protocol=version,
                                 transport="websockets" if websocket else "tcp", **options)
         self.messages, self.acked, self.granted = [], set(), {}
         self.connack = self.disconnected = None
