@@ -448,10 +448,14 @@ void Store::stop_waiting() { impl_->stopping = true; }
 Result<> Store::flush() { return impl_->flush(); }
 
 // While RocksDB recovers from a full disk its Flush may return ok for a memtable that is not
-// written yet, so what was flushed is taken from its flush events.
+// written yet, so what was flushed is taken from its flush events. No flush is asked for while
+// writes are stopped: RocksDB 9 takes a second to refuse each, and recovers only when none waits.
 Result<> Store::Impl::flush() {
     const std::uint64_t target = db->GetLatestSequenceNumber();
     for (int attempt = 0; attempt < kFlushAttempts; ++attempt) {
+        if (commits_wait && !resume()) {
+            return fail("the store has no space to flush");
+        }
         const rocksdb::Status status = db->Flush(rocksdb::FlushOptions());
         if (is_no_space(status)) {
             if (!resume()) {
@@ -472,6 +476,9 @@ Result<> Store::Impl::flush() {
 }
 
 void Store::flush_async() {
+    if (impl_->commits_wait) {
+        return;  // RocksDB's recovery flushes all that was committed.
+    }
     rocksdb::FlushOptions options;
     options.wait = false;
     options.allow_write_stall = true;
