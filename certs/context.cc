@@ -37,6 +37,23 @@ bool set_groups(SSL_CTX* context, const char* groups) {
     return SSL_CTX_set1_groups_list(context, groups) == 1;
 }
 
+// From 3.2 on, OpenSSL rates the CCM_8 suites by their 64-bit tag, which only security level 0
+// allows. CoAP requires them («RFC 7252» §9.1.3), so here they are rated by their key, as before.
+void rate_ccm8_by_its_key(SSL_CTX* context) {
+    static const auto kDefault = SSL_CTX_get_security_callback(context);
+    SSL_CTX_set_security_callback(context, [](const SSL* ssl, const SSL_CTX* of, int operation,
+                                              int bits, int nid, void* subject, void* extra) {
+        if ((operation & SSL_SECOP_OTHER_TYPE) == SSL_SECOP_OTHER_CIPHER) {
+            const auto* suite = static_cast<const SSL_CIPHER*>(subject);
+            const int cipher = SSL_CIPHER_get_cipher_nid(suite);
+            if (cipher == NID_aes_128_ccm || cipher == NID_aes_256_ccm) {
+                SSL_CIPHER_get_bits(suite, &bits);
+            }
+        }
+        return kDefault(ssl, of, operation, bits, nid, subject, extra);
+    });
+}
+
 Result<Context> new_context(const SSL_METHOD* method, TlsVersion min_version) {
     const int version = min_version == TlsVersion::kDtls12  ? DTLS1_2_VERSION
                         : min_version == TlsVersion::kTls13 ? TLS1_3_VERSION
@@ -49,6 +66,7 @@ Result<Context> new_context(const SSL_METHOD* method, TlsVersion min_version) {
         SSL_CTX_set_ciphersuites(raw, kTls13Ciphers) != 1 || !set_groups(raw, kGroups)) {
         return fail("cannot set up TLS: " + openssl_reason());
     }
+    rate_ccm8_by_its_key(raw);
     // CHACHA20 first for a client that lists it first: it has no AES instructions.
     SSL_CTX_set_options(raw, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION |
                                  SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);

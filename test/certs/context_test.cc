@@ -63,6 +63,20 @@ TEST_F(Context, OffersOnlyForwardSecretAuthenticatedCiphers) {
     }
 }
 
+TEST_F(Context, ServesADeviceThatHasOnlyCcm8) {
+    config_.ciphers = "ECDHE+AESGCM:ECDHE-ECDSA-AES128-CCM8:@SECLEVEL=2";
+    config_.ciphersuites = "TLS_AES_128_GCM_SHA256:TLS_AES_128_CCM_8_SHA256";
+    const auto server = make_server_context(config_).value();
+    const std::shared_ptr<SSL_CTX> device(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
+    ASSERT_EQ(SSL_CTX_set_cipher_list(device.get(), "ECDHE-ECDSA-AES128-CCM8:@SECLEVEL=0"), 1);
+    ASSERT_EQ(SSL_CTX_set_ciphersuites(device.get(), "TLS_AES_128_CCM_8_SHA256"), 1);
+    for (const int version : {TLS1_2_VERSION, TLS1_3_VERSION}) {
+        HandshakeOptions options;
+        options.max_version = version;
+        EXPECT_TRUE(shake_hands(server.get(), device.get(), options).done) << version;
+    }
+}
+
 // The group of a handshake, and how many hellos the client has sent.
 std::string agreed(SslContext* server, SslContext* client) {
     int hellos = 0;
