@@ -462,7 +462,10 @@ void TlsSession::read_all(Sink sink) {
             continue;
         }
         const int error = SSL_get_error(ssl_, result);
-        if (error == SSL_ERROR_ZERO_RETURN) {
+        // OpenSSL 3.5 reports a close_notify after user_canceled, as Java sends it, as a failed
+        // read.
+        if (error == SSL_ERROR_ZERO_RETURN ||
+            (error == SSL_ERROR_SYSCALL && (SSL_get_shutdown(ssl_) & SSL_RECEIVED_SHUTDOWN) != 0)) {
             status_ = TlsStatus::kPeerClosed;
         } else if (error != SSL_ERROR_WANT_READ) {
             fail_with(error);

@@ -264,7 +264,8 @@ TEST_P(HandedOver, RefusesToRenegotiateLikeOpenSsl) {
         ASSERT_EQ(SSL_renegotiate(ends.ssl()), 1);
         ends.pump();
         EXPECT_EQ(ends.client->error(), "no renegotiation");
-        EXPECT_EQ(ends.server->error(), "sslv3 alert handshake failure");
+        EXPECT_TRUE(ends.server->error().ends_with(" alert handshake failure"))
+            << ends.server->error();
     }
 }
 
@@ -306,6 +307,7 @@ const std::vector<Plain>& odd_steps() {
 TEST_P(HandedOver, AnswersOddRecordsLikeOpenSsl) {
     for (const Plain& odd : odd_steps()) {
         compare({{kDataType, "before"}, odd, {kDataType, "after"}, {0, "answer"}});
+        compare({{kAlertType, {1, 90}}, odd});
     }
     for (std::size_t cut = 1; tls13() && cut < key_update(1).size(); ++cut) {
         const Plain head{kHandshakeType, key_update(1).substr(0, cut)};
@@ -328,9 +330,6 @@ TEST_P(HandedOver, AnswersRandomScriptsLikeOpenSsl) {
             script.push_back(tls13() && random() % 4 == 0 ? update
                                                           : steps[random() % steps.size()]);
         }
-        // OpenSSL goes by the last warning when it meets a close_notify that is marked as fatal.
-        std::replace(script.begin(), script.end(), Plain{kAlertType, {2, 0}},
-                     Plain{kAlertType, {1, 0}});
         compare(script);
     }
 }
@@ -359,7 +358,9 @@ TEST(HandOver, WhatOpenSslHasReadAheadIsNotLost) {
     Ends ends(server, TestCerts::get().client());
     ends.pump(1 << 20, "right behind Finished");
     EXPECT_EQ(ends.at_server, "right behind Finished");
-    EXPECT_FALSE(ends.server->handed_over());
+    // From 3.2 on, OpenSSL does not read ahead during a handshake.
+    EXPECT_EQ(ends.server->handed_over(), OpenSSL_version_num() >= 0x30200000);
+    EXPECT_TRUE(ends.talks("what follows"));
 }
 
 }  // namespace

@@ -150,7 +150,7 @@ TEST_P(RecordLimit, ABadOneFailsTheHandshake) {
     asked = two_bytes(63);
     shake_hands();
     EXPECT_EQ(server->status(), TlsStatus::kFailed);
-    EXPECT_EQ(client->error(), "sslv3 alert illegal parameter");
+    EXPECT_TRUE(client->error().ends_with(" alert illegal parameter")) << client->error();
     asked = "abc";
     shake_hands();
     EXPECT_EQ(client->error(), "tlsv1 alert decode error");
