@@ -43,7 +43,8 @@ class Client:
         self.connack = (int(getattr(code, "value", code)), flags["session present"])
 
     def _disconnected(self, _client, _userdata, code, *_):
-        self.disconnected = int(getattr(code, "value", code))
+        # Paho 2 gives no code for a DISCONNECT without properties, where Paho 1 reports a lost connection.
+        self.disconnected = mqtt.MQTT_ERR_CONN_LOST if code is None else int(getattr(code, "value", code))
 
     def connect(self, hub, tls=False, certificate=None, expect=0, keepalive=60):
         if tls:

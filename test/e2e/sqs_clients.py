@@ -7,6 +7,7 @@ import pathlib
 import shutil
 import subprocess
 import sys
+import zipfile
 
 import node_clients
 
@@ -16,8 +17,9 @@ PIP = [sys.executable, "-m", "pip", "install", "--quiet", "--no-compile", "--no-
        "--target=.", "--requirement=requirements.txt"]
 REGION = "eu-west-1"
 SHORT_JAVA = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
-# Debian's AWS CLI describes SQS as it was before JSON. With that description boto3 speaks the Query form.
-QUERY_MODEL = pathlib.Path("/usr/lib/python3/dist-packages/awscli/botocore/data/sqs")
+# This botocore describes SQS as it was before JSON. With that description boto3 speaks the Query form.
+QUERY_BOTOCORE = "botocore==1.29.27"
+QUERY_MODEL = "botocore/data/sqs/2012-11-05/service-2.json"
 
 
 def install_pinned(folder, pins, *command):
@@ -38,11 +40,11 @@ def install_pinned(folder, pins, *command):
 
 
 def install(folder):
-    if not QUERY_MODEL.exists():
-        raise node_clients.NotInstalled("awscli is missing: run scripts/deps")
     install_pinned(folder / "python", "requirements.txt", *PIP)
-    shutil.copytree(QUERY_MODEL, folder / "query/sqs", dirs_exist_ok=True,
-                    ignore=shutil.ignore_patterns("endpoint-rule-set*"))
+    install_pinned(folder / "query", "requirements.txt", sys.executable, "-m", "pip", "download", "--quiet",
+                   "--no-deps", "--only-binary=:all:", QUERY_BOTOCORE)
+    with zipfile.ZipFile(*(folder / "query").glob("*.whl")) as wheel:
+        wheel.extract(QUERY_MODEL, folder / "query")
 
 
 def install_other_languages(folder):
@@ -133,7 +135,7 @@ class Clients:
         import boto3
         import botocore.session
         older = botocore.session.Session()
-        older.set_config_variable("data_path", str(self.folder / "query"))
+        older.set_config_variable("data_path", str(self.folder / "query/botocore/data"))
         self.sessions = {"json": boto3.Session(), "query": boto3.Session(botocore_session=older)}
 
     def add_other_languages(self):

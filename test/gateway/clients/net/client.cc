@@ -132,7 +132,8 @@ void Client::leave(std::string_view bytes) {
 
 bool Client::read_some() {
     char buffer[65536];
-    const ssize_t size = ::recv(socket_, buffer, sizeof(buffer), 0);
+    // A read with a timeout is interrupted when the kernel frees the io_uring of an earlier loop.
+    const ssize_t size = TEMP_FAILURE_RETRY(::recv(socket_, buffer, sizeof(buffer), 0));
     if (size <= 0) {
         return false;
     }
