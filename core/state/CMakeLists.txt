@@ -18,7 +18,7 @@ causeway_library(core_state
           machine.h needs.h outgoing.h peer_wills.h peers.h presences.h publish.h outboxes.h queues.h recipient.h records.h replays.h request_copies.h retained.h row_fields.h rows.h
           session.h session_parts.h session_table.h sessions.h share.h shortage_rows.h shortages.h snapshot.h streams.h subscribe.h
           subscription_index.h tables.h wills.h work.h refused_publishes.h reconcile.h broken_split.h
-          campus_rows.h split_row.h splitting.h standby.h witness.h ghost_rows.h keyed_state.h session_lists.h steering.h users.h
+          campus_rows.h split_row.h splitting.h standby.h witness.h ghost_rows.h keyed_rows.h keyed_state.h session_lists.h steering.h users.h
           cost.h disk_use.h narrowed_index.h wide_filters.h
           queue/blocks.h queue/consuming.h queue/definitions.h queue/jobs.h queue/lanes.h
           queue/messages.h queue/model.h queue/parking.h queue/parts.h queue/reads.h queue/recollections.h queue/survey.h queue_survey.h

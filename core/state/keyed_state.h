@@ -13,26 +13,11 @@
 
 #include "core/keyed/key.h"
 #include "core/state/due.h"
+#include "core/state/keyed_rows.h"
 #include "core/state/peers.h"
 #include "core/state/queues.h"
 
 namespace causeway::state {
-
-// The rows of one rule's keys are under `storage`, which is never used again once they are
-// forgotten.
-struct KeptRuleRow {
-    std::uint64_t storage = 0;
-    keyed::Name name;
-    keyed::Totals totals;
-};
-
-// A key has one timer, never later than its next business. So a message that only puts that off
-// writes nothing but this row.
-struct KeptKeyRow {
-    SetMs timer_at = 0;
-    std::uint64_t timer = 0;
-    std::string_view row;  // keyed::Row
-};
 
 class KeyedState {
 public:

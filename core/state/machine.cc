@@ -216,7 +216,9 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
         case CommandKind::kStreaming:
         case CommandKind::kConsumerGroup:
         case CommandKind::kCursor:
-            result.code = stream_service.perform(header.kind, in, publisher, result.detail);
+            result.code = stream_service.perform(
+                header.kind, in, std::bind_front(&Publisher::publish_effect, &publisher),
+                result.detail);
             break;
         case CommandKind::kSetLayout:
         case CommandKind::kPeerItems:

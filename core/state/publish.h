@@ -64,6 +64,11 @@ public:
         std::optional<bool> owns_topic;
     };
     ResultCode publish(const Publish& command, StreamId stream, Known& known);
+    // The same for a publish that no connection has sent.
+    ResultCode publish_effect(const Publish& command) {
+        Known known;
+        return publish(command, 0, known);
+    }
     // A publish the leader could not take. kOk for one of QoS 2 whose packet id is known: it was
     // accepted when it was sent first, and a refusal would give the id to another message.
     ResultCode refuse(const Refused& command, StreamId stream);

@@ -3,7 +3,7 @@
 
 #include "core/base/flat_reader.h"
 #include "core/base/flat_writer.h"
-#include "core/state/queue/model.h"
+#include "core/state/rows.h"
 
 namespace causeway::state {
 

@@ -6,7 +6,7 @@
 #include "core/keyed/fields.h"
 #include "core/message/content_fields.h"
 #include "core/state/interests.h"
-#include "core/state/keyed_state.h"
+#include "core/state/keyed_rows.h"
 #include "core/state/queues.h"
 #include "core/state/rows.h"
 #include "core/state/session.h"

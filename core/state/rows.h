@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/check.h"
+#include "core/state/kv.h"
 #include "core/state/peers.h"
 
 namespace causeway::state {
@@ -139,5 +141,35 @@ bool decode(std::string_view in, KeptKeyRow& out);
 bool decode(std::string_view in, GroupRow& out);
 bool decode(std::string_view in, FenceLeaderRow& out);
 bool decode(std::string_view in, WorkItem& out, bool& parked);
+
+// For the rows of queues and streams. The source that instantiates it includes row_codec.h.
+template <typename Row>
+struct RowCodec {
+    static void write(const Row& row, std::string& out);
+    static bool read(ByteReader& in, Row& row);
+};
+
+template <typename Row>
+bool read_row(std::string_view bytes, Row& row) {
+    ByteReader in(bytes);
+    return RowCodec<Row>::read(in, row);
+}
+
+template <typename Row>
+void put_row(Kv& kv, std::string_view key, const Row& row) {
+    std::string bytes;
+    RowCodec<Row>::write(row, bytes);
+    kv.put(key, bytes);
+}
+
+// False: there is none. Not for rows with views. The store has checksums, so bytes that are no row
+// are our own mistake.
+template <typename Row>
+bool get_row(Kv& kv, std::string_view key, Row& row) {
+    std::string bytes;
+    const bool found = kv.get(key, bytes);
+    CW_CHECK(!found || read_row(bytes, row));
+    return found;
+}
 
 }  // namespace causeway::state

@@ -2,7 +2,6 @@
 
 #include "core/base/seeded_bug.h"
 #include "core/state/incoming.h"
-#include "core/state/machine.h"
 
 #include <algorithm>
 #include <array>

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/state/partition/definitions.h"
-#include "core/state/publish.h"
+#include "core/state/peers.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
@@ -146,14 +146,14 @@ void Cursors::end(Job& job, cursor::State state) {
     }
 }
 
-ResultCode Cursors::perform(ByteReader& in, Publisher& publisher, std::string& detail) {
+ResultCode Cursors::perform(ByteReader& in, PublishEffect publish, std::string& detail) {
     cursor::Command command;
     if (!cursor::decode(in, command)) {
         return ResultCode::kInvalid;
     }
     Answer answer{streaming::Fault::kNone, context_.now()};
     if (const auto* advanced = std::get_if<cursor::Advance>(&command)) {
-        answer = advance(*advanced, publisher);
+        answer = advance(*advanced, publish);
     } else if (auto* started = std::get_if<cursor::Start>(&command)) {
         if (context_.has_moved(started->job.stream)) {
             return ResultCode::kMoved;
@@ -171,7 +171,7 @@ ResultCode Cursors::perform(ByteReader& in, Publisher& publisher, std::string& d
     return ResultCode::kOk;
 }
 
-cursor::Answer Cursors::advance(const cursor::Advance& command, Publisher& publisher) {
+cursor::Answer Cursors::advance(const cursor::Advance& command, PublishEffect publish) {
     const std::string key = cursor_key(command.job, command.partition);
     Job job;
     cursor::Cursor at;
@@ -182,7 +182,7 @@ cursor::Answer Cursors::advance(const cursor::Advance& command, Publisher& publi
     if (at.next != command.from) {
         return {streaming::Fault::kConflict, at.next};
     }
-    at.next = take_effects(command, publisher, job.counts);
+    at.next = take_effects(command, publish, job.counts);
     const std::uint64_t passed = cursor::offsets_between(command.from, at.next);
     job.counts.passed += passed;
     job.counts.missed += command.missed ? passed : 0;
@@ -198,15 +198,13 @@ cursor::Answer Cursors::advance(const cursor::Advance& command, Publisher& publi
 }
 
 // A record can wait where it is, so it leaves a busy way to those who cannot.
-streaming::Offset Cursors::take_effects(const cursor::Advance& command, Publisher& publisher,
+streaming::Offset Cursors::take_effects(const cursor::Advance& command, PublishEffect publish,
                                         cursor::Counts& counts) {
     using cursor::Outcome;
     const auto performs = [&](const cursor::Effect& effect) {
-        Publisher::Known known;
         return std::none_of(peers_.all().begin(), peers_.all().end(),
                             [&](const auto& peer) { return peers_.busy(peer.first); }) &&
-               publisher.publish(publish_of(command, effect), 0, known) !=
-                   ResultCode::kQuotaExceeded;
+               publish(publish_of(command, effect)) != ResultCode::kQuotaExceeded;
     };
     for (const cursor::Effect& effect : command.effects) {
         if (!effect.topic.empty() && !performs(effect)) {

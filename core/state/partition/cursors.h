@@ -7,14 +7,18 @@
 #include <string_view>
 #include <vector>
 
+#include <absl/functional/function_ref.h>
+
 #include "core/state/context.h"
 #include "core/streaming/cursor.h"
 
 namespace causeway::state {
 
 class Peers;
-class Publisher;
 class StreamDefinitions;
+
+// Performs a publish that a record of a stream leads to.
+using PublishEffect = absl::FunctionRef<ResultCode(const Publish& command)>;
 
 class Cursors {
 public:
@@ -31,7 +35,7 @@ public:
     void divide();
 
     // The fields of a kCursor.
-    ResultCode perform(ByteReader& in, Publisher& publisher, std::string& detail);
+    ResultCode perform(ByteReader& in, PublishEffect publish, std::string& detail);
     // Nothing: the key is no query for jobs.
     [[nodiscard]] std::optional<std::string> read(std::string_view record_key) const;
 
@@ -39,9 +43,9 @@ private:
     using Answer = streaming::cursor::Answer;
     using Job = streaming::cursor::Job;
 
-    Answer advance(const streaming::cursor::Advance& command, Publisher& publisher);
+    Answer advance(const streaming::cursor::Advance& command, PublishEffect publish);
     // Returns where the cursor comes to stand.
-    streaming::Offset take_effects(const streaming::cursor::Advance& command, Publisher& publisher,
+    streaming::Offset take_effects(const streaming::cursor::Advance& command, PublishEffect publish,
                                    streaming::cursor::Counts& counts);
     void divide(Job& job);
     Answer start(Job job);

@@ -177,7 +177,7 @@ SetMs StreamService::next_timer() const {
     return earlier(parts_->partitions.next_timer(), parts_->groups.next_timer());
 }
 
-ResultCode StreamService::perform(CommandKind kind, ByteReader& in, Publisher& publisher,
+ResultCode StreamService::perform(CommandKind kind, ByteReader& in, PublishEffect publish,
                                   std::string& detail) {
     Parts& p = *parts_;
     if (!p.context.since(kLevelOfStreaming)) {
@@ -187,7 +187,7 @@ ResultCode StreamService::perform(CommandKind kind, ByteReader& in, Publisher& p
         return p.groups.perform(in, detail);
     }
     if (kind == CommandKind::kCursor) {
-        return p.cursors.perform(in, publisher, detail);
+        return p.cursors.perform(in, publish, detail);
     }
     streaming::Command command;
     if (kind != CommandKind::kStreaming || !decode(in, command)) {

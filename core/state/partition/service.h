@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "core/state/context.h"
+#include "core/state/partition/cursors.h"
 #include "core/state/peers.h"
 #include "core/state/read_plan.h"
 #include "core/streaming/captures.h"
@@ -18,8 +19,6 @@
 namespace causeway::state {
 
 struct LostTime;
-
-class Publisher;
 
 class StreamService {
 public:
@@ -38,7 +37,8 @@ public:
     [[nodiscard]] SetMs next_timer() const;
 
     // A command of level 8.
-    ResultCode perform(CommandKind kind, ByteReader& in, Publisher& publisher, std::string& detail);
+    ResultCode perform(CommandKind kind, ByteReader& in, PublishEffect publish,
+                       std::string& detail);
     void take_from_peer(GroupId from, std::string_view notice);
 
     // For an output of kind kStream or kCapture. What has no room for it, in words; empty: it fits.

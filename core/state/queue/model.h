@@ -10,6 +10,7 @@
 #include "core/message/queue_command.h"
 #include "core/message/queue_query.h"
 #include "core/state/kv.h"
+#include "core/state/rows.h"
 
 namespace causeway::state {
 
@@ -137,35 +138,5 @@ struct TopicCounts {
     std::uint64_t unmatched = 0;
     std::uint64_t copies = 0;
 };
-
-// For the records above, those of streams, mq::Defined and std::uint64_t.
-template <typename Row>
-struct RowCodec {
-    static void write(const Row& row, std::string& out);
-    static bool read(ByteReader& in, Row& row);
-};
-
-template <typename Row>
-bool read_row(std::string_view bytes, Row& row) {
-    ByteReader in(bytes);
-    return RowCodec<Row>::read(in, row);
-}
-
-template <typename Row>
-void put_row(Kv& kv, std::string_view key, const Row& row) {
-    std::string bytes;
-    RowCodec<Row>::write(row, bytes);
-    kv.put(key, bytes);
-}
-
-// False: there is none. Not for rows with views. The store has checksums, so bytes that are no row
-// are our own mistake.
-template <typename Row>
-bool get_row(Kv& kv, std::string_view key, Row& row) {
-    std::string bytes;
-    const bool found = kv.get(key, bytes);
-    CW_CHECK(!found || read_row(bytes, row));
-    return found;
-}
 
 }  // namespace causeway::state

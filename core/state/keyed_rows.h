@@ -1,0 +1,28 @@
+// The rows in which a set keeps the keys of rules with memory. Pure; any thread.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "core/base/time.h"
+#include "core/keyed/model.h"
+
+namespace causeway::state {
+
+// The rows of one rule's keys are under `storage`, which is never used again once they are
+// forgotten.
+struct KeptRuleRow {
+    std::uint64_t storage = 0;
+    keyed::Name name;
+    keyed::Totals totals;
+};
+
+// A key has one timer, never later than its next business. So a message that only puts that off
+// writes nothing but this row.
+struct KeptKeyRow {
+    SetMs timer_at = 0;
+    std::uint64_t timer = 0;
+    std::string_view row;  // keyed::Row
+};
+
+}  // namespace causeway::state
