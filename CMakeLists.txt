@@ -80,25 +80,11 @@ include(scripts/cmake/packages.cmake)
 include(scripts/cmake/precompiled.cmake)
 include(scripts/cmake/units.cmake)
 
-foreach(module
-    core/base core/message core/keyed core/shadow core/streaming core/kafka core/raft core/state core/tlsrecord core/keyring
-    core/io core/curl core/wal core/store core/replica
-    cluster/wire cluster/control cluster/placement cluster/link
-    cluster/streams cluster/sets cluster/members cluster/backup cluster/campus cluster/node
-    certs
-    rules/sql rules/zones rules/kinds rules/engine rules/convert rules/sink rules/destination rules/runner
-    rules/destination/sql rules/destination/kafka rules/destination/web
-    gateway/clients/mqtt gateway/clients/translation gateway/clients/device_http gateway/clients/coap
-    gateway/clients/dialect gateway/clients/history gateway/clients/session gateway/clients/auth
-    gateway/clients/access gateway/admin/audit gateway/admin/registry
-    gateway/clients/identity gateway/clients/transport gateway/clients/queues gateway/clients/push gateway/clients/sqs
-    gateway/clients/partitions gateway/clients/broker gateway/clients/upkeep
-    gateway/clients/net gateway/clients/kafka gateway/clients/callout gateway/clients/router gateway/clients/http gateway/clients/apps
-    gateway/clients/bridge
-    gateway/admin/backup gateway/admin/api gateway/admin/rulewatch gateway/admin/sealing gateway/admin/campus
-    gateway/admin/streamwatch
-    gateway/admin/sessions gateway/admin/tracing gateway/admin/alarms gateway/admin/live gateway/admin/console
-    gateway/program/bench gateway/program/migrate gateway/program)
+# Each folder of the product that has a CMakeLists.txt is a module. docs/layers.txt says which may include which.
+file(STRINGS docs/layers.txt modules REGEX "^[a-z]")
+list(TRANSFORM modules REPLACE ":.*" "")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS docs/layers.txt)
+foreach(module ${modules} gateway/program)
   if(EXISTS ${PROJECT_SOURCE_DIR}/${module}/CMakeLists.txt)
     add_subdirectory(${module})
   endif()

@@ -65,11 +65,11 @@ class Sizes(unittest.TestCase):
     def test_what_is_over_a_limit_is_named(self):
         status, text = check({
             "rules/sql/long.cc": "// Large because files have no excuse.\n" + "\n" * 600,
-            RECORD: "21 data members of Big in gateway/clients/net/empty_reason.cc\n"
-                    "21 data members of Big in gateway/clients/transport/other.h\n",
+            RECORD: "21 data members of Big in gateway/devices/server/empty_reason.cc\n"
+                    "21 data members of Big in gateway/access/transport/other.h\n",
             "rules/sql/methods.h": class_of(31, 0),
-            "gateway/clients/net/empty_reason.cc": "// Large because\n" + class_of(0, 21),
-            "gateway/clients/transport/other.h": "// Large because it is.\nstruct A {};\n" + class_of(0, 21)})
+            "gateway/devices/server/empty_reason.cc": "// Large because\n" + class_of(0, 21),
+            "gateway/access/transport/other.h": "// Large because it is.\nstruct A {};\n" + class_of(0, 21)})
         self.assertEqual(1, status)
         self.assertIn("long.cc: has 601 lines", text)
         self.assertIn("methods.h:1: Big has 31 methods", text)

@@ -11,7 +11,7 @@
 
 #include "cluster/backup/backup_cut.h"
 #include "core/state/machine.h"
-#include "core/state/snapshot.h"
+#include "core/state/table/snapshot.h"
 #include "core/wal/log.h"
 
 namespace causeway::node {

@@ -10,7 +10,7 @@
 #include "cluster/campus/words.h"
 #include "cluster/members/control.h"
 #include "core/base/random.h"
-#include "core/state/snapshot.h"
+#include "core/state/table/snapshot.h"
 
 namespace causeway::campus {
 

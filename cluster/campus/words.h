@@ -12,7 +12,7 @@
 #include "cluster/control/model.h"
 #include "core/base/result.h"
 #include "core/message/campus.h"
-#include "core/state/campus_rows.h"
+#include "core/state/table/campus_rows.h"
 
 namespace causeway::campus {
 

@@ -98,7 +98,7 @@ struct RuleVersion {
 };
 
 // A named text that the control group does not look into: whoever proposes it has checked it
-// (gateway/clients/auth, gateway/admin/api). Kind and name are 1 to kNameBytesMax bytes without
+// (gateway/access/auth, gateway/admin/api). Kind and name are 1 to kNameBytesMax bytes without
 // spaces.
 struct Document {
     std::string kind;

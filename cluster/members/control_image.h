@@ -10,7 +10,7 @@
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/base/tagged.h"
-#include "core/state/snapshot.h"
+#include "core/state/table/snapshot.h"
 #include "core/wal/disk.h"
 
 namespace causeway::node {

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "cluster/client/gateway_link.h"
 #include "cluster/node/data_directory.h"
-#include "cluster/streams/gateway_link.h"
 
 namespace causeway::node {
 

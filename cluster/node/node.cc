@@ -9,7 +9,7 @@
 #include "cluster/node/lane_outbox.h"
 #include "cluster/node/on_loop.h"
 #include "cluster/node/runtime.h"
-#include "core/state/queue_survey.h"
+#include "core/state/table/queue_survey.h"
 
 namespace causeway::node {
 

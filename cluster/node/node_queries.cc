@@ -6,7 +6,7 @@
 #include <unordered_map>
 #include <utility>
 
-#include "core/state/queue_survey.h"
+#include "core/state/table/queue_survey.h"
 
 namespace causeway::node {
 namespace {

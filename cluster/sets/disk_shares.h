@@ -7,7 +7,7 @@
 #include <map>
 
 #include "core/message/command.h"
-#include "core/state/disk_use.h"
+#include "core/state/table/disk_use.h"
 
 namespace causeway::node {
 

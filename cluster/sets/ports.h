@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/streams/streams.h"
+#include "cluster/client/streams.h"
 #include "cluster/wire/frames.h"
 #include "core/replica/set_state.h"
 #include "core/replica/snapshot_transfer.h"

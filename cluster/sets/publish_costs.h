@@ -1,5 +1,5 @@
-// What a leader expects a publish to cost in apply (core/state/cost.h), by the filters that have
-// many subscriptions. Deterministic; a lane's loop only.
+// What a leader expects a publish to cost in apply (core/state/table/cost.h), by the filters that
+// have many subscriptions. Deterministic; a lane's loop only.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "core/message/trie.h"
-#include "core/state/cost.h"
+#include "core/state/table/cost.h"
 
 namespace causeway::node {
 

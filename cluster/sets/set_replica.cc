@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "cluster/streams/news_backlog.h"
+#include "cluster/client/news_backlog.h"
 #include "core/base/seeded_bug.h"
 
 namespace causeway::node {

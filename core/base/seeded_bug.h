@@ -77,8 +77,8 @@ enum class SeededBug : std::uint8_t {
     kReplayUnpaced,           // core/state: retained messages do not wait for their receiver.
     kFeedAbsentMembers,       // core/state: another set counts as ready, whoever is there.
     // In the pacing of storms, for the same simulation.
-    kNormalCloseHeld,      // cluster/streams: the CLOSE of a DISCONNECT waits like a lost one.
-    kPassesHeldSubscribe,  // cluster/streams: a publish passes a SUBSCRIBE that is held back.
+    kNormalCloseHeld,      // cluster/client: the CLOSE of a DISCONNECT waits like a lost one.
+    kPassesHeldSubscribe,  // cluster/client: a publish passes a SUBSCRIBE that is held back.
     // In runs of publishes, for the same simulation.
     kRunAnsweredAsItsFirst,  // core/state: all messages of a run get the result of the first.
     // In streams of records, for the same simulation.
@@ -95,7 +95,7 @@ enum class SeededBug : std::uint8_t {
     // In splits, for the same simulation.
     kGhostWillFires,       // core/state: both halves publish a session's will.
     kCommandBehindSplit,   // core/state: the parent performs what was routed by the old layout.
-    kLayoutFromControl,    // cluster/streams: a loop divides a stream on the control group's word.
+    kLayoutFromControl,    // cluster/client: a loop divides a stream on the control group's word.
     kTrimOnParentsWord,    // core/state: an item for both halves is gone when the parent has it.
     kChildOvertakesMark,   // core/state: the child's items are taken before the parent's mark.
     kWithdrawEarly,        // core/state: ghosts go before the other half has told its interests.
@@ -113,7 +113,7 @@ enum class SeededBug : std::uint8_t {
     // With standby sets, for their simulation.
     kServeBeforeMark,      // core/state: a cover counts as handed back with its first item.
     kWithdrawnBehindCopy,  // cluster/sets: a leader performs what a loop has since withdrawn.
-    kPartnerTakesQos2,     // cluster/streams: a loop sends QoS 2 to the partner.
+    kPartnerTakesQos2,     // cluster/client: a loop sends QoS 2 to the partner.
     kLateUnmarked,         // core/state: a message that was overtaken is not marked.
     // In shadows, commands, jobs and CoAP, for their simulation.
     kVersionCheckedBeforeLog,    // core/state: apply trusts that an update has the right version.

@@ -1,8 +1,8 @@
 // HTTP requests to others, by libcurl: the one place that makes its handles, so that every request
 // keeps to the same. No proxy of the environment is used: requests carry the credentials of
 // devices, sinks and operators. Only http and https; redirects are not followed; TLS is 1.2 at
-// least, and verified. Used by rules/sink (what rules owe), gateway/clients/callout (logins),
-// gateway/clients/push (endpoints of queues) and gateway/program (the subcommands).
+// least, and verified. Used by rules/sink (what rules owe), gateway/access/callout (logins),
+// gateway/queues/push (endpoints of queues) and gateway/program (the subcommands).
 #pragma once
 
 #include <cstddef>

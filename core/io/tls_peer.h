@@ -1,5 +1,5 @@
 // Who is at the other end of a TLS session: what a certificate says, as values. What of it counts
-// is decided elsewhere (gateway/clients/auth).
+// is decided elsewhere (gateway/access/auth).
 #pragma once
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 // The server's side of a WebSocket («RFC 6455») as a transform: bytes of the stream in, bytes of
 // the subprotocol out, and the answers the protocol itself asks for. Frames are libwslay's, which
 // hands payload out as it comes: no frame is ever held whole. Made for MQTT: binary frames only.
-// Used by gateway/clients/transport; one per connection, on its loop. Touches no socket.
+// Used by gateway/access/transport; one per connection, on its loop. Touches no socket.
 #pragma once
 
 #include <cstddef>

@@ -54,7 +54,7 @@ enum class CommandKind : std::uint8_t {
     kPeerAcked,   // another set has applied items of this set's stream to it (peer.h)
     kRecordPut,
     kRecordDelete,
-    kQueue,     // queues and their topics from level 3 on (queue_command.h)
+    kQueue,     // queues and their topics from level 3 on (core/queue/command.h)
     kSteer,     // an operator changes a session or retained messages, from level 4 on (steer.h)
     kAnnounce,  // an alarm was raised or cleared; from level 4 on
     kForget,    // an operator clears the state of a rule; from level 5 on
@@ -341,7 +341,7 @@ struct Refused {
 };
 
 // A record is a key with a value that the core does not look into: what is known of a device
-// (gateway/clients/auth). `expected` is its revision before the command, kNoRecord or kAnyRevision;
+// (gateway/access/auth). `expected` is its revision before the command, kNoRecord or kAnyRevision;
 // with another one nothing is done (kConflict). Answer of a put in detail: varint, its new
 // revision, which no record of the set ever had. A put of the value that is there changes nothing
 // and answers the revision that is there, so that a put whose outcome was lost can be repeated.

@@ -14,7 +14,7 @@ inline constexpr std::uint32_t kLevelOfClusterLevels = 2;
 inline constexpr std::uint32_t kLevelOfDepartures = 2;
 // From this level on a set remembers the publishes it has refused.
 inline constexpr std::uint32_t kLevelOfRefusalOrder = 2;
-// From this level on queues are kept in blocks, and take the commands of queue_command.h.
+// From this level on queues are kept in blocks, and take the commands of core/queue/command.h.
 inline constexpr std::uint32_t kLevelOfQueues = 3;
 // From this level on messages are traced, alarms are replicated, and operators change sessions.
 inline constexpr std::uint32_t kLevelOfInsight = 4;

@@ -51,7 +51,7 @@ enum class PeerItemKind : std::uint8_t {
     kRetainedAsk,   // send what is retained under `filter` for `session` of the sending set
     kRetained,      // the answer, one topic each
     kGroup,         // a message for one member of the shared subscription `filter`
-    kQueue,         // `body` is a command of queue_command.h, without a header
+    kQueue,         // `body` is a command of core/queue/command.h, without a header
     kObservation,   // `body` is one of core/keyed/model.h, for a key of the receiving set
     // Sets make these from level 6 on, and every set performs them.
     kMark,        // behind all of `client_id`; with a `session`, kMarkPassed is wanted

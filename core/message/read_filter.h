@@ -1,6 +1,6 @@
 // What a session may read, for a set to decide who gets a message: the client's permissions to
 // subscribe, in their order and with its values in the place of the variables. The gateway makes
-// it (gateway/clients/auth/acl.h). Pure; any thread.
+// it (gateway/access/auth/acl.h). Pure; any thread.
 //
 //   filter := { u8 bits, string topic filter }     bits: 0x80 allow, bit n: it applies at QoS n
 //

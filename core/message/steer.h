@@ -1,6 +1,6 @@
 // What operators read and change of the sessions and retained messages of a set, from level 4 on.
-// A query travels through the Records port like those of queue_query.h, and a set below that level
-// finds nothing under its key. Pure; any thread.
+// A query travels through the Records port like those of core/queue/query.h, and a set below that
+// level finds nothing under its key. Pure; any thread.
 #pragma once
 
 #include <cstddef>

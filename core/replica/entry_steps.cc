@@ -1,6 +1,6 @@
 #include "core/replica/entry_steps.h"
 
-#include "core/message/queue_sends.h"
+#include "core/queue/sends.h"
 
 namespace causeway::replica {
 namespace {

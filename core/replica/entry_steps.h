@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/message/trace.h"
 #include "core/raft/types.h"
+#include "core/trace/trace.h"
 
 namespace causeway::replica {
 

@@ -25,7 +25,7 @@
 #include "core/replica/apply_watch.h"
 #include "core/replica/entry_steps.h"
 #include "core/replica/snapshot_transfer.h"
-#include "core/state/cost.h"
+#include "core/state/table/cost.h"
 #include "core/wal/types.h"
 
 namespace causeway::replica {
@@ -100,7 +100,7 @@ public:
     // is the first of an entry. Ask again for each command: a full entry is closed. Precondition:
     // serving().
     std::string& open_entry(SetMs now);
-    // Effect: the open entry is expected to cost apply so much more (core/state/cost.h).
+    // Effect: the open entry is expected to cost apply so much more (core/state/table/cost.h).
     void add_cost(std::uint64_t cost) { entry_cost_ += cost; }
     // The open entry is full by its cost.
     [[nodiscard]] bool entry_is_costly() const { return entry_cost_ >= state::kSliceCost; }

@@ -27,7 +27,7 @@
 #include "core/message/output.h"
 #include "core/raft/types.h"
 #include "core/state/machine.h"
-#include "core/state/peers.h"
+#include "core/state/table/peers.h"
 #include "core/streaming/captures.h"
 
 namespace causeway::replica {

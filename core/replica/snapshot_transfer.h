@@ -19,7 +19,7 @@
 #include "core/base/bytes.h"
 #include "core/base/tagged.h"
 #include "core/raft/types.h"
-#include "core/state/snapshot.h"
+#include "core/state/table/snapshot.h"
 
 namespace causeway::replica {
 
@@ -38,7 +38,7 @@ struct SnapshotChunk {
     TransferId transfer = 0;
     std::uint64_t number = 0;  // 0, 1, 2, …
     bool last = false;
-    SharedBytes bytes{};  // of core/state/snapshot.h, checksum and number inside
+    SharedBytes bytes{};  // of core/state/table/snapshot.h, checksum and number inside
 };
 struct SnapshotAck {
     TransferId transfer = 0;

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "core/base/seeded_bug.h"
-#include "core/state/covering.h"
-#include "core/state/steps.h"
+#include "core/state/table/covering.h"
+#include "core/state/table/steps.h"
 
 namespace causeway::state {
 namespace {

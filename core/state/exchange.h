@@ -7,22 +7,22 @@
 #include <cstdint>
 #include <string>
 
-#include "core/state/context.h"
-#include "core/state/fanout.h"
 #include "core/state/hand_back.h"
-#include "core/state/inbox.h"
 #include "core/state/keyed_state.h"
-#include "core/state/late_answers.h"
-#include "core/state/peers.h"
 #include "core/state/publish.h"
 #include "core/state/queue/service.h"
-#include "core/state/replays.h"
-#include "core/state/session_table.h"
-#include "core/state/share.h"
+#include "core/state/session/fanout.h"
+#include "core/state/session/inbox.h"
+#include "core/state/session/late_answers.h"
+#include "core/state/session/replays.h"
+#include "core/state/session/session_table.h"
+#include "core/state/session/share.h"
+#include "core/state/session/subscription_index.h"
 #include "core/state/splitting.h"
-#include "core/state/subscription_index.h"
+#include "core/state/table/context.h"
+#include "core/state/table/peers.h"
+#include "core/state/table/work.h"
 #include "core/state/witness.h"
-#include "core/state/work.h"
 
 namespace causeway::state {
 

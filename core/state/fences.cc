@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <functional>
 
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 namespace {

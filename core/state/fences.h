@@ -11,8 +11,8 @@
 #include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
 
-#include "core/state/context.h"
-#include "core/state/rows.h"
+#include "core/state/table/context.h"
+#include "core/state/table/rows.h"
 
 namespace causeway::state {
 

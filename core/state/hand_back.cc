@@ -5,8 +5,8 @@
 
 #include "core/base/seeded_bug.h"
 #include "core/message/body.h"
-#include "core/message/queue_command.h"
-#include "core/state/steps.h"
+#include "core/queue/command.h"
+#include "core/state/table/steps.h"
 
 namespace causeway::state {
 namespace {

@@ -5,9 +5,9 @@
 
 #include "core/base/seeded_bug.h"
 #include "core/message/records.h"
-#include "core/state/ghost_rows.h"
-#include "core/state/rows.h"
-#include "core/state/tables.h"
+#include "core/state/table/ghost_rows.h"
+#include "core/state/table/rows.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 namespace {

@@ -12,10 +12,10 @@
 #include <string_view>
 
 #include "core/keyed/key.h"
-#include "core/state/due.h"
-#include "core/state/keyed_rows.h"
-#include "core/state/peers.h"
-#include "core/state/queues.h"
+#include "core/state/table/due.h"
+#include "core/state/table/keyed_rows.h"
+#include "core/state/table/peers.h"
+#include "core/state/table/queues.h"
 
 namespace causeway::state {
 

@@ -5,11 +5,11 @@
 
 #include "core/base/seeded_bug.h"
 #include "core/message/command_parts.h"
-#include "core/state/item.h"
 #include "core/state/machine_parts.h"
-#include "core/state/outboxes.h"
 #include "core/state/standby.h"
-#include "core/state/tables.h"
+#include "core/state/table/item.h"
+#include "core/state/table/outboxes.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 namespace {

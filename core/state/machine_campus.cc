@@ -3,11 +3,11 @@
 #include "core/base/flat_reader.h"
 #include "core/base/flat_writer.h"
 #include "core/base/seeded_bug.h"
-#include "core/message/queue_command.h"
+#include "core/queue/command.h"
 #include "core/state/machine_parts.h"
 #include "core/state/partition/leaps.h"
 #include "core/state/standby.h"
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 #include "core/streaming/command.h"
 
 namespace causeway::state {

@@ -7,20 +7,20 @@
 
 #include "core/state/exchange.h"
 #include "core/state/fences.h"
-#include "core/state/interests.h"
 #include "core/state/keyed_state.h"
 #include "core/state/machine.h"
-#include "core/state/peers.h"
 #include "core/state/publish.h"
 #include "core/state/queue/service.h"
 #include "core/state/records.h"
 #include "core/state/refused_publishes.h"
-#include "core/state/replays.h"
-#include "core/state/retained.h"
-#include "core/state/session_parts.h"
+#include "core/state/session/replays.h"
+#include "core/state/session/retained.h"
+#include "core/state/session/session_parts.h"
 #include "core/state/steering.h"
-#include "core/state/streams.h"
-#include "core/state/work.h"
+#include "core/state/table/interests.h"
+#include "core/state/table/peers.h"
+#include "core/state/table/streams.h"
+#include "core/state/table/work.h"
 
 namespace causeway::state {
 

@@ -4,7 +4,7 @@
 #include "core/base/seeded_bug.h"
 #include "core/message/run.h"
 #include "core/state/machine_parts.h"
-#include "core/state/steps.h"
+#include "core/state/table/steps.h"
 
 namespace causeway::state {
 

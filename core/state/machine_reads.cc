@@ -1,8 +1,8 @@
 // What the leader, the API and the operator read of a set's state.
-#include "core/state/inbox_survey.h"
-#include "core/state/item.h"
 #include "core/state/machine_parts.h"
-#include "core/state/queue_survey.h"
+#include "core/state/session/inbox_survey.h"
+#include "core/state/table/item.h"
+#include "core/state/table/queue_survey.h"
 
 namespace causeway::state {
 namespace {

@@ -8,10 +8,10 @@
 #include <string_view>
 #include <vector>
 
-#include "core/state/context.h"
-#include "core/state/peers.h"
-#include "core/state/queues.h"
-#include "core/state/retained.h"
+#include "core/state/session/retained.h"
+#include "core/state/table/context.h"
+#include "core/state/table/peers.h"
+#include "core/state/table/queues.h"
 
 namespace causeway::state {
 

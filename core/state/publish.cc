@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "core/base/seeded_bug.h"
-#include "core/message/parking.h"
+#include "core/queue/parking.h"
 #include "core/state/needs.h"
-#include "core/state/outboxes.h"
-#include "core/state/rows.h"
-#include "core/state/steps.h"
-#include "core/state/tables.h"
+#include "core/state/table/outboxes.h"
+#include "core/state/table/rows.h"
+#include "core/state/table/steps.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 namespace {

@@ -7,20 +7,20 @@
 #include <string_view>
 #include <vector>
 
-#include "core/state/context.h"
-#include "core/state/covering.h"
-#include "core/state/fanout.h"
 #include "core/state/fences.h"
-#include "core/state/incoming.h"
 #include "core/state/keyed_state.h"
 #include "core/state/partition/service.h"
-#include "core/state/peers.h"
-#include "core/state/queues.h"
-#include "core/state/retained.h"
-#include "core/state/session_table.h"
+#include "core/state/session/fanout.h"
+#include "core/state/session/incoming.h"
+#include "core/state/session/retained.h"
+#include "core/state/session/session_table.h"
+#include "core/state/session/share.h"
 #include "core/state/shadow/service.h"
-#include "core/state/share.h"
 #include "core/state/shortages.h"
+#include "core/state/table/context.h"
+#include "core/state/table/covering.h"
+#include "core/state/table/peers.h"
+#include "core/state/table/queues.h"
 
 namespace causeway::state {
 

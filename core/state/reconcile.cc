@@ -11,7 +11,7 @@
 #include "core/state/machine_parts.h"
 #include "core/state/partition/leaps.h"
 #include "core/state/queue/parts.h"
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/state/ghost_rows.h"
-#include "core/state/tables.h"
+#include "core/state/table/ghost_rows.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 namespace {

@@ -8,8 +8,8 @@
 #include <string_view>
 
 #include "core/message/records.h"
-#include "core/state/context.h"
-#include "core/state/rows.h"
+#include "core/state/table/context.h"
+#include "core/state/table/rows.h"
 
 namespace causeway::state {
 

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "core/message/level.h"
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 namespace {

@@ -15,8 +15,8 @@
 #include <absl/container/btree_set.h>
 #include <absl/container/flat_hash_map.h>
 
-#include "core/state/context.h"
-#include "core/state/rows.h"
+#include "core/state/table/context.h"
+#include "core/state/table/rows.h"
 
 namespace causeway::state {
 

@@ -8,9 +8,9 @@
 #include "core/base/flat_writer.h"
 #include "core/keyed/model.h"
 #include "core/message/body.h"
-#include "core/message/parking.h"
+#include "core/queue/parking.h"
 #include "core/state/needs.h"
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 namespace {

@@ -8,15 +8,15 @@
 #include <string>
 #include <string_view>
 
-#include "core/state/context.h"
-#include "core/state/fanout.h"
-#include "core/state/inbox_store.h"
-#include "core/state/outgoing.h"
 #include "core/state/partition/service.h"
-#include "core/state/peers.h"
-#include "core/state/queues.h"
-#include "core/state/session_table.h"
-#include "core/state/users.h"
+#include "core/state/session/fanout.h"
+#include "core/state/session/inbox_store.h"
+#include "core/state/session/session_table.h"
+#include "core/state/session/users.h"
+#include "core/state/table/context.h"
+#include "core/state/table/outgoing.h"
+#include "core/state/table/peers.h"
+#include "core/state/table/queues.h"
 
 namespace causeway::state {
 
@@ -41,7 +41,7 @@ public:
     // Effect: keeps the encoded Shortage of another set.
     void hear(GroupId set, std::string_view bytes);
     // The rule of this keyed::Recall has made these outputs. Effect: notes the targets that are
-    // full. For an original (core/message/parking.h) they are noted without a rule, and hold up
+    // full. For an original (core/queue/parking.h) they are noted without a rule, and hold up
     // redrives.
     void note_outputs(std::string_view recall, const SelfPublish& command);
     // Effect: finds out what is short now, and tells the other sets if that has changed.

@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "core/base/seeded_bug.h"
-#include "core/state/covering.h"
 #include "core/state/machine.h"
-#include "core/state/rows.h"
-#include "core/state/snapshot.h"
-#include "core/state/tables.h"
+#include "core/state/table/covering.h"
+#include "core/state/table/rows.h"
+#include "core/state/table/snapshot.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 namespace {

@@ -13,14 +13,14 @@
 #include <cstdint>
 #include <string>
 
-#include "core/state/context.h"
 #include "core/state/keyed_state.h"
 #include "core/state/partition/service.h"
 #include "core/state/queue/service.h"
 #include "core/state/records.h"
-#include "core/state/retained.h"
-#include "core/state/session_parts.h"
+#include "core/state/session/retained.h"
+#include "core/state/session/session_parts.h"
 #include "core/state/shadow/service.h"
+#include "core/state/table/context.h"
 
 namespace causeway::state {
 

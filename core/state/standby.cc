@@ -7,8 +7,8 @@
 #include "core/base/flat_writer.h"
 #include "core/base/seeded_bug.h"
 #include "core/state/machine_parts.h"
-#include "core/state/snapshot.h"
-#include "core/state/tables.h"
+#include "core/state/table/snapshot.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 namespace {

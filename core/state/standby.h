@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "core/state/campus_rows.h"
 #include "core/state/machine.h"
+#include "core/state/table/campus_rows.h"
 
 namespace causeway::state {
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "core/state/shadow/calls.h"
-#include "core/state/steps.h"
+#include "core/state/table/steps.h"
 
 namespace causeway::state {
 namespace {

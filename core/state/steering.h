@@ -10,8 +10,8 @@
 #include <string>
 
 #include "core/message/steer.h"
-#include "core/state/retained.h"
-#include "core/state/session_parts.h"
+#include "core/state/session/retained.h"
+#include "core/state/session/session_parts.h"
 
 namespace causeway::state {
 

@@ -6,8 +6,8 @@
 #include "core/message/body.h"
 #include "core/message/records.h"
 #include "core/message/topic.h"
-#include "core/state/rows.h"
 #include "core/state/steering.h"
+#include "core/state/table/rows.h"
 
 namespace causeway::state {
 namespace {

@@ -10,9 +10,9 @@
 
 #include <cstdint>
 
-#include "core/state/context.h"
 #include "core/state/partition/service.h"
-#include "core/state/session_parts.h"
+#include "core/state/session/session_parts.h"
+#include "core/state/table/context.h"
 
 namespace causeway::state {
 

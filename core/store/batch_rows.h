@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 #include "core/store/store_impl.h"
 
 namespace causeway::store {

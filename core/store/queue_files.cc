@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "core/base/encoding.h"
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 #include "core/store/store_impl.h"
 
 namespace causeway::store {

@@ -30,8 +30,8 @@
 
 #include "core/base/result.h"
 #include "core/base/tagged.h"
-#include "core/state/kv.h"
-#include "core/state/snapshot.h"
+#include "core/state/table/kv.h"
+#include "core/state/table/snapshot.h"
 
 namespace rocksdb {
 class FileSystem;

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "core/base/flat.h"
-#include "core/message/parking.h"
+#include "core/queue/parking.h"
 #include "rules/engine/original.h"
 
 namespace causeway::rules {

@@ -1,6 +1,6 @@
 #include "rules/engine/output_budget.h"
 
-#include "core/message/trace_context.h"
+#include "core/trace/context.h"
 
 namespace causeway::rules {
 

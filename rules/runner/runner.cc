@@ -8,7 +8,7 @@
 
 #include "core/base/hash.h"
 #include "core/io/timer.h"
-#include "core/message/trace_notes.h"
+#include "core/trace/notes.h"
 #include "rules/runner/sink_budget.h"
 #include "rules/sink/real_path.h"
 

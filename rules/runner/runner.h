@@ -22,7 +22,7 @@
 #include "core/base/tagged.h"
 #include "core/io/loop.h"
 #include "core/message/outbox.h"
-#include "core/message/trace.h"
+#include "core/trace/trace.h"
 #include "rules/destination/pool.h"
 #include "rules/engine/rule_set.h"
 #include "rules/runner/dispatcher.h"

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/message/parking.h"
+#include "core/queue/parking.h"
 
 namespace causeway::rules {
 namespace {

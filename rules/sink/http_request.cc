@@ -6,7 +6,7 @@
 #include "core/base/encoding.h"
 #include "core/message/body.h"
 #include "core/message/topic.h"
-#include "core/message/trace_context.h"
+#include "core/trace/context.h"
 
 namespace causeway::rules {
 namespace {

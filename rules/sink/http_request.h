@@ -31,7 +31,7 @@ struct HttpRequestView {
 
 // Effect: appends the encoding. What MQTT does not allow in a property is made fit: bytes that are
 // not UTF-8 become '?', a part of more than 65,535 bytes is cut there.
-// `carried` is a trace context (core/message/trace_context.h).
+// `carried` is a trace context (core/trace/context.h).
 void append_http_request(const HttpRequestView& request, std::string& out,
                          std::string_view carried = {});
 

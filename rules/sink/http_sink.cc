@@ -7,7 +7,7 @@
 #include "core/curl/client.h"
 #include "core/io/clock.h"
 #include "core/io/timer.h"
-#include "core/message/trace_context.h"
+#include "core/trace/context.h"
 #include "rules/sink/http_request.h"
 #include "rules/sink/http_secrets.h"
 #include "rules/sink/http_target.h"

@@ -1,8 +1,18 @@
-# causeway_library(<name> [WARM|COLD|TEST] SOURCES ... HEADERS ... DEPS ... PRIVATE_DEPS ...): one folder, one target.
+# causeway_library(<name> [WARM|COLD|TEST] [FOLDERS ...] DEPS ... PRIVATE_DEPS ...): one folder, one target.
+# It has the files of its folder and of the subfolders in FOLDERS, unless SOURCES and HEADERS list them.
 # precompiled.cmake says what WARM and COLD mean, and TEST is its hot_test. A module that units.cmake names is compiled
 # with its unit, and as that is.
 function(causeway_library name)
-  cmake_parse_arguments(A "WARM;COLD;TEST" "" "SOURCES;HEADERS;DEPS;PRIVATE_DEPS" ${ARGN})
+  cmake_parse_arguments(A "WARM;COLD;TEST" "" "FOLDERS;SOURCES;HEADERS;DEPS;PRIVATE_DEPS" ${ARGN})
+  if(NOT A_SOURCES)
+    foreach(folder ${A_FOLDERS} .)
+      get_filename_component(folder ${folder} ABSOLUTE)
+      file(GLOB sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${folder}/*.cc)
+      file(GLOB headers CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${folder}/*.h)
+      list(APPEND A_SOURCES ${sources})
+      list(APPEND A_HEADERS ${headers})
+    endforeach()
+  endif()
   get_property(unit GLOBAL PROPERTY unit_of_${name})
   if(unit)
     add_library(${name} INTERFACE)

@@ -2,8 +2,8 @@
 #include <string>
 #include <vector>
 
-#include "core/state/peers.h"
-#include "core/state/rows.h"
+#include "core/state/table/peers.h"
+#include "core/state/table/rows.h"
 #include "test/formats/samples.h"
 
 namespace causeway::formats {

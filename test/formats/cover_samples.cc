@@ -4,10 +4,10 @@
 
 #include "core/message/cover.h"
 #include "core/message/peer.h"
-#include "core/message/queue_command.h"
 #include "core/message/run.h"
-#include "core/state/peers.h"
-#include "core/state/rows.h"
+#include "core/queue/command.h"
+#include "core/state/table/peers.h"
+#include "core/state/table/rows.h"
 #include "test/core/message/runs.h"
 #include "test/formats/samples.h"
 

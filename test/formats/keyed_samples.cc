@@ -5,7 +5,7 @@
 #include "core/keyed/key.h"
 #include "core/message/peer.h"
 #include "core/state/keyed_state.h"
-#include "core/state/rows.h"
+#include "core/state/table/rows.h"
 #include "test/formats/samples.h"
 
 namespace causeway::formats {

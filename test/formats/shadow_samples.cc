@@ -8,7 +8,7 @@
 #include "core/shadow/model.h"
 #include "core/shadow/texts.h"
 #include "core/shadow/tree.h"
-#include "core/state/rows.h"
+#include "core/state/table/rows.h"
 #include "test/formats/samples.h"
 
 namespace causeway::formats {

@@ -5,9 +5,9 @@
 
 #include "core/message/body.h"
 #include "core/message/command.h"
-#include "core/message/trace_context.h"
 #include "core/replica/entry_steps.h"
-#include "core/state/item.h"
+#include "core/state/table/item.h"
+#include "core/trace/context.h"
 #include "test/formats/samples.h"
 
 namespace causeway::formats {

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "core/message/peer.h"
-#include "core/state/rows.h"
+#include "core/state/table/rows.h"
 #include "test/formats/samples.h"
 
 namespace causeway::formats {

@@ -19,7 +19,7 @@
 #include "core/message/body.h"
 #include "core/message/trie.h"
 #include "core/state/machine.h"
-#include "gateway/clients/session/session.h"
+#include "gateway/devices/session/session.h"
 #include "rules/engine/evaluator.h"
 #include "rules/engine/rule_set.h"
 #include "test/sim/kv/memory_kv.h"

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "core/state/partition/group_fields.h"
-#include "core/state/row_codec.h"
-#include "core/state/tables.h"
+#include "core/state/table/row_codec.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 

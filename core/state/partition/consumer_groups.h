@@ -11,8 +11,8 @@
 #include <string_view>
 #include <utility>
 
-#include "core/state/context.h"
 #include "core/state/partition/membership.h"
+#include "core/state/table/context.h"
 
 namespace causeway::state {
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "core/state/partition/definitions.h"
-#include "core/state/peers.h"
-#include "core/state/tables.h"
+#include "core/state/table/peers.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 namespace {

@@ -9,7 +9,7 @@
 
 #include <absl/functional/function_ref.h>
 
-#include "core/state/context.h"
+#include "core/state/table/context.h"
 #include "core/streaming/cursor.h"
 
 namespace causeway::state {

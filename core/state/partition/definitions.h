@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/state/context.h"
+#include "core/state/table/context.h"
 #include "core/streaming/captures.h"
 #include "core/streaming/model.h"
 

@@ -6,7 +6,7 @@
 #include <absl/strings/str_cat.h>
 
 #include "core/base/seeded_bug.h"
-#include "core/state/steps.h"
+#include "core/state/table/steps.h"
 
 namespace causeway::state {
 namespace {

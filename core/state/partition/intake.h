@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "core/state/partition/partitions.h"
-#include "core/state/peers.h"
+#include "core/state/table/peers.h"
 
 namespace causeway::state {
 

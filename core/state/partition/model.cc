@@ -1,5 +1,5 @@
 #include "core/state/partition/fields.h"
-#include "core/state/row_codec.h"
+#include "core/state/table/row_codec.h"
 
 namespace causeway::state {
 

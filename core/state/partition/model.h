@@ -9,7 +9,7 @@
 #include <absl/container/inlined_vector.h>
 
 #include "core/state/queue/model.h"
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 #include "core/streaming/model.h"
 #include "core/streaming/mqtt_record.h"
 

@@ -9,8 +9,8 @@
 #include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
 
-#include "core/state/context.h"
 #include "core/state/partition/model.h"
+#include "core/state/table/context.h"
 #include "core/streaming/batch.h"
 
 namespace causeway::state {

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "core/state/partition/partitions.h"
-#include "core/state/read_plan.h"
+#include "core/state/table/read_plan.h"
 #include "core/streaming/query.h"
 
 namespace causeway::state {

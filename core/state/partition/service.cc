@@ -5,7 +5,7 @@
 #include "core/state/partition/consumer_groups.h"
 #include "core/state/partition/decisions.h"
 #include "core/state/partition/reads.h"
-#include "core/state/steps.h"
+#include "core/state/table/steps.h"
 
 namespace causeway::state {
 

@@ -9,10 +9,10 @@
 #include <string>
 #include <string_view>
 
-#include "core/state/context.h"
 #include "core/state/partition/cursors.h"
-#include "core/state/peers.h"
-#include "core/state/read_plan.h"
+#include "core/state/table/context.h"
+#include "core/state/table/peers.h"
+#include "core/state/table/read_plan.h"
 #include "core/streaming/captures.h"
 #include "core/streaming/mqtt_record.h"
 

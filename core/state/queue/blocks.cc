@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 namespace {

@@ -15,9 +15,9 @@
 
 #include <absl/container/btree_map.h>
 
-#include "core/state/item.h"
 #include "core/state/queue/lanes.h"
 #include "core/state/queue/parts.h"
+#include "core/state/table/item.h"
 
 namespace causeway::state {
 

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "core/base/seeded_bug.h"
-#include "core/message/queue_name.h"
+#include "core/queue/name.h"
 #include "core/state/queue/steps.h"
 
 namespace causeway::state {

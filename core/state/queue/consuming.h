@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "core/state/queue/sending.h"
-#include "core/state/queues.h"
+#include "core/state/table/queues.h"
 
 namespace causeway::state {
 

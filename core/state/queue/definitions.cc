@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/message/queue_name.h"
+#include "core/queue/name.h"
 
 namespace causeway::state {
 namespace {

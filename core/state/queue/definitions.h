@@ -7,7 +7,7 @@
 
 #include "core/state/queue/sending.h"
 #include "core/state/queue/trash.h"
-#include "core/state/queues.h"
+#include "core/state/table/queues.h"
 
 namespace causeway::state {
 

@@ -2,7 +2,7 @@
 // and test/formats only.
 #pragma once
 
-#include "core/message/queue_fields.h"
+#include "core/queue/fields.h"
 #include "core/state/queue/model.h"
 
 namespace causeway::state {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/base/seeded_bug.h"
-#include "core/message/queue_name.h"
+#include "core/queue/name.h"
 
 namespace causeway::state {
 namespace {

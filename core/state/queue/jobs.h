@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "core/state/queue/sending.h"
-#include "core/state/queues.h"
+#include "core/state/table/queues.h"
 
 namespace causeway::state {
 

@@ -10,7 +10,7 @@
 
 #include <absl/container/flat_hash_map.h>
 
-#include "core/state/due.h"
+#include "core/state/table/due.h"
 
 namespace causeway::state {
 

@@ -8,7 +8,7 @@
 #include "core/base/seeded_bug.h"
 #include "core/message/level.h"
 #include "core/state/queue/steps.h"
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 namespace {

@@ -1,7 +1,7 @@
 #include "core/state/queue/model.h"
 
 #include "core/state/queue/fields.h"
-#include "core/state/row_codec.h"
+#include "core/state/table/row_codec.h"
 
 namespace causeway::state {
 

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "core/base/check.h"
-#include "core/message/queue_command.h"
-#include "core/message/queue_query.h"
-#include "core/state/kv.h"
-#include "core/state/rows.h"
+#include "core/queue/command.h"
+#include "core/queue/query.h"
+#include "core/state/table/kv.h"
+#include "core/state/table/rows.h"
 
 namespace causeway::state {
 

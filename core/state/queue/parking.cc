@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/message/parking.h"
+#include "core/queue/parking.h"
 
 namespace causeway::state {
 namespace {

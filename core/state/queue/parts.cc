@@ -1,6 +1,6 @@
 #include "core/state/queue/parts.h"
 
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 

@@ -10,8 +10,8 @@
 
 #include <absl/container/btree_map.h>
 
-#include "core/state/context.h"
 #include "core/state/queue/model.h"
+#include "core/state/table/context.h"
 
 namespace causeway::state {
 

@@ -1,4 +1,4 @@
-// Answers to core/message/queue_query.h. They change nothing. Apply thread only, between entries.
+// Answers to core/queue/query.h. They change nothing. Apply thread only, between entries.
 #pragma once
 
 #include "core/state/queue/topics.h"

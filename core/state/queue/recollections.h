@@ -8,9 +8,9 @@
 #include <string>
 #include <string_view>
 
-#include "core/state/context.h"
 #include "core/state/queue/model.h"
-#include "core/state/tables.h"
+#include "core/state/table/context.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/message/body.h"
-#include "core/message/queue_attributes.h"
+#include "core/queue/attributes.h"
 #include "core/state/queue/steps.h"
 
 namespace causeway::state {

@@ -11,10 +11,10 @@
 #include <string>
 #include <string_view>
 
-#include "core/state/covering.h"
-#include "core/state/peers.h"
 #include "core/state/queue/messages.h"
 #include "core/state/queue/recollections.h"
+#include "core/state/table/covering.h"
+#include "core/state/table/peers.h"
 
 namespace causeway::state {
 

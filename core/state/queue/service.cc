@@ -7,7 +7,7 @@
 #include <absl/container/flat_hash_set.h>
 
 #include "core/message/level.h"
-#include "core/message/queue_name.h"
+#include "core/queue/name.h"
 #include "core/state/queue/consuming.h"
 #include "core/state/queue/definitions.h"
 #include "core/state/queue/jobs.h"

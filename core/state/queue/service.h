@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "core/state/peers.h"
-#include "core/state/queues.h"
+#include "core/state/table/peers.h"
+#include "core/state/table/queues.h"
 
 namespace causeway::state {
 

@@ -5,8 +5,8 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "core/message/queue_sends.h"
-#include "core/state/tables.h"
+#include "core/queue/sends.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state::steps {
 

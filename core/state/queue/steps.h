@@ -1,10 +1,10 @@
-// The steps of traced messages in queues; see core/state/steps.h. Apply thread only.
+// The steps of traced messages in queues; see core/state/table/steps.h. Apply thread only.
 #pragma once
 
 #include <string_view>
 
 #include "core/state/queue/messages.h"
-#include "core/state/steps.h"
+#include "core/state/table/steps.h"
 
 namespace causeway::state::steps {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/state/queue/blocks.h"
-#include "core/state/queue_survey.h"
+#include "core/state/table/queue_survey.h"
 
 namespace causeway::state {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/base/seeded_bug.h"
-#include "core/message/queue_name.h"
+#include "core/queue/name.h"
 
 namespace causeway::state {
 namespace {

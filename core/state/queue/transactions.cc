@@ -5,8 +5,8 @@
 #include "core/base/hash.h"
 #include "core/base/seeded_bug.h"
 #include "core/message/level.h"
-#include "core/message/trace_context.h"
 #include "core/state/queue/steps.h"
+#include "core/trace/context.h"
 
 namespace causeway::state {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/state/queue/steps.h"
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 namespace {

@@ -6,9 +6,9 @@
 #include "core/base/concat.h"
 #include "core/base/seeded_bug.h"
 #include "core/shadow/topics.h"
-#include "core/state/request_copies.h"
-#include "core/state/rows.h"
-#include "core/state/tables.h"
+#include "core/state/session/request_copies.h"
+#include "core/state/table/rows.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 namespace {

@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "core/shadow/texts.h"
-#include "core/state/due.h"
-#include "core/state/retained.h"
-#include "core/state/session_parts.h"
+#include "core/state/session/retained.h"
+#include "core/state/session/session_parts.h"
 #include "core/state/shadow/table.h"
 #include "core/state/shadow/voice.h"
+#include "core/state/table/due.h"
 
 namespace causeway::state {
 

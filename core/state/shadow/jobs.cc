@@ -6,7 +6,7 @@
 #include "core/base/concat.h"
 #include "core/base/seeded_bug.h"
 #include "core/state/shadow/stages.h"
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 namespace {

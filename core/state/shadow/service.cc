@@ -1,7 +1,7 @@
 #include "core/state/shadow/service.h"
 
 #include "core/shadow/topics.h"
-#include "core/state/ghost_rows.h"
+#include "core/state/table/ghost_rows.h"
 
 namespace causeway::state {
 namespace {

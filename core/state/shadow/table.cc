@@ -6,7 +6,7 @@
 #include "core/message/records.h"
 #include "core/message/topic.h"
 #include "core/shadow/texts.h"
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 

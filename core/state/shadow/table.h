@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "core/shadow/model.h"
-#include "core/state/context.h"
+#include "core/state/table/context.h"
 
 namespace causeway::state {
 

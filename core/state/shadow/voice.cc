@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/state/steps.h"
+#include "core/state/table/steps.h"
 
 namespace causeway::state {
 

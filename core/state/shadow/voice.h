@@ -11,8 +11,8 @@
 #include <absl/functional/function_ref.h>
 
 #include "core/shadow/model.h"
-#include "core/state/fanout.h"
-#include "core/state/queues.h"
+#include "core/state/session/fanout.h"
+#include "core/state/table/queues.h"
 
 namespace causeway::state {
 

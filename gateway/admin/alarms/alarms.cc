@@ -14,8 +14,8 @@
 #include "gateway/admin/alarms/judge.h"
 #include "gateway/admin/alarms/lookout.h"
 #include "gateway/admin/api/questions.h"
-#include "gateway/clients/http/json_body.h"
-#include "gateway/clients/http/routes.h"
+#include "gateway/http/json_body.h"
+#include "gateway/http/routes.h"
 
 namespace causeway::alarms {
 namespace {

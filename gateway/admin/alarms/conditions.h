@@ -8,7 +8,7 @@
 
 #include "cluster/members/vitals.h"
 #include "cluster/placement/zones.h"
-#include "core/state/queue_survey.h"
+#include "core/state/table/queue_survey.h"
 #include "gateway/admin/alarms/alarm.h"
 #include "gateway/admin/alarms/growth_facts.h"
 #include "gateway/admin/alarms/options.h"

@@ -7,7 +7,7 @@
 
 #include "core/message/body.h"
 #include "core/message/level.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::alarms {
 namespace {

@@ -6,7 +6,7 @@
 #include "cluster/members/problems.h"
 #include "cluster/node/node.h"
 #include "gateway/admin/api/questions.h"
-#include "gateway/clients/net/gateway.h"
+#include "gateway/devices/server/gateway.h"
 
 namespace causeway::alarms {
 namespace {

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/state/queue_survey.h"
+#include "core/state/table/queue_survey.h"
 
 namespace causeway::alarms {
 

@@ -12,12 +12,12 @@
 #include "gateway/admin/api/metrics.h"
 #include "gateway/admin/api/rules_api.h"
 #include "gateway/admin/api/whole_lists.h"
-#include "gateway/clients/apps/app_loops.h"
-#include "gateway/clients/apps/queue_json.h"
-#include "gateway/clients/http/json_body.h"
-#include "gateway/clients/http/openapi.h"
-#include "gateway/clients/http/patience.h"
-#include "gateway/clients/push/pusher.h"
+#include "gateway/apps/app_loops.h"
+#include "gateway/http/json_body.h"
+#include "gateway/http/openapi.h"
+#include "gateway/http/patience.h"
+#include "gateway/queues/api/queue_json.h"
+#include "gateway/queues/push/pusher.h"
 
 namespace causeway::api {
 namespace {

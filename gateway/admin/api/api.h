@@ -21,8 +21,8 @@
 #include "gateway/admin/api/guard.h"
 #include "gateway/admin/api/record_client.h"
 #include "gateway/admin/api/register_api.h"
-#include "gateway/clients/http/routes.h"
-#include "gateway/clients/net/gateway.h"
+#include "gateway/devices/server/gateway.h"
+#include "gateway/http/routes.h"
 #include "rules/engine/rule_set.h"
 #include "rules/runner/reach.h"
 

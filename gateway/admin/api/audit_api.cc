@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "gateway/admin/api/time_text.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::api {
 namespace {

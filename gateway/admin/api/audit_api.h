@@ -2,7 +2,7 @@
 #pragma once
 
 #include "gateway/admin/audit/log.h"
-#include "gateway/clients/http/routes.h"
+#include "gateway/http/routes.h"
 
 namespace causeway::api {
 

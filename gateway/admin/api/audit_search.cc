@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "core/io/loop.h"
-#include "gateway/clients/auth/crypto.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/access/auth/crypto.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::api {
 namespace {

@@ -7,7 +7,7 @@
 #include "gateway/admin/api/questions.h"
 #include "gateway/admin/audit/log.h"
 #include "gateway/admin/registry/directory.h"
-#include "gateway/clients/http/routes.h"
+#include "gateway/http/routes.h"
 
 namespace causeway::api {
 

@@ -2,10 +2,10 @@
 
 #include <utility>
 
+#include "gateway/access/auth/crypto.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/backup/manifest.h"
-#include "gateway/clients/auth/crypto.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::api {
 namespace {

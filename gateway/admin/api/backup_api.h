@@ -3,7 +3,7 @@
 #pragma once
 
 #include "cluster/node/node.h"
-#include "gateway/clients/http/routes.h"
+#include "gateway/http/routes.h"
 
 namespace causeway::api {
 

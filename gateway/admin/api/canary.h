@@ -9,7 +9,7 @@
 
 #include "cluster/control/command.h"
 #include "core/base/result.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 #include "rules/engine/rule_set.h"
 
 namespace causeway::api {

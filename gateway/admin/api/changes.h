@@ -7,8 +7,8 @@
 #include <string>
 
 #include "core/io/http_message.h"
-#include "gateway/clients/auth/device.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/access/auth/device.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::api {
 

@@ -10,7 +10,7 @@
 #include "cluster/members/problems.h"
 #include "cluster/members/upgrade.h"
 #include "gateway/admin/api/growth_api.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::api {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "cluster/node/node.h"
-#include "gateway/clients/http/routes.h"
+#include "gateway/http/routes.h"
 
 namespace causeway::api {
 

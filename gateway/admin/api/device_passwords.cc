@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "core/message/level.h"
+#include "gateway/access/identity/slow_workers.h"
 #include "gateway/admin/api/secrets.h"
-#include "gateway/clients/identity/slow_workers.h"
 
 namespace causeway::api {
 namespace {

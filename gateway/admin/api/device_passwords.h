@@ -12,8 +12,8 @@
 #include <absl/functional/any_invocable.h>
 
 #include "core/io/loop.h"
-#include "gateway/clients/auth/device.h"
-#include "gateway/clients/auth/password.h"
+#include "gateway/access/auth/device.h"
+#include "gateway/access/auth/password.h"
 
 namespace causeway::api {
 

@@ -9,7 +9,7 @@
 #include "gateway/admin/api/devices_list.h"
 #include "gateway/admin/api/documents_api.h"
 #include "gateway/admin/api/secrets.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::api {
 namespace {

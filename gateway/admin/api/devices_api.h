@@ -16,13 +16,13 @@
 
 #include <absl/functional/any_invocable.h>
 
+#include "gateway/access/auth/device.h"
 #include "gateway/admin/api/changes.h"
 #include "gateway/admin/api/device_passwords.h"
 #include "gateway/admin/api/record_client.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/registry/directory.h"
-#include "gateway/clients/auth/device.h"
-#include "gateway/clients/http/routes.h"
+#include "gateway/http/routes.h"
 
 namespace causeway::api {
 

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "gateway/access/auth/repeated_key.h"
 #include "gateway/admin/api/devices_api.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/api/user_level.h"
-#include "gateway/clients/auth/repeated_key.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::api {
 namespace {

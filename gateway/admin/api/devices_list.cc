@@ -15,9 +15,9 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
+#include "gateway/access/auth/crypto.h"
+#include "gateway/access/auth/device.h"
 #include "gateway/admin/api/questions.h"
-#include "gateway/clients/auth/crypto.h"
-#include "gateway/clients/auth/device.h"
 
 namespace causeway::api {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "core/io/http_server.h"
 #include "gateway/admin/api/record_client.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::api {
 

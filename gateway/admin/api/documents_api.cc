@@ -4,12 +4,12 @@
 
 #include "cluster/members/vitals.h"
 #include "core/message/level.h"
+#include "gateway/access/auth/crypto.h"
 #include "gateway/admin/api/changes.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/api/user_level.h"
 #include "gateway/admin/registry/ban.h"
-#include "gateway/clients/auth/crypto.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::api {
 namespace {

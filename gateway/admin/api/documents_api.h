@@ -9,10 +9,10 @@
 
 #include "cluster/node/node.h"
 #include "core/io/timer.h"
+#include "gateway/access/auth/product.h"
 #include "gateway/admin/api/record_client.h"
 #include "gateway/admin/registry/directory.h"
-#include "gateway/clients/auth/product.h"
-#include "gateway/clients/http/routes.h"
+#include "gateway/http/routes.h"
 
 namespace causeway::api {
 

@@ -6,7 +6,7 @@
 
 #include "cluster/members/growth.h"
 #include "cluster/node/node.h"
-#include "gateway/clients/http/routes.h"
+#include "gateway/http/routes.h"
 
 namespace causeway::api {
 

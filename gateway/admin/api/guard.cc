@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "core/io/loopback.h"
+#include "gateway/access/auth/crypto.h"
 #include "gateway/admin/api/secrets.h"
-#include "gateway/clients/auth/crypto.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::api {
 namespace {

@@ -16,12 +16,12 @@
 #include "core/io/http_server.h"
 #include "core/io/loop.h"
 #include "core/io/timer.h"
+#include "gateway/access/tokens/permit.h"
+#include "gateway/access/tokens/sign_in.h"
 #include "gateway/admin/api/refusals.h"
 #include "gateway/admin/audit/log.h"
 #include "gateway/admin/registry/directory.h"
-#include "gateway/clients/access/permit.h"
-#include "gateway/clients/access/sign_in.h"
-#include "gateway/clients/http/door.h"
+#include "gateway/http/door.h"
 
 namespace causeway::api {
 

@@ -5,7 +5,7 @@
 
 #include "cluster/node/node.h"
 #include "core/io/heap.h"
-#include "gateway/clients/net/shard.h"
+#include "gateway/devices/server/shard.h"
 
 namespace causeway::api {
 

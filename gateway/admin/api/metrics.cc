@@ -9,7 +9,7 @@
 #include <prometheus/metric_family.h>
 #include <prometheus/text_serializer.h>
 
-#include "gateway/clients/auth/authenticate.h"
+#include "gateway/access/auth/authenticate.h"
 
 namespace causeway::api {
 namespace {

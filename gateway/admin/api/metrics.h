@@ -10,8 +10,8 @@
 #include "core/io/process.h"
 #include "gateway/admin/api/guard.h"
 #include "gateway/admin/api/register_api.h"
-#include "gateway/clients/net/shard.h"
-#include "gateway/clients/push/status.h"
+#include "gateway/devices/server/shard.h"
+#include "gateway/queues/push/status.h"
 
 namespace causeway::api {
 

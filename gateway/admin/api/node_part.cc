@@ -7,8 +7,8 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "gateway/clients/http/fast_json.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/fast_json.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::api {
 namespace {

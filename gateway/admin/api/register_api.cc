@@ -8,7 +8,7 @@
 #include "gateway/admin/api/devices_api.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/api/user_level.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::api {
 namespace {

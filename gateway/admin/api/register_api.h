@@ -7,11 +7,11 @@
 #include <string_view>
 
 #include "core/io/http_server.h"
+#include "gateway/access/tokens/registration.h"
+#include "gateway/access/transport/rate_table.h"
 #include "gateway/admin/api/guard.h"
 #include "gateway/admin/api/record_client.h"
 #include "gateway/admin/registry/directory.h"
-#include "gateway/clients/access/registration.h"
-#include "gateway/clients/transport/rate_table.h"
 
 namespace causeway::api {
 

@@ -5,7 +5,7 @@
 
 #include "gateway/admin/api/rule_notes.h"
 #include "gateway/admin/api/rules_trial.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 #include "rules/engine/rule_set.h"
 
 namespace causeway::api {

@@ -10,7 +10,7 @@
 
 #include "cluster/control/model.h"
 #include "core/base/json_string.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 #include "rules/engine/capture.h"
 #include "rules/engine/check.h"
 #include "rules/engine/explain.h"

@@ -5,9 +5,9 @@
 #include <limits>
 #include <utility>
 
-#include "gateway/clients/auth/crypto.h"
-#include "gateway/clients/auth/password.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/access/auth/crypto.h"
+#include "gateway/access/auth/password.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::api {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "core/io/http_message.h"
-#include "gateway/clients/auth/device.h"
-#include "gateway/clients/http/system.h"
+#include "gateway/access/auth/device.h"
+#include "gateway/http/system.h"
 
 namespace causeway::api {
 

@@ -7,9 +7,9 @@
 
 #include "core/message/command.h"
 #include "core/message/level.h"
-#include "gateway/clients/access/token.h"
-#include "gateway/clients/auth/product.h"
-#include "gateway/clients/http/system.h"
+#include "gateway/access/auth/product.h"
+#include "gateway/access/tokens/token.h"
+#include "gateway/http/system.h"
 
 namespace causeway::api {
 

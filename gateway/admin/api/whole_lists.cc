@@ -7,7 +7,7 @@
 #include <tuple>
 #include <utility>
 
-#include "gateway/clients/http/fast_json.h"
+#include "gateway/http/fast_json.h"
 
 namespace causeway::api {
 namespace {

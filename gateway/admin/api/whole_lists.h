@@ -14,7 +14,7 @@
 #include "core/io/http_server.h"
 #include "core/io/timer.h"
 #include "gateway/admin/api/node_part.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::api {
 

@@ -7,7 +7,7 @@
 #include "core/base/check.h"
 #include "core/base/encoding.h"
 #include "core/base/hash.h"
-#include "gateway/clients/auth/crypto.h"
+#include "gateway/access/auth/crypto.h"
 
 namespace causeway::backup {
 namespace {

@@ -11,7 +11,7 @@
 #include "cluster/campus/roles.h"
 #include "gateway/admin/api/time_text.h"
 #include "gateway/admin/campus/exported.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::campus {
 namespace {

@@ -8,7 +8,7 @@
 #include "cluster/campus/words.h"
 #include "cluster/node/node.h"
 #include "core/io/timer.h"
-#include "gateway/clients/http/routes.h"
+#include "gateway/http/routes.h"
 
 namespace causeway::campus {
 

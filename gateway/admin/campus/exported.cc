@@ -12,16 +12,16 @@
 #include "cluster/campus/tail.h"
 #include "core/message/body.h"
 #include "core/message/device_facts.h"
-#include "core/message/queue_attributes.h"
-#include "core/message/queue_sends.h"
 #include "core/message/topic.h"
+#include "core/queue/attributes.h"
+#include "core/queue/sends.h"
 #include "core/shadow/model.h"
 #include "core/shadow/topics.h"
 #include "core/shadow/tree.h"
 #include "core/streaming/batch.h"
 #include "core/streaming/command.h"
 #include "gateway/admin/api/time_text.h"
-#include "gateway/clients/mqtt/property.h"
+#include "gateway/devices/mqtt/property.h"
 
 namespace causeway::campus {
 namespace {

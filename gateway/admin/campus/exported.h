@@ -3,7 +3,7 @@
 #pragma once
 
 #include "cluster/campus/words.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::campus {
 

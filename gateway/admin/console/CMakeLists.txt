@@ -9,7 +9,5 @@ add_library(gateway_console_files STATIC ${embedded})
 target_include_directories(gateway_console_files PRIVATE ${PROJECT_SOURCE_DIR})
 
 causeway_library(gateway_console COLD
-  SOURCES console.cc
-  HEADERS console.h embedded.h
   DEPS gateway_api
   PRIVATE_DEPS gateway_console_files PkgConfig::json)

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "gateway/admin/console/embedded.h"
-#include "gateway/clients/http/json_body.h"
-#include "gateway/clients/http/routes.h"
+#include "gateway/http/json_body.h"
+#include "gateway/http/routes.h"
 
 namespace causeway::console {
 namespace {

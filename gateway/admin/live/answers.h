@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "gateway/admin/api/questions.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::live {
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "cluster/node/node.h"
-#include "gateway/clients/net/shard.h"
+#include "gateway/devices/server/shard.h"
 
 namespace causeway::live {
 namespace {

@@ -4,7 +4,7 @@
 #include <map>
 #include <utility>
 
-#include "gateway/clients/auth/crypto.h"
+#include "gateway/access/auth/crypto.h"
 
 namespace causeway::live {
 

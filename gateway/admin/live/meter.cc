@@ -7,7 +7,7 @@
 
 #include "cluster/node/node.h"
 #include "gateway/admin/live/figures.h"
-#include "gateway/clients/net/gateway.h"
+#include "gateway/devices/server/gateway.h"
 
 namespace causeway::live {
 

@@ -1,9 +1,9 @@
 #include "gateway/admin/live/peers.h"
 
+#include "gateway/access/auth/crypto.h"
+#include "gateway/access/tokens/sign_in.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/live/answers.h"
-#include "gateway/clients/access/sign_in.h"
-#include "gateway/clients/auth/crypto.h"
 
 namespace causeway::live {
 

@@ -5,9 +5,9 @@
 
 #include <absl/strings/ascii.h>
 
+#include "gateway/access/auth/crypto.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/live/answers.h"
-#include "gateway/clients/auth/crypto.h"
 
 namespace causeway::live {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "cluster/control/model.h"
 #include "core/io/timer.h"
+#include "gateway/access/tokens/sign_in.h"
 #include "gateway/admin/api/questions.h"
-#include "gateway/clients/access/sign_in.h"
 
 namespace causeway::live {
 

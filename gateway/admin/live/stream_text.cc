@@ -9,9 +9,9 @@
 #include "core/message/body.h"
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"
+#include "gateway/access/auth/acl.h"
+#include "gateway/access/auth/crypto.h"
 #include "gateway/admin/live/log_page.h"
-#include "gateway/clients/auth/acl.h"
-#include "gateway/clients/auth/crypto.h"
 
 namespace causeway::live {
 namespace {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "gateway/access/tokens/permit.h"
 #include "gateway/admin/live/answers.h"
-#include "gateway/clients/access/permit.h"
 
 namespace causeway::live {
 

@@ -7,7 +7,7 @@
 
 #include "core/io/address.h"
 #include "core/message/topic.h"
-#include "gateway/clients/auth/crypto.h"
+#include "gateway/access/auth/crypto.h"
 
 namespace causeway::registry {
 namespace {

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "core/base/result.h"
-#include "gateway/clients/auth/registry.h"
+#include "gateway/access/auth/registry.h"
 
 namespace causeway::registry {
 

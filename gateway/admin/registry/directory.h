@@ -17,8 +17,8 @@
 #include "core/io/loop.h"
 #include "core/keyring/keyring.h"
 #include "core/message/records.h"
-#include "gateway/clients/access/token.h"
-#include "gateway/clients/auth/registry.h"
+#include "gateway/access/auth/registry.h"
+#include "gateway/access/tokens/token.h"
 
 namespace causeway::registry {
 

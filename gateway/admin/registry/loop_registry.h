@@ -19,7 +19,7 @@
 #include "core/io/timer.h"
 #include "core/keyring/keyring.h"
 #include "core/message/records.h"
-#include "gateway/clients/auth/registry.h"
+#include "gateway/access/auth/registry.h"
 
 namespace causeway::registry {
 

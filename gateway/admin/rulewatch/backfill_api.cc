@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "gateway/admin/rulewatch/backfill_forms.h"
-#include "gateway/clients/partitions/lag.h"
-#include "gateway/clients/upkeep/jobs.h"
+#include "gateway/streams/client/lag.h"
+#include "gateway/streams/jobs/jobs.h"
 
 namespace causeway::rulewatch {
 namespace {

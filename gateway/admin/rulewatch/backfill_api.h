@@ -1,9 +1,9 @@
 // /v1/rules/backfills, and how far a stream has published (docs/stream-rules.md). Admin loop.
 #pragma once
 
-#include "gateway/clients/http/routes.h"
-#include "gateway/clients/partitions/client.h"
-#include "gateway/clients/router/rules_router.h"
+#include "gateway/http/routes.h"
+#include "gateway/routing/router/rules_router.h"
+#include "gateway/streams/client/client.h"
 
 namespace causeway::rulewatch {
 

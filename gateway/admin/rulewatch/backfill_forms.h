@@ -6,7 +6,7 @@
 #include <string>
 
 #include "core/streaming/cursor.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 #include "rules/engine/rule_set.h"
 
 namespace causeway::rulewatch {

@@ -9,7 +9,7 @@
 
 #include "gateway/admin/api/canary.h"
 #include "gateway/admin/api/questions.h"
-#include "gateway/clients/router/rules_router.h"
+#include "gateway/routing/router/rules_router.h"
 
 namespace causeway::rulewatch {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "gateway/admin/api/questions.h"
-#include "gateway/clients/http/json_body.h"
-#include "gateway/clients/router/failure_sampler.h"
+#include "gateway/http/json_body.h"
+#include "gateway/routing/router/failure_sampler.h"
 
 namespace causeway::rulewatch {
 

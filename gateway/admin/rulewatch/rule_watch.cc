@@ -15,8 +15,8 @@
 #include "gateway/admin/rulewatch/sink_kinds.h"
 #include "gateway/admin/rulewatch/sink_list.h"
 #include "gateway/admin/rulewatch/state_api.h"
-#include "gateway/clients/http/routes.h"
-#include "gateway/clients/router/rules_router.h"
+#include "gateway/http/routes.h"
+#include "gateway/routing/router/rules_router.h"
 
 namespace causeway::rulewatch {
 namespace {

@@ -8,7 +8,7 @@
 #include "cluster/control/model.h"
 #include "core/message/output.h"
 #include "gateway/admin/api/questions.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 #include "rules/runner/sink_health.h"
 
 namespace causeway::rulewatch {

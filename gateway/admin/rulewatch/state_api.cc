@@ -5,7 +5,7 @@
 
 #include "cluster/members/vitals.h"
 #include "cluster/node/node.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 #include "rules/engine/codecs/births.h"
 #include "rules/engine/failure_place.h"
 #include "rules/engine/memory/state_text.h"

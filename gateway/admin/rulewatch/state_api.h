@@ -14,9 +14,9 @@
 #include "core/io/loop.h"
 #include "core/keyed/model.h"
 #include "core/message/submitter.h"
-#include "gateway/clients/access/permit.h"
-#include "gateway/clients/http/routes.h"
-#include "gateway/clients/router/rules_router.h"
+#include "gateway/access/tokens/permit.h"
+#include "gateway/http/routes.h"
+#include "gateway/routing/router/rules_router.h"
 
 namespace causeway::node {
 class Node;

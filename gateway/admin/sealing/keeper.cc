@@ -9,7 +9,7 @@
 
 #include "cluster/members/sealed_control.h"
 #include "cluster/members/vitals.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::sealing {
 namespace {

@@ -21,7 +21,7 @@
 #include "gateway/admin/api/questions.h"
 #include "gateway/admin/sealing/progress.h"
 #include "gateway/admin/sealing/sweep.h"
-#include "gateway/clients/http/routes.h"
+#include "gateway/http/routes.h"
 
 namespace causeway::sealing {
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "cluster/members/sealed_control.h"
-#include "core/message/queue_command.h"
-#include "core/message/queue_query.h"
+#include "core/queue/command.h"
+#include "core/queue/query.h"
 
 namespace causeway::sealing {
 namespace {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "cluster/node/node.h"
-#include "core/message/queue_name.h"
+#include "core/queue/name.h"
 #include "gateway/admin/api/documents_api.h"
 #include "gateway/admin/registry/ban.h"
 #include "gateway/admin/sessions/request.h"

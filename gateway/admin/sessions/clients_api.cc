@@ -10,10 +10,10 @@
 
 #include "core/base/one_line.h"
 #include "core/message/topic.h"
+#include "gateway/access/auth/crypto.h"
 #include "gateway/admin/api/questions.h"
 #include "gateway/admin/sessions/request.h"
-#include "gateway/clients/auth/crypto.h"
-#include "gateway/clients/http/routes.h"
+#include "gateway/http/routes.h"
 
 namespace causeway::sessions {
 namespace {

@@ -6,7 +6,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "gateway/clients/history/history.h"
+#include "gateway/access/history/history.h"
 
 namespace causeway::sessions {
 

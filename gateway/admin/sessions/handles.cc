@@ -5,7 +5,7 @@
 #include <absl/strings/ascii.h>
 
 #include "core/io/http_message.h"
-#include "gateway/clients/auth/crypto.h"
+#include "gateway/access/auth/crypto.h"
 
 namespace causeway::sessions {
 namespace {

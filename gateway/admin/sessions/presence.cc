@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "core/io/clock.h"
+#include "gateway/access/auth/crypto.h"
 #include "gateway/admin/sessions/connected_page.h"
 #include "gateway/admin/sessions/own_clients.h"
-#include "gateway/clients/auth/crypto.h"
-#include "gateway/clients/http/json_body.h"
-#include "gateway/clients/net/gateway.h"
+#include "gateway/devices/server/gateway.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::sessions {
 namespace {

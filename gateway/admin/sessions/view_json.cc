@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "core/message/topic.h"
-#include "gateway/clients/auth/crypto.h"
+#include "gateway/access/auth/crypto.h"
 
 namespace causeway::sessions {
 namespace {

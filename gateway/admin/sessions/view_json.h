@@ -6,7 +6,7 @@
 
 #include "core/message/steer.h"
 #include "gateway/admin/sessions/handles.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::sessions {
 

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "core/base/one_line.h"
-#include "gateway/clients/auth/authenticate.h"
+#include "gateway/access/auth/authenticate.h"
 
 namespace causeway::sessions {
 namespace {

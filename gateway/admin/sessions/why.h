@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "gateway/access/auth/registry.h"
 #include "gateway/admin/sessions/events.h"
-#include "gateway/clients/auth/registry.h"
 
 namespace causeway::sessions {
 

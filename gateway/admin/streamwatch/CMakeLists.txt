@@ -1,5 +1,3 @@
 causeway_library(gateway_streamwatch COLD
-  SOURCES figures.cc watch.cc
-  HEADERS figures.h watch.h
-  DEPS core_base gateway_alarms gateway_partitions
+  DEPS core_base gateway_alarms gateway_streams_client
   PRIVATE_DEPS prometheus-cpp::core)

@@ -8,7 +8,7 @@
 #include <prometheus/text_serializer.h>
 
 #include "core/base/one_line.h"
-#include "gateway/clients/partitions/lag.h"
+#include "gateway/streams/client/lag.h"
 
 namespace causeway::streamwatch {
 namespace {

@@ -9,8 +9,8 @@
 #include <absl/functional/function_ref.h>
 
 #include "gateway/admin/alarms/sources.h"
-#include "gateway/clients/partitions/catalog.h"
-#include "gateway/clients/partitions/groups.h"
+#include "gateway/streams/client/catalog.h"
+#include "gateway/streams/client/groups.h"
 
 namespace causeway::streamwatch {
 

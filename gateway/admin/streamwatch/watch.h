@@ -6,7 +6,7 @@
 #include <string>
 
 #include "gateway/admin/streamwatch/figures.h"
-#include "gateway/clients/partitions/client.h"
+#include "gateway/streams/client/client.h"
 
 namespace causeway::streamwatch {
 

@@ -10,7 +10,7 @@
 #include "core/curl/url.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/tracing/otlp.h"
-#include "gateway/clients/http/fast_json.h"
+#include "gateway/http/fast_json.h"
 #include "rules/sink/http_response.h"
 
 namespace causeway::tracing {

@@ -10,8 +10,8 @@
 #include "core/message/topic.h"
 #include "gateway/admin/tracing/otlp.h"
 #include "gateway/admin/tracing/story_text.h"
-#include "gateway/clients/http/fast_json.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/fast_json.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::tracing {
 namespace {

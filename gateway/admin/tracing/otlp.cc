@@ -7,7 +7,7 @@
 
 #include "core/base/hash.h"
 #include "gateway/admin/tracing/story_text.h"
-#include "gateway/clients/http/fast_json.h"
+#include "gateway/http/fast_json.h"
 
 namespace causeway::tracing {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "core/message/topic.h"
 #include "gateway/admin/tracing/testimony.h"
-#include "gateway/clients/http/fast_json.h"
+#include "gateway/http/fast_json.h"
 
 namespace causeway::tracing {
 namespace {

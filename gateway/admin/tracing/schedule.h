@@ -11,7 +11,7 @@
 
 #include "cluster/control/command.h"
 #include "core/base/time.h"
-#include "core/message/trace.h"
+#include "core/trace/trace.h"
 
 namespace causeway::tracing {
 

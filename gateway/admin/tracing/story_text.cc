@@ -6,7 +6,7 @@
 #include <absl/strings/str_cat.h>
 
 #include "gateway/admin/tracing/verdict.h"
-#include "gateway/clients/http/fast_json.h"
+#include "gateway/http/fast_json.h"
 
 namespace causeway::tracing {
 namespace {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/message/trace.h"
+#include "core/trace/trace.h"
 
 namespace causeway::tracing {
 

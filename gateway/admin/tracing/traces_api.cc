@@ -7,7 +7,7 @@
 #include "core/message/level.h"
 #include "core/message/topic.h"
 #include "gateway/admin/api/secrets.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::tracing {
 namespace {

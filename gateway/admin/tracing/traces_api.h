@@ -9,7 +9,7 @@
 #include "core/io/timer.h"
 #include "gateway/admin/tracing/ring.h"
 #include "gateway/admin/tracing/schedule.h"
-#include "gateway/clients/http/routes.h"
+#include "gateway/http/routes.h"
 
 namespace causeway::tracing {
 

@@ -6,7 +6,7 @@
 
 #include "gateway/admin/tracing/exporter.h"
 #include "gateway/admin/tracing/messages_api.h"
-#include "gateway/clients/http/routes.h"
+#include "gateway/http/routes.h"
 
 namespace causeway::tracing {
 

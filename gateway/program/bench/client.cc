@@ -1,4 +1,4 @@
-// A client connection over core/io and the codec of gateway/clients/mqtt.
+// A client connection over core/io and the codec of gateway/devices/mqtt.
 #include "gateway/program/bench/client.h"
 
 #include <charconv>
@@ -8,7 +8,7 @@
 #include "core/base/check.h"
 #include "core/io/loop.h"
 #include "core/io/precise_timer.h"
-#include "gateway/clients/mqtt/encode.h"
+#include "gateway/devices/mqtt/encode.h"
 
 namespace causeway::bench {
 namespace {

@@ -13,8 +13,8 @@
 
 #include "core/io/tcp_stream.h"
 #include "core/io/timer_wheel.h"
-#include "gateway/clients/mqtt/decode.h"
-#include "gateway/clients/mqtt/packet.h"
+#include "gateway/devices/mqtt/decode.h"
+#include "gateway/devices/mqtt/packet.h"
 #include "gateway/program/bench/plan.h"
 
 namespace causeway::bench {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "gateway/clients/mqtt/types.h"
+#include "gateway/devices/mqtt/types.h"
 
 namespace causeway::bench {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
-#include "gateway/clients/mqtt/encode.h"
+#include "gateway/devices/mqtt/encode.h"
 #include "gateway/program/bench/stamp.h"
 
 namespace causeway::bench {

@@ -2,7 +2,7 @@
 #include "gateway/program/bench/subscriber.h"
 
 #include "core/message/topic.h"
-#include "gateway/clients/mqtt/encode.h"
+#include "gateway/devices/mqtt/encode.h"
 #include "gateway/program/bench/stamp.h"
 
 namespace causeway::bench {

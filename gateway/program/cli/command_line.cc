@@ -9,10 +9,10 @@
 #include "core/base/one_line.h"
 #include "core/io/heap.h"
 #include "gateway/program/bench/cli.h"
-#include "gateway/program/cli/commands.h"
-#include "gateway/program/cli/harmless_output.h"
-#include "gateway/program/cli/http_client.h"
-#include "gateway/program/cli/standard_output.h"
+#include "gateway/program/cli/shared/commands.h"
+#include "gateway/program/cli/shared/harmless_output.h"
+#include "gateway/program/cli/shared/http_client.h"
+#include "gateway/program/cli/shared/standard_output.h"
 #include "gateway/program/serve/program.h"
 
 namespace causeway::root {

@@ -8,8 +8,8 @@
 
 #include "core/base/secret_file.h"
 #include "core/io/text_file.h"
-#include "gateway/clients/auth/device.h"
-#include "gateway/clients/auth/product.h"
+#include "gateway/access/auth/device.h"
+#include "gateway/access/auth/product.h"
 #include "gateway/program/config/written_json.h"
 
 namespace causeway::root {

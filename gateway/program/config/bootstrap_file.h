@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "gateway/clients/access/token.h"
+#include "gateway/access/tokens/token.h"
 
 namespace causeway::root {
 

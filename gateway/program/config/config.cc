@@ -10,8 +10,8 @@
 
 #include "core/curl/url.h"
 #include "core/io/loopback.h"
-#include "core/message/parking.h"
-#include "gateway/clients/access/sign_in.h"
+#include "core/queue/parking.h"
+#include "gateway/access/tokens/sign_in.h"
 #include "gateway/program/config/bindings.h"
 #include "gateway/program/config/config_cluster.h"
 #include "gateway/program/config/config_section.h"

@@ -12,13 +12,13 @@
 #include "certs/context.h"
 #include "cluster/node/node.h"
 #include "core/base/result.h"
+#include "gateway/access/auth/admit.h"
+#include "gateway/access/callout/http_callout.h"
+#include "gateway/access/tokens/token.h"
 #include "gateway/admin/alarms/options.h"
 #include "gateway/admin/audit/log.h"
 #include "gateway/admin/tracing/options.h"
-#include "gateway/clients/access/token.h"
-#include "gateway/clients/auth/admit.h"
-#include "gateway/clients/callout/http_callout.h"
-#include "gateway/clients/net/options.h"
+#include "gateway/devices/server/options.h"
 #include "rules/engine/limits.h"
 
 namespace causeway::root {

@@ -1,7 +1,7 @@
 // The listeners of the configuration file.
 #include <set>
 
-#include "gateway/clients/auth/product.h"
+#include "gateway/access/auth/product.h"
 #include "gateway/program/config/config_section.h"
 
 namespace causeway::root {

@@ -6,7 +6,7 @@
 
 #include "core/base/json_string.h"
 #include "core/base/quantity.h"
-#include "gateway/clients/auth/repeated_key.h"
+#include "gateway/access/auth/repeated_key.h"
 #include "rules/engine/json_text.h"
 
 namespace causeway::root {

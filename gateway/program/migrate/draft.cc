@@ -13,10 +13,10 @@
 #include "core/base/one_line.h"
 #include "core/base/text.h"
 #include "core/message/topic.h"
-#include "gateway/clients/auth/crypto.h"
-#include "gateway/clients/auth/device.h"
-#include "gateway/clients/auth/product.h"
-#include "gateway/clients/auth/topic_template.h"
+#include "gateway/access/auth/crypto.h"
+#include "gateway/access/auth/device.h"
+#include "gateway/access/auth/product.h"
+#include "gateway/access/auth/topic_template.h"
 
 namespace causeway::migrate {
 namespace {

@@ -12,7 +12,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "gateway/clients/auth/permission.h"
+#include "gateway/access/auth/permission.h"
 #include "gateway/program/migrate/migrate.h"
 
 namespace causeway::migrate {

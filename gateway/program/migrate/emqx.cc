@@ -7,8 +7,8 @@
 #include <absl/strings/str_cat.h>
 
 #include "core/message/topic.h"
-#include "gateway/clients/auth/crypto.h"
-#include "gateway/clients/auth/password.h"
+#include "gateway/access/auth/crypto.h"
+#include "gateway/access/auth/password.h"
 #include "gateway/program/migrate/emqx_inputs.h"
 
 namespace causeway::migrate {

@@ -9,7 +9,7 @@
 
 #include "core/base/csv.h"
 #include "core/base/text.h"
-#include "gateway/clients/auth/crypto.h"
+#include "gateway/access/auth/crypto.h"
 
 namespace causeway::migrate {
 namespace {

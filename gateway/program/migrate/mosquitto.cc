@@ -6,7 +6,7 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "gateway/clients/auth/crypto.h"
+#include "gateway/access/auth/crypto.h"
 #include "gateway/program/migrate/mosquitto_conf.h"
 #include "gateway/program/migrate/mosquitto_files.h"
 

@@ -7,9 +7,9 @@
 #include <absl/strings/ascii.h>
 
 #include "core/message/topic.h"
-#include "gateway/clients/auth/crypto.h"
-#include "gateway/clients/auth/password.h"
-#include "gateway/clients/auth/topic_template.h"
+#include "gateway/access/auth/crypto.h"
+#include "gateway/access/auth/password.h"
+#include "gateway/access/auth/topic_template.h"
 #include "gateway/program/migrate/mosquitto_conf.h"
 
 namespace causeway::migrate {

@@ -7,10 +7,10 @@
 
 #include "gateway/admin/alarms/alarms.h"
 #include "gateway/admin/campus/campus_api.h"
-#include "gateway/clients/router/rules_router.h"
 #include "gateway/program/serve/api_server.h"
 #include "gateway/program/serve/sinks.h"
 #include "gateway/program/serve/standing.h"
+#include "gateway/routing/router/rules_router.h"
 
 namespace causeway::root {
 

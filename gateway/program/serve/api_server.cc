@@ -6,9 +6,9 @@
 
 #include <spdlog/spdlog.h>
 
+#include "gateway/access/tokens/token.h"
 #include "gateway/admin/api/rule_notes.h"
 #include "gateway/admin/api/secrets.h"
-#include "gateway/clients/access/token.h"
 #include "gateway/program/serve/data_folder.h"
 #include "gateway/program/serve/program.h"
 

@@ -10,8 +10,8 @@
 #include "certs/watch.h"
 #include "core/base/secret_file.h"
 #include "core/io/text_file.h"
-#include "gateway/clients/auth/repeated_key.h"
-#include "gateway/clients/callout/http_callout.h"
+#include "gateway/access/auth/repeated_key.h"
+#include "gateway/access/callout/http_callout.h"
 
 namespace causeway::root {
 

@@ -10,7 +10,7 @@
 
 #include "core/base/result.h"
 #include "gateway/admin/registry/directory.h"
-#include "gateway/clients/net/gateway.h"
+#include "gateway/devices/server/gateway.h"
 #include "gateway/program/config/config.h"
 #include "gateway/program/serve/kept_files.h"
 #include "gateway/program/serve/standing.h"

@@ -13,9 +13,9 @@
 
 #include "core/io/thread_name.h"
 #include "core/io/timer.h"
-#include "gateway/clients/bridge/incoming.h"
 #include "gateway/program/serve/bridge_filters.h"
 #include "gateway/program/serve/random_number.h"
+#include "gateway/routing/bridge/incoming.h"
 #include "rules/runner/sink_budget.h"
 
 namespace causeway::root {

@@ -11,7 +11,7 @@
 #include "cluster/node/node.h"
 #include "core/io/timer.h"
 #include "gateway/admin/api/questions.h"
-#include "gateway/clients/kafka/topology.h"
+#include "gateway/streams/listener/topology.h"
 
 namespace causeway::root {
 

@@ -1,7 +1,7 @@
 #include "gateway/program/serve/destinations.h"
 
 #include "core/base/check.h"
-#include "gateway/clients/bridge/outgoing.h"
+#include "gateway/routing/bridge/outgoing.h"
 #include "rules/destination/kafka/kafka.h"
 #include "rules/destination/sql/databases.h"
 #include "rules/destination/web/stores.h"

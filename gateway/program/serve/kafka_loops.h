@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "gateway/admin/registry/directory.h"
-#include "gateway/clients/kafka/driver.h"
-#include "gateway/clients/net/gateway.h"
-#include "gateway/clients/router/rules_router.h"
+#include "gateway/devices/server/gateway.h"
 #include "gateway/program/config/config.h"
 #include "gateway/program/serve/broker_watch.h"
+#include "gateway/routing/router/rules_router.h"
+#include "gateway/streams/listener/driver.h"
 
 namespace causeway::root {
 

@@ -12,7 +12,7 @@
 #include "cluster/node/node.h"
 #include "core/io/signals.h"
 #include "core/io/timer.h"
-#include "gateway/clients/net/gateway.h"
+#include "gateway/devices/server/gateway.h"
 #include "gateway/program/config/config.h"
 #include "gateway/program/serve/shed_pace.h"
 

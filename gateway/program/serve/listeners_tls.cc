@@ -9,7 +9,7 @@
 #include "core/io/tls_hand_over.h"
 #include "core/io/tls_psk.h"
 #include "core/io/tls_record_limit.h"
-#include "gateway/clients/net/translators.h"
+#include "gateway/devices/server/translators.h"
 
 namespace causeway::root {
 namespace {

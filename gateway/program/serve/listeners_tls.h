@@ -11,7 +11,7 @@
 
 #include "certs/psk_file.h"
 #include "core/base/result.h"
-#include "gateway/clients/net/gateway.h"
+#include "gateway/devices/server/gateway.h"
 #include "gateway/program/config/config.h"
 #include "gateway/program/serve/kept_files.h"
 #include "gateway/program/serve/served_tls.h"

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "cluster/members/problems.h"
-#include "gateway/clients/http/json_body.h"
-#include "gateway/clients/http/patience.h"
+#include "gateway/http/json_body.h"
+#include "gateway/http/patience.h"
 
 namespace causeway::root {
 namespace {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "cluster/node/node.h"
-#include "gateway/clients/http/routes.h"
-#include "gateway/clients/net/gateway.h"
+#include "gateway/devices/server/gateway.h"
+#include "gateway/http/routes.h"
 #include "gateway/program/serve/api_server.h"
 
 namespace causeway::root {

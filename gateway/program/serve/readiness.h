@@ -6,7 +6,7 @@
 #include <string>
 
 #include "core/io/timer.h"
-#include "gateway/clients/net/gateway.h"
+#include "gateway/devices/server/gateway.h"
 #include "gateway/program/config/config.h"
 #include "gateway/program/serve/api_server.h"
 

@@ -9,7 +9,7 @@
 #include <absl/strings/str_split.h>
 #include <spdlog/spdlog.h>
 
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 
 namespace causeway::root {
 namespace {

@@ -12,8 +12,8 @@
 
 #include "core/io/timer.h"
 #include "gateway/admin/api/questions.h"
-#include "gateway/clients/http/routes.h"
-#include "gateway/clients/net/gateway.h"
+#include "gateway/devices/server/gateway.h"
+#include "gateway/http/routes.h"
 #include "gateway/program/config/config.h"
 #include "gateway/program/serve/leaving.h"
 #include "gateway/program/serve/probes.h"

@@ -11,7 +11,7 @@
 #include "core/io/process.h"
 #include "core/io/processors.h"
 #include "gateway/admin/api/metrics.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
 #include "gateway/program/serve/program.h"
 
 namespace causeway::root {

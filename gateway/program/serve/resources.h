@@ -7,7 +7,7 @@
 
 #include "core/io/timer.h"
 #include "gateway/admin/api/questions.h"
-#include "gateway/clients/http/routes.h"
+#include "gateway/http/routes.h"
 
 namespace causeway::root {
 

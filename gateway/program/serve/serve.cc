@@ -28,9 +28,7 @@
 #include "gateway/admin/sessions/clients_api.h"
 #include "gateway/admin/tracing/ring.h"
 #include "gateway/admin/tracing/tracing.h"
-#include "gateway/clients/net/gateway.h"
-#include "gateway/clients/router/rule_metrics.h"
-#include "gateway/clients/router/rules_router.h"
+#include "gateway/devices/server/gateway.h"
 #include "gateway/program/config/rules_directory.h"
 #include "gateway/program/serve/alarm_setup.h"
 #include "gateway/program/serve/api_server.h"
@@ -64,6 +62,8 @@
 #include "gateway/program/serve/sys_publisher.h"
 #include "gateway/program/serve/upkeep.h"
 #include "gateway/program/serve/watchdog.h"
+#include "gateway/routing/router/rule_metrics.h"
+#include "gateway/routing/router/rules_router.h"
 
 namespace causeway::root {
 namespace {

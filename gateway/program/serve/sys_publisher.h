@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/io/timer.h"
-#include "gateway/clients/net/gateway.h"
+#include "gateway/devices/server/gateway.h"
 #include "gateway/program/config/config.h"
 
 namespace causeway::root {

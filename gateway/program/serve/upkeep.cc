@@ -7,8 +7,8 @@
 #include "core/io/thread_name.h"
 #include "core/io/timer.h"
 #include "gateway/admin/rulewatch/backfill_api.h"
-#include "gateway/clients/upkeep/keeper.h"
 #include "gateway/program/serve/random_number.h"
+#include "gateway/streams/jobs/keeper.h"
 #include "rules/engine/fingerprint.h"
 
 namespace causeway::root {

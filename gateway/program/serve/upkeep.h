@@ -7,9 +7,9 @@
 
 #include "cluster/node/node.h"
 #include "gateway/admin/api/api.h"
-#include "gateway/clients/router/rules_router.h"
-#include "gateway/clients/upkeep/jobs.h"
 #include "gateway/program/config/config.h"
+#include "gateway/routing/router/rules_router.h"
+#include "gateway/streams/jobs/jobs.h"
 
 namespace causeway::root {
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "core/base/concat.h"
-#include "core/message/trace_context.h"
 #include "core/streaming/compression.h"
+#include "core/trace/context.h"
 #include "rules/destination/kafka/errors.h"
 
 namespace causeway::rules {

@@ -5,10 +5,10 @@
 
 #include <benchmark/benchmark.h>
 
-#include "gateway/clients/auth/acl.h"
-#include "gateway/clients/auth/authenticate.h"
-#include "gateway/clients/auth/crypto.h"
-#include "gateway/clients/auth/password.h"
+#include "gateway/access/auth/acl.h"
+#include "gateway/access/auth/authenticate.h"
+#include "gateway/access/auth/crypto.h"
+#include "gateway/access/auth/password.h"
 
 namespace {
 

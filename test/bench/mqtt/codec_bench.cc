@@ -5,8 +5,8 @@
 
 #include <benchmark/benchmark.h>
 
-#include "gateway/clients/mqtt/decode.h"
-#include "gateway/clients/mqtt/encode.h"
+#include "gateway/devices/mqtt/decode.h"
+#include "gateway/devices/mqtt/encode.h"
 
 namespace {
 

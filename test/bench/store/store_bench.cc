@@ -7,7 +7,7 @@
 #include <random>
 #include <thread>
 
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 #include "core/store/store.h"
 #include "test/core/store/temp_dir.h"
 

@@ -4,7 +4,7 @@
 
 #include <atomic>
 
-#include "cluster/streams/record_reads.h"
+#include "cluster/client/record_reads.h"
 
 namespace causeway::node::batch_reader_test {
 

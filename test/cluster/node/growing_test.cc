@@ -5,9 +5,9 @@
 #include <fstream>
 #include <random>
 
+#include "cluster/client/news_backlog.h"
 #include "cluster/node/current_sets.h"
-#include "cluster/streams/news_backlog.h"
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 #include "core/store/store.h"
 #include "test/core/store/temp_dir.h"
 

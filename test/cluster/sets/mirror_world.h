@@ -11,7 +11,7 @@
 #include "cluster/wire/codec.h"
 #include "core/replica/snapshot_install.h"
 #include "core/replica/wal_reader.h"
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 #include "test/cluster/members/control_world.h"
 #include "test/sim/kv/memory_snapshot.h"
 

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "core/state/snapshot.h"
+#include "core/state/table/snapshot.h"
 #include "test/cluster/sets/core_world.h"
 
 namespace causeway::node {

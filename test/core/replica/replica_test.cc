@@ -2,7 +2,7 @@
 // test holds back, an apply that is as far as the test says, and nobody who answers.
 #include "core/replica/replica.h"
 #include "core/message/command.h"
-#include "test/core/message/traced.h"
+#include "test/core/trace/traced.h"
 
 #include <gtest/gtest.h>
 

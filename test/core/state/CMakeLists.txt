@@ -1,30 +1,30 @@
 # The machine under test, a table in memory, and what audits both.
-add_library(state_rig STATIC audit.cc queue_audit.cc queue_dice.cc rig.cc sets.cc workload.cc)
+add_library(state_rig STATIC audit.cc queue/queue_audit.cc queue/queue_dice.cc rig.cc sets.cc workload.cc)
 set_target_properties(state_rig PROPERTIES UNITY_BUILD ${CAUSEWAY_UNITY})
 causeway_compile_as(state_rig optimized_test)
 target_include_directories(state_rig PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(state_rig PUBLIC core_state GTest::gmock)
 
 causeway_test(core_state_test SECONDS 45
-  SOURCES bytes_test.cc catching_up_test.cc events_test.cc front_test.cc inbox_test.cc publish_test.cc queues_test.cc records_test.cc room_test.cc sessions_test.cc streams_test.cc
-          outbox_test.cc parking_test.cc share_test.cc steering_test.cc steps_test.cc storms_test.cc subscribe_test.cc
+  SOURCES bytes_test.cc session/catching_up_test.cc session/events_test.cc table/front_test.cc session/inbox_test.cc publish_test.cc table/queues_test.cc records_test.cc session/room_test.cc session/sessions_test.cc table/streams_test.cc
+          table/outbox_test.cc queue/parking_test.cc session/share_test.cc steering_test.cc steps_test.cc storms_test.cc session/subscribe_test.cc
   DEPS core_state state_rig)
 causeway_test(core_state_random_test OPTIMIZED SECONDS 15
   SOURCES decode_test.cc model_test.cc older_log_test.cc restart_test.cc
   DEPS core_state state_rig)
 causeway_test(core_state_peers_test SECONDS 15
-  SOURCES interests_test.cc keyed_state_test.cc one_broker_test.cc peers_test.cc reconcile_test.cc routing_test.cc world_test.cc
+  SOURCES table/interests_test.cc keyed_state_test.cc one_broker_test.cc table/peers_test.cc reconcile_test.cc routing_test.cc world_test.cc
   DEPS core_state state_rig)
-causeway_test(core_state_partitions_test SECONDS 5 SOURCES partitions_test.cc DEPS core_state state_rig)
-causeway_test(core_state_groups_test SECONDS 12 SOURCES consumer_groups_test.cc DEPS core_state state_rig)
+causeway_test(core_state_partitions_test SECONDS 5 SOURCES partition/partitions_test.cc DEPS core_state state_rig)
+causeway_test(core_state_groups_test SECONDS 12 SOURCES partition/consumer_groups_test.cc DEPS core_state state_rig)
 causeway_test(core_state_backpressure_test SECONDS 10 SOURCES backpressure_test.cc DEPS core_state state_rig)
 causeway_test(core_state_runs_test SOURCES runs_test.cc DEPS core_state state_rig)
-causeway_test(core_state_queue_split_test SOURCES queue_split_test.cc DEPS core_state state_rig)
+causeway_test(core_state_queue_split_test SOURCES queue/queue_split_test.cc DEPS core_state state_rig)
 causeway_test(core_state_split_test SECONDS 5 SOURCES split_test.cc DEPS core_state state_rig)
 causeway_test(core_state_standby_test SECONDS 8 SOURCES standby_test.cc DEPS core_state state_rig)
 causeway_test(core_state_covers_test SOURCES covers_test.cc DEPS core_state state_rig)
-causeway_test(core_state_users_test SOURCES narrowed_index_test.cc users_test.cc DEPS core_state state_rig)
+causeway_test(core_state_users_test SOURCES session/narrowed_index_test.cc session/users_test.cc DEPS core_state state_rig)
 causeway_test(core_state_queue_test
-  SOURCES queue_model.cc queue_model_test.cc queue_operations_test.cc queue_storage_test.cc
+  SOURCES queue/queue_model.cc queue/queue_model_test.cc queue/queue_operations_test.cc queue/queue_storage_test.cc
   DEPS core_state state_rig)
 causeway_test(core_state_split_parts_test SECONDS 5 SOURCES split_parts_test.cc DEPS core_state state_rig)

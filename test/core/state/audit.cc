@@ -6,10 +6,10 @@
 #include <string>
 #include <utility>
 
-#include "core/state/item.h"
-#include "core/state/tables.h"
-#include "core/state/work.h"
-#include "test/core/state/queue_audit.h"
+#include "core/state/table/item.h"
+#include "core/state/table/tables.h"
+#include "core/state/table/work.h"
+#include "test/core/state/queue/queue_audit.h"
 
 namespace causeway::state {
 namespace {

@@ -5,8 +5,8 @@
 
 #include <string>
 
-#include "core/state/kv.h"
 #include "core/state/machine.h"
+#include "core/state/table/kv.h"
 
 namespace causeway::state {
 

@@ -5,7 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "core/state/item.h"
+#include "core/state/table/item.h"
 #include "test/core/state/rig.h"
 
 namespace causeway::state {

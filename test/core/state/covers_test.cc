@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "core/message/cover.h"
-#include "core/message/queue_attributes.h"
-#include "test/core/state/queue_app.h"
+#include "core/queue/attributes.h"
+#include "test/core/state/queue/queue_app.h"
 #include "test/core/state/sets.h"
 
 namespace causeway::state {

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 
 #include "core/keyed/offline.h"
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 #include "test/core/state/sets.h"
 
 namespace causeway::state {

@@ -11,7 +11,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "test/core/state/queue_app.h"
+#include "test/core/state/queue/queue_app.h"
 #include "test/core/state/sets.h"
 
 namespace causeway::state {

@@ -1,6 +1,6 @@
 #include "test/core/state/rig.h"
 
-#include "core/state/snapshot.h"
+#include "core/state/table/snapshot.h"
 
 #include <utility>
 

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "core/message/topic.h"
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 

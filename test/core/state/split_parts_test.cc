@@ -11,7 +11,7 @@
 #include "core/message/steer.h"
 #include "core/state/broken_split.h"
 #include "core/state/reconcile.h"
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 #include "core/streaming/batch.h"
 #include "core/streaming/command.h"
 #include "core/streaming/cursor.h"

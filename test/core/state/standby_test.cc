@@ -7,8 +7,8 @@
 
 #include "core/message/campus.h"
 #include "core/message/command_parts.h"
-#include "core/state/campus_rows.h"
-#include "core/state/tables.h"
+#include "core/state/table/campus_rows.h"
+#include "core/state/table/tables.h"
 #include "test/core/state/rig.h"
 #include "test/sim/kv/memory_snapshot.h"
 

@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "test/core/message/traced.h"
-#include "test/core/state/queue_app.h"
+#include "test/core/state/queue/queue_app.h"
+#include "test/core/trace/traced.h"
 
 namespace causeway::state {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/message/level.h"
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 #include "test/core/state/rig.h"
 
 namespace causeway::state::storms_test {

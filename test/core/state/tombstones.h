@@ -11,7 +11,7 @@
 #include <string_view>
 #include <utility>
 
-#include "core/state/kv.h"
+#include "core/state/table/kv.h"
 
 namespace causeway::state {
 

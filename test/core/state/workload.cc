@@ -7,7 +7,7 @@
 #include "core/message/peer.h"
 #include "core/message/run.h"
 #include "core/message/steer.h"
-#include "test/core/message/traced.h"
+#include "test/core/trace/traced.h"
 
 namespace causeway::state {
 namespace {
@@ -17,7 +17,7 @@ const std::vector<std::string> kTopics = {"t", "t/1", "t/2", "u/1/x", "$x/y"};
 const std::vector<std::string> kFilters = {"t", "t/+", "t/#", "#", "+/1/x", "$x/#", "u/1/x"};
 const std::vector<std::string> kQueues = {"q", "r"};
 constexpr std::size_t kKeptMax = 64;
-// Its commands of queue_command.h have this number, plus the index of their queue.
+// Its commands of core/queue/command.h have this number, plus the index of their queue.
 constexpr std::uint64_t kQueueSeq = 5000;
 
 template <typename T>

@@ -14,7 +14,7 @@
 #include "core/base/random.h"
 #include "core/message/command.h"
 #include "core/state/machine.h"
-#include "test/core/state/queue_dice.h"
+#include "test/core/state/queue/queue_dice.h"
 
 namespace causeway::state {
 

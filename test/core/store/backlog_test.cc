@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "core/base/random.h"
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 #include "core/store/store.h"
 #include "test/core/store/temp_dir.h"
 

@@ -8,7 +8,7 @@
 
 #include "core/base/encoding.h"
 #include "core/base/hash.h"
-#include "core/state/snapshot.h"
+#include "core/state/table/snapshot.h"
 
 namespace {
 

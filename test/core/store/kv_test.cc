@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "core/base/random.h"
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 #include "core/store/store.h"
 #include "test/core/store/temp_dir.h"
 #include "test/sim/kv/memory_kv.h"

@@ -8,7 +8,7 @@
 #include <random>
 #include <thread>
 
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 #include "core/store/store.h"
 #include "test/core/store/temp_dir.h"
 #include "test/faults/write_behind_file_system.h"

@@ -1,6 +1,6 @@
 // Snapshots of a table: one contract for the store and for the simulated table, and what the store
 // leaves on its disk when it is closed without a flush (a crash) at any moment of an install.
-#include "core/state/snapshot.h"
+#include "core/state/table/snapshot.h"
 
 #include <gtest/gtest.h>
 

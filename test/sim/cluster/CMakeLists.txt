@@ -14,7 +14,7 @@ set(shadow_apps coap_device.cc shadow_apps.cc shadow_device.cc shadow_notes.cc .
 set_source_files_properties(${shadow_apps} PROPERTIES UNITY_GROUP shadow_apps)
 list(APPEND apps ${shadow_apps})
 set(judge ../history/queue_check.cc ../history/queue_lease_check.cc ../history/queue_ledger.cc
-    ../history/stream_check.cc ../../core/state/audit.cc ../../core/state/queue_audit.cc)
+    ../history/stream_check.cc ../../core/state/audit.cc ../../core/state/queue/queue_audit.cc)
 set_source_files_properties(${judge} PROPERTIES UNITY_GROUP judge)
 
 # The product once more, optimized and without sanitizers (docs/decisions/0014). Only what the
@@ -26,7 +26,7 @@ function(simulate group)
     get_target_property(sources ${module} causeway_sources)
     list(FILTER sources EXCLUDE REGEX
          "/(posix_disk|apply_thread|hello|gateway_link|identity|join)\\.cc$")
-    if(module STREQUAL gateway_queues)
+    if(module STREQUAL gateway_queues_client)
       list(FILTER sources INCLUDE REGEX "/(calls|older_level|polls)\\.cc$")
     elseif(module STREQUAL gateway_auth)  # what a session may, and its base64
       list(FILTER sources INCLUDE REGEX "/(acl|crypto|device_key|topic_template)\\.cc$")
@@ -36,7 +36,7 @@ function(simulate group)
   endforeach()
   set(product ${product} PARENT_SCOPE)
 endfunction()
-simulate(core core_base core_message core_keyed core_wal core_raft)
+simulate(core core_base core_message core_queue core_trace core_keyed core_wal core_raft)
 simulate(state core_state)
 simulate(shadows core_shadow gateway_dialect gateway_translation gateway_coap)
 # Apart from the rest of the state, as in the product.
@@ -44,10 +44,10 @@ get_target_property(sources core_state causeway_sources)
 list(FILTER sources INCLUDE REGEX "/state/shadow/")
 set_source_files_properties(${sources} PROPERTIES UNITY_GROUP shadow_state)
 simulate(keyring core_keyring)
-simulate(cluster core_replica cluster_wire cluster_control cluster_placement cluster_streams cluster_sets
+simulate(cluster core_replica cluster_wire cluster_control cluster_placement cluster_client cluster_sets
          cluster_members cluster_campus)
-simulate(clients gateway_mqtt gateway_auth gateway_queues gateway_session)
-simulate(streams core_streaming gateway_partitions gateway_upkeep)
+simulate(clients gateway_calls gateway_mqtt gateway_auth gateway_queues_client gateway_session)
+simulate(streams core_streaming gateway_streams_client gateway_jobs)
 add_library(sim_fast STATIC EXCLUDE_FROM_ALL ${product} ${simulator} ${apps} ${judge})
 set_target_properties(sim_fast PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 target_include_directories(sim_fast PUBLIC ${PROJECT_SOURCE_DIR})
@@ -88,8 +88,8 @@ add_executable(cluster_sim_sanitized cluster_sim.cc ${simulator} ${apps} ${judge
 set_target_properties(cluster_sim_sanitized PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 causeway_compile_as(cluster_sim_sanitized hot_test)
 target_include_directories(cluster_sim_sanitized PRIVATE ${PROJECT_SOURCE_DIR})
-target_link_libraries(cluster_sim_sanitized PRIVATE cluster_campus gateway_session gateway_mqtt gateway_queues
-  gateway_upkeep gateway_coap absl::strings)
+target_link_libraries(cluster_sim_sanitized PRIVATE cluster_campus gateway_session gateway_mqtt gateway_queues_client
+  gateway_jobs gateway_coap absl::strings)
 causeway_add_test(cluster_sim_sanitized_first SECONDS 15 COMMAND cluster_sim_sanitized --seeds 9)
 causeway_add_test(cluster_sim_sanitized LONG simulation SECONDS 70 COMMAND cluster_sim_sanitized --first 10 --seeds 50)
 causeway_needed_by(simulation cluster_sim_sanitized)

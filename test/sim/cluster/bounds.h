@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "cluster/client/streams.h"
 #include "cluster/sets/set_replica.h"
-#include "cluster/streams/streams.h"
 #include "core/base/random.h"
 #include "core/replica/replica.h"
 #include "core/wal/types.h"

@@ -8,9 +8,9 @@
 #include "cluster/campus/tail.h"
 #include "cluster/control/campus.h"
 #include "core/base/check.h"
-#include "core/state/context.h"
-#include "core/state/rows.h"
-#include "core/state/tables.h"
+#include "core/state/table/context.h"
+#include "core/state/table/rows.h"
+#include "core/state/table/tables.h"
 #include "test/sim/cluster/checker.h"
 
 namespace causeway::sim {

@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include "gateway/clients/coap/translator.h"
+#include "gateway/devices/coap/translator.h"
 #include "test/sim/cluster/shadow_notes.h"
 
 namespace causeway::sim {

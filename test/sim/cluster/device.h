@@ -13,8 +13,8 @@
 #include <string_view>
 #include <vector>
 
-#include "gateway/clients/mqtt/encode.h"
-#include "gateway/clients/mqtt/packet.h"
+#include "gateway/devices/mqtt/encode.h"
+#include "gateway/devices/mqtt/packet.h"
 #include "test/sim/cluster/bounds.h"
 #include "test/sim/cluster/checker.h"
 #include "test/sim/cluster/crew.h"

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "gateway/clients/mqtt/decode.h"
+#include "gateway/devices/mqtt/decode.h"
 #include "test/sim/cluster/device.h"
 
 namespace causeway::sim {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "gateway/clients/mqtt/decode.h"
-#include "gateway/clients/upkeep/keeper.h"
+#include "gateway/devices/mqtt/decode.h"
+#include "gateway/streams/jobs/keeper.h"
 
 namespace causeway::sim {
 namespace {
@@ -213,7 +213,7 @@ void SimGateway::close(Connection& connection, bool flush) {
     });
 }
 
-// --- as gateway/clients/net
+// --- as gateway/devices/server
 // ----------------------------------------------------------------------------
 
 bool SimGateway::may_read(Connection& connection) const {

@@ -1,5 +1,5 @@
-// A simulated gateway loop: session machines over Streams, driven as gateway/clients/net/shard.cc
-// drives them, with sockets that are queues of bytes.
+// A simulated gateway loop: session machines over Streams, driven as
+// gateway/devices/server/shard.cc drives them, with sockets that are queues of bytes.
 #pragma once
 
 #include <cstdint>
@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/streams/streams.h"
-#include "gateway/clients/queues/polls.h"
-#include "gateway/clients/session/session.h"
+#include "cluster/client/streams.h"
+#include "gateway/devices/session/session.h"
+#include "gateway/queues/client/polls.h"
 #include "test/sim/cluster/world.h"
 
 namespace causeway::partitions {

@@ -4,8 +4,8 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "core/message/parking.h"
-#include "core/message/queue_command.h"
+#include "core/queue/command.h"
+#include "core/queue/parking.h"
 
 namespace causeway::sim {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "core/message/body.h"
 #include "core/message/cover.h"
-#include "core/message/queue_attributes.h"
+#include "core/queue/attributes.h"
 
 namespace causeway::sim {
 

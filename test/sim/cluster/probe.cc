@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "gateway/clients/mqtt/decode.h"
+#include "gateway/devices/mqtt/decode.h"
 
 namespace causeway::sim {
 

@@ -1,4 +1,4 @@
-// How simulated apps reach queues: a request goes through gateway/clients/queues of any gateway,
+// How simulated apps reach queues: a request goes through gateway/queues/client of any gateway,
 // and into the history with its answer.
 #pragma once
 
@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "core/message/queue_command.h"
-#include "core/message/queue_query.h"
+#include "core/queue/command.h"
+#include "core/queue/query.h"
 #include "test/sim/cluster/device.h"
 #include "test/sim/history/queue_operation.h"
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/message/router.h"
-#include "core/state/queues.h"
+#include "core/state/table/queues.h"
 
 namespace causeway::sim {
 

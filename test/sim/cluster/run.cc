@@ -6,7 +6,7 @@
 
 #include <absl/strings/str_join.h>
 
-#include "core/state/tables.h"
+#include "core/state/table/tables.h"
 #include "test/sim/cluster/app.h"
 #include "test/sim/cluster/campuses.h"
 #include "test/sim/cluster/floods.h"

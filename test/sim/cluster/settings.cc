@@ -1,6 +1,6 @@
 #include "test/sim/cluster/settings.h"
 
-#include "core/state/session.h"
+#include "core/state/table/session.h"
 #include "test/sim/cluster/shadow_apps.h"
 
 namespace causeway::sim {

@@ -1,6 +1,6 @@
 // The workload of shadows: the devices of shadow_device.h and coap_device.h, and apps that change
 // the same shadows, call the devices, and run jobs over them and over many that never connect. Each
-// request of an app goes through any gateway, as gateway/clients/apps/fleet_request.cc sends it.
+// request of an app goes through any gateway, as gateway/shadows/fleet_request.cc sends it.
 #pragma once
 
 #include <cstdint>

@@ -9,9 +9,9 @@
 
 #include "core/base/check.h"
 #include "core/raft/configuration.h"
-#include "core/state/rows.h"
-#include "core/state/session.h"
-#include "core/state/tables.h"
+#include "core/state/table/rows.h"
+#include "core/state/table/session.h"
+#include "core/state/table/tables.h"
 #include "test/core/state/audit.h"
 #include "test/sim/cluster/slot_watch.h"
 

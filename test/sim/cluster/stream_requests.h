@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "gateway/clients/partitions/client.h"
+#include "gateway/streams/client/client.h"
 #include "test/sim/cluster/device.h"
 #include "test/sim/cluster/stream_totals.h"
 #include "test/sim/history/stream_check.h"

@@ -11,7 +11,7 @@
 
 #include "core/base/check.h"
 #include "core/base/seeded_bug.h"
-#include "core/state/kv.h"
+#include "core/state/table/kv.h"
 
 namespace causeway::sim {
 

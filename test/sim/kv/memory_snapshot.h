@@ -1,6 +1,6 @@
-// Snapshots of the simulated table, under the contract of core/state/snapshot.h. A reader has a
-// copy of what was committed when it was made; an installer collects in memory, so that a crash of
-// its node (it is destroyed, MemoryKv::crash()) leaves nothing of it.
+// Snapshots of the simulated table, under the contract of core/state/table/snapshot.h. A reader has
+// a copy of what was committed when it was made; an installer collects in memory, so that a crash
+// of its node (it is destroyed, MemoryKv::crash()) leaves nothing of it.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/state/snapshot.h"
+#include "core/state/table/snapshot.h"
 #include "test/sim/kv/memory_kv.h"
 
 namespace causeway::sim {

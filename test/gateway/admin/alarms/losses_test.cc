@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "core/message/steer.h"
-#include "core/state/queue_survey.h"
+#include "core/state/table/queue_survey.h"
 #include "test/core/state/sets.h"
 
 namespace causeway::state::losses_test {

@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "core/message/body.h"
-#include "core/state/queue_survey.h"
-#include "test/core/state/queue_app.h"
+#include "core/state/table/queue_survey.h"
+#include "test/core/state/queue/queue_app.h"
 
 namespace causeway::state {
 namespace {

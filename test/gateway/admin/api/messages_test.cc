@@ -1,5 +1,5 @@
 // What apps send and consume by HTTP while the core has no room for more: they wait, as devices do.
-#include "gateway/clients/apps/messages_api.h"
+#include "gateway/apps/messages_api.h"
 
 #include <memory>
 #include <string>
@@ -12,8 +12,8 @@
 #include "core/io/http_connection.h"
 #include "core/message/command.h"
 #include "gateway/admin/api/guard.h"
-#include "gateway/clients/apps/queues_api.h"
-#include "gateway/clients/http/json_body.h"
+#include "gateway/http/json_body.h"
+#include "gateway/queues/api/queues_api.h"
 
 namespace causeway::api {
 namespace messages_test {

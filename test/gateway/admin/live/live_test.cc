@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "gateway/access/tokens/sign_in.h"
 #include "gateway/admin/live/figures.h"
 #include "gateway/admin/live/log_page.h"
 #include "gateway/admin/live/stream_text.h"
-#include "gateway/clients/access/sign_in.h"
 
 namespace causeway::live {
 namespace {

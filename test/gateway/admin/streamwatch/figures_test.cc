@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "gateway/clients/partitions/lag.h"
+#include "gateway/streams/client/lag.h"
 
 namespace causeway::streamwatch {
 namespace {

@@ -8,9 +8,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "gateway/clients/auth/crypto.h"
-#include "gateway/clients/auth/device.h"
-#include "gateway/clients/auth/password.h"
+#include "gateway/access/auth/crypto.h"
+#include "gateway/access/auth/device.h"
+#include "gateway/access/auth/password.h"
 
 namespace causeway::migrate {
 namespace {

@@ -1,0 +1,238 @@
+// How the stream to a set becomes two when the set splits (docs/decisions/0051-splits.md).
+//
+// An open stream is divided on the word of its own set alone, which stands at its place among the
+// results: what is unanswered then was not performed, and will never be under its old number. A
+// stream that is not open yet has sent nothing, so any newer layout will do for it.
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "cluster/client/streams.h"
+#include "core/base/check.h"
+#include "core/base/seeded_bug.h"
+#include "core/message/peer.h"
+#include "core/message/split.h"
+
+namespace causeway::node {
+
+Streams::Stream& Streams::add_stream(GroupId set, Pacer pacer) {
+    Stream& stream = streams_[set];
+    stream.set = set;
+    stream.pacer = std::move(pacer);
+    stream.closed_at = now_;
+    stream.heard_at = now_;
+    stream.unlogged = Uncredited(options_.window_bytes);
+    if (const auto told = early_leaders_.extract(set)) {
+        stream.leader = told.mapped().node;
+        stream.term = told.mapped().term;
+    }
+    return stream;
+}
+
+void Streams::take(const LayoutIs& layout) {
+    told_layout_ = layout.slots;
+    for (auto& [set, stream] : streams_) {
+        follow_told_layout(stream);
+    }
+}
+
+void Streams::follow_told_layout(Stream& stream) {
+    if (told_layout_ && (stream.id == 0 || CAUSEWAY_BUG(kLayoutFromControl))) {
+        divide(stream, adopt(stream, *told_layout_), 0);
+    }
+}
+
+void Streams::follow_opened(Stream& stream, const wire::StreamOpened& opened) {
+    ByteReader in(opened.layout);
+    CommandHeader header;
+    if (SetLayout layout; decode_header(in, header) && decode(in, layout)) {
+        divide(stream, adopt(stream, layout.slots), opened.applied);
+    }
+}
+
+// Where a layout is older than ours, it names a set that is known.
+std::vector<GroupId> Streams::adopt(const Stream& parent, const SlotMap& layout) {
+    std::set<GroupId> children;
+    for (std::uint16_t number = 0; number < kSlots; ++number) {
+        const Slot slot(number);
+        if (owner(slot) == parent.set && !streams_.contains(layout.owner(slot))) {
+            options_.slots.assign(slot, layout.owner(slot));
+            children.insert(layout.owner(slot));
+        }
+    }
+    for (const GroupId child : children) {
+        add_stream(child, parent.pacer.sibling());
+    }
+    return {children.begin(), children.end()};
+}
+
+void Streams::take_split(Stream& parent, GroupId child) {
+    if (child <= parent.last_child) {
+        return;
+    }
+    parent.last_child = child;
+    // The control group may have told of it while this stream was being opened.
+    if (streams_.contains(child)) {
+        divide(parent, {}, kSplitLeap);
+        return;
+    }
+    options_.slots.divide(parent.set, child);
+    Stream& half = add_stream(child, parent.pacer.sibling());
+    half.id = parent.id;
+    half.level = parent.level;
+    half.commands = Unanswered(parent.commands.first());
+    half.newborn = true;
+    divide(parent, {child}, kSplitLeap);
+}
+
+void Streams::divide(Stream& parent, const std::vector<GroupId>& children, std::uint64_t leap) {
+    if (children.empty() && leap == 0) {
+        return;
+    }
+    options_.sets = options_.slots.sets();
+    covers_.leave(parent.set);
+    send_acks(parent);
+    const Unanswered before = std::exchange(parent.commands, Unanswered(parent.commands.first()));
+    std::vector<GroupId> halves = children;
+    halves.push_back(parent.set);
+    for (const GroupId set : halves) {
+        if (Stream& half = stream_of(set); half.id != 0 && leap != 0) {
+            half.commands = Unanswered(half.commands.first() + leap);
+            half.owes_crossed = true;
+        }
+    }
+    move_commands(parent, before, halves);
+    for (const auto& [seq, later] : std::exchange(parent.later, {})) {
+        stream_of(half_of(halves, later.slot)).later.emplace(seq, later);
+    }
+    reads_.divide(
+        parent.set, [&](Slot slot) { return half_of(halves, slot); }, now_);
+    go_on_crossing();
+    for (const GroupId child : children) {
+        reach(stream_of(child));
+        // A watcher may add another.
+        for (std::size_t i = 0, count = split_watchers_.size(); i < count; ++i) {
+            split_watchers_[i](parent.set, child);
+        }
+        events_.on_split(parent.set, child);
+    }
+    if (parent.open) {
+        ask_all(parent);
+    }
+}
+
+GroupId Streams::half_of(const std::vector<GroupId>& halves, Slot slot) const {
+    const bool moves = slot != kNoSlot && std::ranges::count(halves, owner(slot)) != 0;
+    return moves ? owner(slot) : halves.back();
+}
+
+void Streams::move_commands(Stream& parent, const Unanswered& before,
+                            const std::vector<GroupId>& halves) {
+    std::vector<Pacer::Held> paced = parent.pacer.clear();
+    std::vector<Unnumbered> held = crossing_.begin(halves, now_);
+    const std::string unsent = parent.unlogged.take_back();
+    ByteReader unlogged(unsent);
+    const auto route = [&](Unnumbered& one) {
+        one.set = half_of(halves, one.slot);
+        if (one.oldest) {
+            *one.oldest += stream_of(one.set).commands.first() - before.first();
+        }
+    };
+    before.for_each([&](std::uint64_t seq, Unnumbered one) {
+        move_unlogged(unlogged, seq, halves);
+        const auto kind = static_cast<CommandKind>(one.command.front());
+        route(one);
+        if (kind == CommandKind::kAck) {  // each half ignores the epochs of the other
+            for (const GroupId set : halves) {
+                add(stream_of(set), one.command, {});
+            }
+        } else if (kind != CommandKind::kCrossed && !crossing_.holds(one)) {
+            give_number(std::move(one));
+        }
+    });
+    for (Unnumbered& one : held) {
+        if (one.set == parent.set) {
+            route(one);
+        }
+        if (!crossing_.holds(one)) {
+            give_number(std::move(one));
+        }
+    }
+    move_unlogged(unlogged, before.next(), halves);
+    for (Pacer::Held& waited : paced) {
+        Unnumbered one{waited.tag, std::move(waited.command), waited.slot};
+        route(one);
+        if (!crossing_.holds(one)) {
+            Stream& half = stream_of(one.set);
+            half.pacer.hold({one.tag, std::move(one.command), one.slot});
+            go_on(half);
+        }
+    }
+    crossing_.end();
+}
+
+// QoS 0 cannot wait for its turn. So it is dropped where it could pass a command of its client.
+void Streams::move_unlogged(ByteReader& frames, std::uint64_t before,
+                            const std::vector<GroupId>& halves) {
+    ByteReader ahead = frames;
+    for (std::string_view frame; next_frame(ahead, frame) && number_of(frame) <= before;
+         frames = ahead) {
+        ByteReader in(frame);
+        CommandHeader header;
+        Publish publish;
+        CW_CHECK(decode_header(in, header) && decode(in, publish));
+        const GroupId client = home(publish.client_id);
+        const bool parted = publish.epoch != 0 && client != home(publish.topic) &&
+                            std::ranges::count(halves, client) != 0;
+        if (parted || crossing_.holds_client(publish.client_id)) {
+            ++unlogged_dropped_;
+        } else {
+            submit_unlogged(publish.topic, publish);
+        }
+    }
+}
+
+void Streams::give_number(Unnumbered one) {
+    if (one.tag.standby && covers_.divert(one.set, one.command, one.tag, one.slot)) {
+        return;
+    }
+    Stream& stream = stream_of(one.set);
+    note_work(stream);
+    send_acks(stream);  // it may be a CLOSE
+    if (Pacer::paces(one.command)) {
+        stream.pacer.sent(now_);
+    }
+    stream.commands.add(std::move(one));
+}
+
+bool Streams::joins_crossing(const Stream& stream, Slot slot, const std::string& command,
+                             const CommandTag& tag) {
+    Unnumbered one{tag, command, slot, stream.set, stream.commands.first()};
+    return crossing_.holds(one);
+}
+
+void Streams::go_on_crossing() {
+    if (!crossing_.empty()) {
+        std::set<std::uint64_t> busy;
+        for (const auto& [set, stream] : streams_) {
+            for (const Unanswered::Waiting& one : stream.commands.waiting()) {
+                busy.insert(Crossing::connection_of(one.tag));
+            }
+            for (const auto& [seq, later] : stream.later) {
+                busy.insert(Crossing::connection_of(later.tag));
+            }
+        }
+        for (Unnumbered& one : crossing_.go_on(busy, now_)) {
+            give_number(std::move(one));
+        }
+    }
+    crosses_ = !crossing_.empty();
+    for (auto& [set, stream] : streams_) {
+        if (!crosses_ && std::exchange(stream.owes_crossed, false)) {
+            add(stream, kept_form(Crossed{}), {});
+        }
+        flush(stream);
+    }
+}
+
+}  // namespace causeway::node

@@ -1,0 +1,49 @@
+// A gateway loop's Submitter on threads: the Streams machine with a mailbox to be told through and
+// a timer to tick it. Gateway loop only, but for deliver(), deliver_news() and backlog().
+#pragma once
+
+#include <deque>
+#include <optional>
+#include <vector>
+
+#include "cluster/client/news_backlog.h"
+#include "cluster/client/streams.h"
+#include "core/io/mailbox.h"
+#include "core/io/timer.h"
+
+namespace causeway::node {
+
+class GatewayLink final : public Streams {
+public:
+    // `caught_up`: what waited for this loop may go on.
+    GatewayLink(io::Loop& loop, const StreamsOptions& options, SubmitterEvents& events, Send send,
+                io::Task caught_up);
+
+    void flush() override;
+
+    // Effect: the loop takes the message in its turn. Any thread; messages of one stay in order.
+    void deliver(ToLoop message) { mailbox_.push(Letter{std::move(message), {}}); }
+    // The same for news that backlog() has admitted.
+    void deliver_news(ToLoop news, const NewsBacklog::Weight& weight) {
+        mailbox_.push(Letter{std::move(news), weight});
+    }
+    NewsBacklog& backlog() { return backlog_; }
+
+private:
+    struct Letter {
+        std::optional<ToLoop> message;  // nullopt: only asks for another turn
+        NewsBacklog::Weight weight;     // no bytes: it is no news
+    };
+    MonoMs wake() override;
+    void receive(std::vector<Letter>& letters);
+
+    io::Loop& loop_;
+    NewsBacklog backlog_;
+    io::Task caught_up_;
+    io::Mailbox<Letter> mailbox_;
+    std::deque<Letter> later_;  // more than one turn takes
+    std::vector<ToLoop> turn_;
+    io::Timer timer_;
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,102 @@
+#include "cluster/client/news_backlog.h"
+
+#include <algorithm>
+#include <span>
+
+namespace causeway::node {
+
+std::size_t NewsBacklog::place_of(GroupId set) const {
+    std::size_t place = set.value() % kSlots;
+    for (std::size_t tried = 0; tried < kSlots; ++tried, place = (place + 1) % kSlots) {
+        if (const std::uint32_t there = streams_[place].set; there == set.value() || there == 0) {
+            break;
+        }
+    }
+    return place;
+}
+
+NewsBacklog::Stream* NewsBacklog::find_or_add(GroupId set) {
+    std::size_t place = set.value() % kSlots;
+    for (std::size_t tried = 0; set && tried < kSlots; ++tried, place = (place + 1) % kSlots) {
+        Stream& stream = streams_[place];
+        if (std::uint32_t there = stream.set;
+            there == 0 && stream.set.compare_exchange_strong(there, set.value())) {
+            std::size_t used = used_;
+            while (used <= place && !used_.compare_exchange_weak(used, place + 1)) {
+            }
+        }
+        if (stream.set == set.value()) {
+            return &stream;
+        }
+    }
+    return nullptr;
+}
+
+std::size_t NewsBacklog::bytes_of(const StreamOutputs* outputs) {
+    std::size_t sum = sizeof(StreamOutputs);
+    if (outputs == nullptr) {
+        return sum;
+    }
+    // Results are not weighed: the loop's own window bounds them.
+    sum += outputs->deliveries.size() * sizeof(Delivery);
+    for (const Message& message : outputs->messages) {
+        sum += sizeof(Message) + message.topic.size() + message.body.size();
+    }
+    return sum;
+}
+
+NewsBacklog::Verdict NewsBacklog::admit(const Weight& news, wire::Attachment attachment) {
+    Stream* found = find_or_add(news.set);
+    if (found == nullptr) {
+        return Verdict::kDrop;
+    }
+    Stream& stream = *found;
+    wire::Attachment cut = stream.cut;
+    if (attachment <= cut) {
+        return Verdict::kDrop;
+    }
+    const std::uint32_t idle = idle_looks_;
+    if (idle >= kGoneLooks || stream.bytes > (idle >= kStillLooks ? kStillBytesMax : kBytesMax)) {
+        // A leader that was replaced may still speak on another thread.
+        while (cut < attachment && !stream.cut.compare_exchange_weak(cut, attachment)) {
+        }
+        return Verdict::kCut;
+    }
+    stream.bytes += news.bytes;
+    if (news.unlogged) {
+        stream.unlogged_bytes += news.bytes;
+    }
+    return Verdict::kPass;
+}
+
+bool NewsBacklog::taken(const Weight& news) {
+    Stream& stream = streams_[place_of(news.set)];
+    const auto falls_to = [&news](std::atomic<std::size_t>& bytes, std::size_t mark) {
+        const std::size_t before = bytes.fetch_sub(news.bytes);
+        return before > mark && before - news.bytes <= mark;
+    };
+    idle_looks_.store(0, std::memory_order_relaxed);
+    const bool entries_go_on = falls_to(stream.bytes, kHoldBytes);
+    return (news.unlogged && falls_to(stream.unlogged_bytes, kTurnBytes)) || entries_go_on;
+}
+
+bool NewsBacklog::look() {
+    const bool waits = std::ranges::any_of(std::span(streams_).first(used_),
+                                           [](const Stream& one) { return one.bytes != 0; });
+    return waits && ++idle_looks_ == kStillLooks;
+}
+
+bool NewsBacklog::is_behind() const {
+    return std::ranges::any_of(std::span(streams_).first(used_),
+                               [](const Stream& one) { return one.bytes > kTurnBytes; });
+}
+
+std::size_t NewsBacklog::bytes(GroupId set) const {
+    return stands_still() ? 0 : streams_[place_of(set)].bytes.load();
+}
+
+bool NewsBacklog::unlogged_waits(GroupId set) const {
+    return !stands_still() && streams_[place_of(set)].unlogged_bytes > kTurnBytes;
+}
+
+}  // namespace causeway::node

@@ -1,0 +1,114 @@
+// Paces the commands of which a storm consists, for the stream of one gateway loop to one set
+// (docs/decisions/0048): OPEN, SUBSCRIBE and the CLOSE of a lost connection. Only a window of them
+// is under way, so that other commands never stand behind many. The rest waits here, without a
+// number. The window halves when answers are slow, and widens slowly while they are not.
+//
+// Invariants (INV-paced):
+// - A connection has at most one command here. Streams takes it out before it numbers the next one
+//   of that connection, or passes on its QoS 0.
+// - Commands of one kind leave in the order of coming, unless they are taken out. The kinds take
+//   turns.
+// - While anything waits here, something is under way whose answer lets it go on.
+//
+// Pure.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <list>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <absl/container/flat_hash_map.h>
+
+#include "cluster/client/unanswered.h"
+#include "core/base/time.h"
+#include "core/message/submitter.h"
+
+namespace causeway::node {
+
+struct PacerOptions {
+    std::uint32_t window_min = 16;  // it begins with twice as many; see share_among()
+    std::uint32_t window_max = 1024;
+    MonoMs slow_ms = 50;               // beyond what the disks and the links take by themselves
+    std::size_t bytes_max = 4U << 20;  // of what waits; beyond that the oldest go on regardless
+};
+
+class Pacer {
+public:
+    struct Held {
+        CommandTag tag;
+        std::string command;  // its kind and its fields
+        Slot slot = kNoSlot;
+    };
+
+    explicit Pacer(const PacerOptions& options = {}) : options_(options), window_(first_window()) {}
+
+    // `command`: its kind and its fields.
+    [[nodiscard]] static bool paces(std::string_view command);
+
+    // Effect: the smallest windows of so many gateways add up to those of kFewGateways, but none is
+    // below 1. Else a large cluster would flood its leaders at the smallest window.
+    void share_among(std::size_t gateways);
+    static constexpr std::size_t kFewGateways = 4;
+
+    // False: a command that comes now may be sent at once.
+    [[nodiscard]] bool must_wait(MonoMs now);
+    // Preconditions: paces(), and the connection has no command here. Ask next() afterwards.
+    void hold(Held held);
+    // Effect: takes out one that may be sent now.
+    [[nodiscard]] std::optional<Held> next();
+    // The same, whatever the window says: that of a connection, or the SUBSCRIBE of an epoch.
+    [[nodiscard]] std::optional<Held> take_of(const CommandTag& connection);
+    [[nodiscard]] std::optional<Held> take_of_epoch(std::uint64_t epoch);
+    // Effect: from now on everything may be sent.
+    void end() { ended_ = true; }
+    // Effect: nothing waits or is under way any more. Returns those that waited.
+    [[nodiscard]] std::vector<Held> clear();
+    // An empty one with the same window, for the other half of a split.
+    [[nodiscard]] Pacer sibling() const;
+
+    // Of every command that paces(): it is sent; the oldest has its answer; one will have none.
+    void sent(MonoMs now) { sent_at_.push_back(now); }
+    void answered(MonoMs now);
+    void withdrawn() { sent_at_.pop_back(); }
+
+    [[nodiscard]] bool empty() const { return bytes_ == 0; }
+    // Effect: adds its figures, and leaves `crowded` alone.
+    void add_to(Pacing& sum) const;
+
+private:
+    enum Line : std::uint8_t { kOpens, kSubscribes, kCloses, kLines };
+    using Place = std::list<Held>::iterator;
+
+    [[nodiscard]] static Line line_of(std::string_view command);
+    [[nodiscard]] std::uint32_t first_window() const;
+    [[nodiscard]] bool has_room() const { return ended_ || sent_at_.size() < window_; }
+    Held take(Place place);
+    // The delay from which an answer is slow.
+    MonoMs slow_from(MonoMs delay_ms, MonoMs now);
+
+    PacerOptions options_;
+    std::uint32_t window_min_ = options_.window_min;
+    std::array<std::list<Held>, kLines> lines_;
+    absl::flat_hash_map<std::uint64_t, Place> of_connection_;  // all but the CLOSEs
+    absl::flat_hash_map<std::uint64_t, Place> of_epoch_;       // the SUBSCRIBEs
+    std::size_t bytes_ = 0;
+    std::size_t turn_ = 0;  // the line that was served last
+    std::uint32_t window_;
+    bool ended_ = false;
+    std::deque<MonoMs> sent_at_;   // of those under way, which the stream's window bounds
+    std::size_t sent_before_ = 0;  // of those, before the window was halved
+    std::uint32_t quick_ = 0;      // answers since it was widened
+    MonoMs needed_at_ = 0;         // when the window last kept something waiting
+    // The shortest delay since period_at_, and that of the period before.
+    std::array<MonoMs, 2> shortest_ms_{~MonoMs{0}, ~MonoMs{0}};
+    MonoMs period_at_ = 0;
+    std::uint64_t slowdowns_ = 0;
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,88 @@
+// The stream of one gateway loop to one set, as the loop has it. Plain data, for Streams and
+// Covers.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <utility>
+
+#include <absl/container/flat_hash_set.h>
+
+#include "cluster/client/pacer.h"
+#include "cluster/client/unanswered.h"
+#include "cluster/wire/frames.h"
+
+namespace causeway::node {
+
+// Large because it is a plain record of all that a new attachment to one set must carry over or
+// reset.
+struct LoopStream {
+    // A command that waits for other sets: a SUBSCRIBE, or an OPEN that has its answer already.
+    struct Later {
+        CommandTag tag;
+        MonoMs since = 0;
+        Slot slot = kNoSlot;
+    };
+
+    GroupId set;
+    StreamId id = 0;  // 0: not open yet
+    NodeId leader;
+    Term term;
+    wire::Attachment attachment = 0;
+    Index received;
+    Unanswered commands;
+    Uncredited unlogged;
+    std::map<std::uint64_t, Later> later;  // answered kLater, by number
+    Pacer pacer;
+    UnsentAcks acks;
+    MonoMs tried_at = 0;
+    MonoMs heard_at = 0;            // the last word of a leader
+    MonoMs closed_at = 0;           // since when it is not open; meaningful while !open
+    std::uint64_t welcomed_at = 0;  // Welcome::applied
+    std::uint32_t level = 0;        // StreamOutputs::level
+    GroupId last_child;
+    bool open = false;             // attached: commands may be sent
+    bool welcome_due = false;      // the leader has confirmed the attach, so it is not tried again
+    bool listed = false;           // among those with work
+    mutable bool blocked = false;  // somebody was told that there is no room
+    bool newborn = false;          // it was made by a split, and has not been open since
+    bool owes_crossed = false;
+    bool braked = false;
+    // The connections, by slot, of which a standby publish was refused while the commands below
+    // `upto` were under way. Only this set knows to refuse theirs too (INV-refusal-order).
+    struct Refusals {
+        absl::flat_hash_set<std::uint32_t> slots;
+        std::uint64_t upto = 0;
+    } refused;
+
+    // Effect: it is as if it had never been opened. Its commands stay.
+    void begin_anew(MonoMs now, std::size_t window_bytes) {
+        id = 0;
+        attachment = 0;
+        received = {};
+        level = 0;
+        acks = {};
+        heard_at = now;
+        unlogged = Uncredited(window_bytes);
+        welcomed_at = 0;
+        newborn = owes_crossed = false;
+    }
+    void set_brake(bool shut) {
+        blocked = blocked || (braked && !shut);  // so that those who wait are told of room
+        braked = shut;
+    }
+    void note_refusal(const CommandTag& tag) {
+        if (commands.first() >= std::exchange(refused.upto, commands.next())) {
+            refused.slots.clear();
+        }
+        refused.slots.insert(tag.slot);
+    }
+    // True of its later publishes too, which must not go on without the earlier ones.
+    [[nodiscard]] bool may_follow_refusal(const CommandTag& tag) const {
+        return commands.first() < refused.upto && refused.slots.contains(tag.slot);
+    }
+    // The set has split, and the news of that is still to come.
+    [[nodiscard]] bool split_ahead() const { return welcomed_at >= commands.next(); }
+};
+
+}  // namespace causeway::node

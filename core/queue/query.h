@@ -1,0 +1,87 @@
+// What is read of queues and topics without the log. A query travels through the Records port as a
+// key that no record has, and its view comes back as the value of one record. A set below level 3
+// finds nothing under that key. Pure; any thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/tagged.h"
+#include "core/queue/queue.h"
+
+namespace causeway::mq {
+
+// Where a page of messages or transactions ended.
+struct Cursor {
+    SetMs at = 0;
+    std::uint64_t n = 0;
+};
+
+struct Query {
+    enum class Kind : std::uint8_t {
+        kQueue,         // `name`, with its jobs
+        kQueues,        // those that begin with `name`, in order behind `after`
+        kCalledQueues,  // the same with Settings::called
+        kSourceQueues,  // those whose dead letters go to `name`, behind `after`
+        kAlikeQueues,   // those that differ from `name` only in case
+        kMessages,      // of `name` that pass `filter`, in order behind `cursor`
+        kKeptMessages,  // the same of those that are kept for a rewind
+        kTransaction,   // of `name` with the id `after`
+        kTransactions,  // of `name` that wait, oldest first behind `cursor`
+        kTopic,
+        kTopics,
+    };
+    Kind kind{};
+    std::string name;
+    std::string after;
+    Cursor cursor;
+    std::uint32_t max = 100;  // lowered to kBatchMax names, or kReceiveMax of anything else
+    Filter filter;
+};
+
+struct QueueView {
+    std::string name;
+    Revision revision;
+    Settings settings;
+    Counts counts;
+    SetMs oldest_sent_at = 0;  // only for kQueue; 0: there is no message
+    std::vector<Job> jobs;     // only for kQueue; oldest first
+};
+
+struct TopicView {
+    std::string name;
+    Revision revision;
+    TopicSettings settings;
+    std::uint64_t published = 0;
+    std::uint64_t unmatched = 0;  // of those, what no subscription wanted
+    std::uint64_t copies = 0;
+};
+
+struct View {
+    Fault fault{};
+    SetMs now = 0;      // of the set's last entry
+    bool more = false;  // a page ends early, and even empty, when it has looked at too much
+    Cursor cursor;
+    std::vector<QueueView> queues;
+    std::vector<TopicView> topics;
+    std::vector<Transaction> transactions;
+    std::string messages;  // messages_of()
+    GroupId rank{};        // browsing orders them as if they were of this set; 0: of their own
+    GroupId set{};         // that has answered; the gateway notes it
+};
+
+// Records::watch() tells of a changed or deleted definition by one of these and its name.
+inline constexpr std::string_view kQueueChanged{"\0Q", 2};
+inline constexpr std::string_view kTopicChanged{"\0T", 2};
+// Node::watch_queues() tells of a new transaction by this and the name of its queue.
+inline constexpr std::string_view kChecksOf = "checks:";
+
+[[nodiscard]] std::string record_key_of(const Query& query);
+[[nodiscard]] std::optional<Query> query_of(std::string_view record_key);
+void encode(const View& view, std::string& out);
+bool decode(std::string_view in, View& out);
+
+}  // namespace causeway::mq

@@ -1,0 +1,90 @@
+#include "core/state/session/drop_notices.h"
+
+#include <algorithm>
+#include <limits>
+#include <string>
+#include <utility>
+
+#include "core/message/body.h"
+#include "core/message/topic.h"
+#include "core/state/session/recipient.h"
+
+namespace causeway::state {
+namespace {
+
+// A client that subscribes to this hears how many messages for it were dropped.
+constexpr std::string_view kDroppedTopic = "$SYS/session/dropped";
+
+bool wants_dropped(std::string_view filter) {
+    return !is_shared_filter(filter) && topic_matches(filter, kDroppedTopic);
+}
+
+}  // namespace
+
+void DropNotices::count(Session& session, std::uint32_t messages) {
+    Inbox& inbox = *session.inbox;
+    constexpr std::uint32_t kMax = std::numeric_limits<std::uint32_t>::max();
+    inbox.dropped += context_.since(1) ? std::min(messages, kMax - inbox.dropped) : 0;
+    context_.counters().inbox_evicted += messages;
+    table_.mark(session);
+    context_.lose(Loss::kInboxFull, session.client_id, messages);
+}
+
+// In the place of what was dropped, before the next message: at QoS 0, and again on the next
+// connection unless the client acknowledged something behind it. Until then there is no second word
+// on one connection: nobody could say which of them it has.
+void DropNotices::tell(Session& session, std::uint64_t n) {
+    Inbox& inbox = *session.inbox;
+    if (inbox.dropped == 0 || inbox.told != 0) {
+        return;
+    }
+    table_.mark(session);
+    inbox.told = inbox.dropped;
+    inbox.told_before = 0;
+    bool wanted = false;
+    decltype(Delivery::subscription_ids) ids;
+    for (const Subscription& held : session.subscriptions) {
+        if (wants_dropped(held.filter)) {
+            wanted = true;
+            if (held.identifier != 0) {
+                ids.push_back(held.identifier);  // [MQTT-3.3.4-3]
+            }
+        }
+    }
+    if (!wanted) {
+        return;
+    }
+    inbox.told_before = static_cast<std::uint32_t>(n);
+    auto& messages = context_.out->stream(session.stream).messages;
+    const std::string body = make_body({}, std::to_string(inbox.told));
+    messages.push_back(Message{SharedBytes::copy(kDroppedTopic), SharedBytes::copy(body), 0});
+    add_delivery(*context_.out, session, static_cast<std::uint32_t>(messages.size() - 1))
+        .subscription_ids = std::move(ids);
+    context_.pushed += kDroppedTopic.size() + body.size();
+}
+
+void DropNotices::confirmed(Inbox& inbox, std::uint64_t n) {
+    // Numbers in flight are close together, so that half of each is enough.
+    const auto behind =
+        static_cast<std::int32_t>(static_cast<std::uint32_t>(n) - inbox.told_before);
+    if (inbox.told_before != 0 && behind >= 0) {
+        inbox.dropped -= inbox.told;
+        inbox.told = 0;
+        inbox.told_before = 0;
+    }
+}
+
+void DropNotices::resumed(Inbox& inbox) {
+    inbox.told = 0;
+    inbox.told_before = 0;
+}
+
+void DropNotices::subscribed(Session& session, std::string_view filter) {
+    Inbox* inbox = session.inbox.get();
+    if (inbox != nullptr && inbox->told != 0 && inbox->told_before == 0 && wants_dropped(filter)) {
+        inbox->told = 0;
+        table_.mark(session);
+    }
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,131 @@
+#include "core/state/session/events.h"
+
+#include <string>
+
+#include "core/message/level.h"
+#include "core/state/table/rows.h"
+#include "core/state/table/tables.h"
+
+namespace causeway::state {
+namespace {
+
+constexpr EventMask kEventsWithLogin =
+    mask_of(EventKind::kClientDisconnected) | mask_of(EventKind::kSessionSubscribed) |
+    mask_of(EventKind::kSessionUnsubscribed) | mask_of(EventKind::kMessageDelivered) |
+    mask_of(EventKind::kMessageAcked) | mask_of(EventKind::kMessageDropped);
+
+Event event_of(EventKind kind, const Session& session) {
+    Event event;
+    event.kind = kind;
+    event.client_id = session.client_id;
+    event.session_epoch = session.epoch;
+    return event;
+}
+
+}  // namespace
+
+void Events::keep_login(Session& session, const Open& command) {
+    if (!context_.since(kLevelOfInsight) || (context_.meta.limits.events & kEventsWithLogin) == 0) {
+        return forget_login(session);
+    }
+    std::string row;
+    encode(LoginRow{command.username, command.peer_host}, row);
+    context_.kv.put(key_of(Table::kLogin, session.id), row);
+    session.has_login = true;
+}
+
+void Events::forget_login(Session& session) {
+    if (session.has_login) {
+        context_.kv.erase(key_of(Table::kLogin, session.id));
+        session.has_login = false;
+    }
+}
+
+std::string_view Events::host_of(const Open& command) const {
+    return context_.since(kLevelOfInsight) ? command.peer_host : std::string_view{};
+}
+
+void Events::emit(Event event, const Session& session) {
+    std::string row;
+    LoginRow login;
+    if (session.has_login && context_.wants(event.kind) &&
+        context_.kv.get(key_of(Table::kLogin, session.id), row) && decode(row, login)) {
+        event.username = login.username;
+        event.peer_host = login.peer_host;
+    }
+    queues_.emit(event);
+}
+
+void Events::opened(const Session& session, const Open& command) {
+    for (const EventKind kind : {EventKind::kClientConnected, EventKind::kClientConnack}) {
+        if (!context_.wants(kind)) {
+            continue;
+        }
+        Event event = event_of(kind, session);
+        event.username = command.username;
+        event.peer_host = host_of(command);
+        event.reason = kind == EventKind::kClientConnack ? "success" : "";
+        event.session_present = session.present;
+        event.clean_start = command.clean_start;
+        event.session_expiry_interval_s = session.expiry_s;
+        queues_.emit(event);
+    }
+}
+
+void Events::refused(const Open& command, std::string_view why) {
+    Event event;
+    event.kind = EventKind::kClientConnack;
+    event.client_id = command.client_id;
+    event.username = command.username;
+    event.peer_host = host_of(command);
+    event.reason = why;
+    event.clean_start = command.clean_start;
+    event.session_expiry_interval_s = command.session_expiry_interval_s;
+    queues_.emit(event);
+}
+
+void Events::detached(const Session& session, std::string_view why) {
+    Event event = event_of(EventKind::kClientDisconnected, session);
+    event.reason = why;
+    event.session_expiry_interval_s = session.expiry_s;
+    emit(event, session);
+}
+
+void Events::subscription(EventKind kind, const Session& session, std::string_view filter,
+                          std::uint8_t qos) {
+    Event event = event_of(kind, session);
+    event.topic = filter;
+    event.qos = qos;
+    emit(event, session);
+}
+
+void Events::copy(EventKind kind, const Session& session, const Item& item,
+                  const ItemMessage& message, std::string_view why) {
+    if (item.from_event || !context_.wants(kind)) {
+        return;
+    }
+    Event event = event_of(kind, session);
+    event.reason = why;
+    event.topic = message.topic;
+    event.body = message.body;
+    event.from_client_id = message.client_id;
+    event.qos = item.qos;
+    event.retain = item.retain;
+    emit(event, session);
+}
+
+void Events::copy(EventKind kind, const Session& session, std::uint64_t n, std::string_view why) {
+    if (!context_.wants(kind)) {
+        return;
+    }
+    std::string record;
+    std::string body;
+    Item item;
+    ItemMessage message;
+    if (items_.get(session.id, n, record, item) && !item.received &&
+        items_.message_of(item, body, message)) {
+        copy(kind, session, item, message, why);
+    }
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,54 @@
+// The events of sessions and their messages, for the rules (core/message/event.h). Apply thread
+// only.
+//
+// Invariants:
+// - An event is made only while an entry is applied and the rules ask for its kind. Otherwise it
+//   costs one test of a mask.
+// - A message that a rule made of an event makes no event itself, so events cannot feed each other.
+// - Making an event changes no session.
+// - A session has a login row only if the rules asked for an event that shows it when the session
+//   was last opened. So connections cost nothing more while no rule reads their events.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "core/state/table/context.h"
+#include "core/state/table/item.h"
+#include "core/state/table/queues.h"
+#include "core/state/table/session.h"
+
+namespace causeway::state {
+
+class Events {
+public:
+    Events(Context& context, const Items& items, Queues& queues)
+        : context_(context), items_(items), queues_(queues) {}
+
+    // Effect: keeps the user name and address for later events, or forgets the former ones.
+    // Precondition: the session is marked as changed.
+    void keep_login(Session& session, const Open& command);
+    void forget_login(Session& session);
+
+    void opened(const Session& session, const Open& command);
+    void refused(const Open& command, std::string_view why);
+    void detached(const Session& session, std::string_view why);
+    void subscription(EventKind kind, const Session& session, std::string_view filter,
+                      std::uint8_t qos);
+    // What became of `item`, the copy that this session has of the message.
+    void copy(EventKind kind, const Session& session, const Item& item, const ItemMessage& message,
+              std::string_view why);
+    // The same for item `n` of its inbox.
+    void copy(EventKind kind, const Session& session, std::uint64_t n, std::string_view why);
+
+private:
+    // With the session's login.
+    void emit(Event event, const Session& session);
+    [[nodiscard]] std::string_view host_of(const Open& command) const;
+
+    Context& context_;
+    const Items& items_;
+    Queues& queues_;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,207 @@
+#include "core/state/session/fanout.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/state/table/steps.h"
+
+namespace causeway::state {
+namespace {
+
+// Shared subscriptions of one set that a message at QoS 0 names, in bytes.
+constexpr std::size_t kGroupsBytesMax = 1U << 20;
+
+}  // namespace
+
+void Fanout::collect(const Outgoing& message, ToGroups to_groups) {
+    targets_.clear();
+    recipients_.clear();
+    sets_.clear();
+    chosen_.clear();
+    const auto add = [&](const Target& target) {
+        if (target.shared) {
+            collect_group(target.identifier, message, to_groups);
+            return;
+        }
+        if (target.session == nullptr) {
+            sets_.push_back(GroupId(target.identifier));
+            if (context_.split.witnesses(sets_.back()) && !context_.split.ready) {
+                sets_.push_back(context_.split.child);
+            }
+            return;
+        }
+        if (context_.is_ghost(target.session->client_id)) {
+            sets_.push_back(context_.half.other);
+            return;
+        }
+        // Epochs of another set's clients say nothing here.
+        const bool own = message.publisher_epoch != 0 && target.session->attached &&
+                         target.session->epoch == message.publisher_epoch &&
+                         context_.layout.owns(message.client_id);
+        if (!(target.no_local && own)) {  // [MQTT-3.8.3-3]
+            targets_.push_back(target);   // [MQTT-3.3.2-3]
+        }
+    };
+    // A trace also names the subscribers that may not read the message.
+    index_.match(message.topic, add, is_marked(message.body));
+    std::sort(sets_.begin(), sets_.end());
+    sets_.erase(std::unique(sets_.begin(), sets_.end()), sets_.end());
+    if (!targets_.empty()) {
+        merge_targets();
+    }
+    if (context_.since(kLevelOfOneBroker)) {  // the index has them in any order
+        std::ranges::sort(chosen_, {}, &Sharing::Chosen::filter);
+    }
+    // A copy of their own: it may come back if the member leaves.
+    for (const Sharing::Chosen& chosen : chosen_) {
+        if (chosen.member.session != nullptr) {
+            recipients_.push_back(Sharing::recipient_of(chosen.member, chosen.filter));
+        }
+    }
+}
+
+void Fanout::collect_group(std::uint32_t slot, const Outgoing& message, ToGroups to_groups) {
+    if (to_groups == ToGroups::kNone) {
+        return;
+    }
+    if (const auto chosen = sharing_.choose_for(slot, message, to_groups == ToGroups::kUnlogged)) {
+        chosen_.push_back(*chosen);
+    }
+}
+
+// One recipient a session, however many of its filters match: the highest QoS of them, every
+// identifier («MQTT 5.0 §3.3.4»).
+void Fanout::merge_targets() {
+    const auto by_session = [](const Target& a, const Target& b) {
+        return std::pair(a.session->id, a.identifier) < std::pair(b.session->id, b.identifier);
+    };
+    if (!std::is_sorted(targets_.begin(), targets_.end(), by_session)) {
+        std::sort(targets_.begin(), targets_.end(), by_session);
+    }
+    for (const Target& target : targets_) {
+        if (recipients_.empty() || recipients_.back().session != target.session) {
+            recipients_.emplace_back().session = target.session;
+        }
+        Recipient& to = recipients_.back();
+        to.qos = std::max(to.qos, target.qos);                // [MQTT-3.3.4-2]
+        to.retain = to.retain || target.retain_as_published;  // [MQTT-3.3.1-13]
+        if (target.identifier != 0) {                         // [MQTT-3.3.4-3] [MQTT-3.3.4-4]
+            to.ids.push_back(target.identifier);
+        }
+    }
+}
+
+bool Fanout::is_owed(const Target& target, GroupId set) const {
+    if (target.shared || target.qos == 0) {
+        return false;
+    }
+    if (target.session != nullptr) {
+        return set == context_.half.other && context_.is_ghost(target.session->client_id);
+    }
+    const GroupId holder(target.identifier);
+    return holder == set || (set == context_.split.child && context_.split.witnesses(holder));
+}
+
+bool Fanout::gives_way(const Outgoing& message, GroupId set) {
+    if (!context_.since(kLevelOfBackpressure) || !peers_.busy(set)) {
+        return false;
+    }
+    bool owed = false;
+    index_.match(message.topic, [&](const Target& target) { owed = owed || is_owed(target, set); });
+    return !owed || message.qos == 0;
+}
+
+GroupId Fanout::full_way(std::string_view topic) {
+    for (const GroupId set : context_.layout.others()) {
+        bool owed = false;
+        if (!peers_.has_room(set, 1, 0)) {
+            index_.match(topic, [&](const Target& target) {
+                owed = owed || is_owed(target, set) ||
+                       (target.shared && sharing_.has_member_in(target.identifier, set));
+            });
+        }
+        if (owed) {
+            return set;
+        }
+    }
+    return {};
+}
+
+std::size_t Fanout::deliver(const Outgoing& message) {
+    collect(message, ToGroups::kLogged);
+    const std::size_t subscribers = recipients_.size();  // also some that may not read it
+    deliver_collected(message, false);                   // [MQTT-4.5.0-1]
+    if (!sets_.empty()) {
+        const PeerItem item = peer_item_of(message, PeerItemKind::kMessage);
+        for (const GroupId set : sets_) {
+            if (gives_way(message, set)) {
+                ++context_.out->unlogged_dropped;
+                steps::dropped(
+                    context_, message.body, {},
+                    "it is wanted only at QoS 0, and the way to its subscribers' set is busy");
+            } else {
+                peers_.append(set, item);
+            }
+        }
+    }
+    std::size_t groups = 0;
+    for (const Sharing::Chosen& chosen : chosen_) {
+        if (chosen.member.session == nullptr) {
+            sharing_.send_to_group_of(chosen.member.set, chosen.filter, message);
+            ++groups;
+        }
+    }
+    return subscribers + sets_.size() + groups;
+}
+
+std::size_t Fanout::deliver_here(const Outgoing& message) {
+    collect(message, ToGroups::kNone);
+    deliver_collected(message, false);
+    return recipients_.size();
+}
+
+Fanout::Elsewhere Fanout::deliver_unlogged(const Outgoing& message) {
+    collect(message, ToGroups::kUnlogged);
+    if (recipients_.empty() && sets_.empty() && chosen_.empty()) {
+        steps::unwanted(context_, message.body);
+    }
+    deliver_collected(message, true);
+    Elsewhere elsewhere;
+    elsewhere.sets = sets_;
+    for (const Sharing::Chosen& chosen : chosen_) {
+        if (chosen.member.session != nullptr) {
+            continue;
+        }
+        std::string& groups = elsewhere.groups[chosen.member.set];
+        if (groups.size() < kGroupsBytesMax) {
+            ByteWriter(groups).string(chosen.filter);
+        } else {
+            ++context_.out->unlogged_dropped;
+        }
+    }
+    return elsewhere;
+}
+
+void Fanout::deliver_unlogged_here(const Outgoing& message) {
+    collect(message, ToGroups::kNone);
+    deliver_collected(message, true);
+}
+
+bool Fanout::is_wanted(std::string_view topic) {
+    bool wanted = false;
+    index_.match(topic, [&wanted](const Target&) { wanted = true; });
+    return wanted;
+}
+
+void Fanout::deliver_collected(const Outgoing& message, bool attached_only) {
+    for (Recipient& to : recipients_) {
+        to.qos = attached_only ? 0 : std::min(to.qos, message.qos);  // [MQTT-3.8.4-8]
+        to.retain = to.retain && message.retain;                     // [MQTT-3.3.1-12]
+    }
+    inboxes_.keep_readers(message, recipients_);
+    if (!recipients_.empty()) {
+        inboxes_.deliver_all(message, recipients_);
+    }
+}
+
+}  // namespace causeway::state

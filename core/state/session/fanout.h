@@ -1,0 +1,78 @@
+// Turns one message into its copies: for the sessions that subscribe, for one member of each group,
+// and for other sets. Apply thread only.
+//
+// Invariants:
+// - A session gets one copy for all its plain subscriptions that match, and one more for each group
+//   that chooses it. The same holds for another set.
+// - Copies for plain subscriptions are made in the order of session ids, whatever order the index
+//   has.
+// - A message that came from another set is not passed on again.
+// - A message that is not in the log touches no inbox and no row.
+// - The lists below describe one message. Nothing that is called from here may start another.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/state/session/inbox.h"
+#include "core/state/session/share.h"
+#include "core/state/session/subscription_index.h"
+#include "core/state/table/context.h"
+#include "core/state/table/peers.h"
+
+namespace causeway::state {
+
+class Fanout {
+public:
+    Fanout(Context& context, Peers& peers, SubscriptionIndex& index, Inboxes& inboxes,
+           Sharing& sharing)
+        : context_(context), peers_(peers), index_(index), inboxes_(inboxes), sharing_(sharing) {}
+
+    // Effect: hands the message to every session with a matching subscription, appended to inboxes
+    // or pushed at once, and to the streams of other sets that have such sessions, one item each.
+    // Returns how many sessions and sets it went to.
+    std::size_t deliver(const Outgoing& message);
+    // The same for the sessions of this set only: the message came from another one.
+    std::size_t deliver_here(const Outgoing& message);
+    // A publish that is not in the log goes only to connections, at QoS 0. Returns who else wants
+    // it.
+    struct Elsewhere {
+        std::vector<GroupId> sets;
+        std::map<GroupId, std::string> groups;  // and their shared subscriptions: Publish::groups
+    };
+    Elsewhere deliver_unlogged(const Outgoing& message);
+    // The same when it came from another set.
+    void deliver_unlogged_here(const Outgoing& message);
+    // False: a message of this topic would go to nobody.
+    [[nodiscard]] bool is_wanted(std::string_view topic);
+    // A set that may get a copy above QoS 0 of a message of this topic, and to which the way has no
+    // room; 0: there is none.
+    [[nodiscard]] GroupId full_way(std::string_view topic);
+
+private:
+    enum class ToGroups : std::uint8_t { kNone, kLogged, kUnlogged };
+    void collect(const Outgoing& message, ToGroups to_groups);
+    void collect_group(std::uint32_t slot, const Outgoing& message, ToGroups to_groups);
+    void merge_targets();
+    // The copy for that set is dropped, since it would be delivered at QoS 0 and the way is busy.
+    [[nodiscard]] bool gives_way(const Outgoing& message, GroupId set);
+    // Whether the target stands for subscriptions above QoS 0 in that set.
+    [[nodiscard]] bool is_owed(const Target& target, GroupId set) const;
+    void deliver_collected(const Outgoing& message, bool attached_only);
+
+    Context& context_;
+    Peers& peers_;
+    SubscriptionIndex& index_;
+    Inboxes& inboxes_;
+    Sharing& sharing_;
+    // Kept between messages only for their capacity.
+    std::vector<Target> targets_;
+    std::vector<Recipient> recipients_;
+    std::vector<GroupId> sets_;
+    std::vector<Sharing::Chosen> chosen_;
+};
+
+}  // namespace causeway::state

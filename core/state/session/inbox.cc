@@ -1,0 +1,600 @@
+#include "core/state/session/inbox.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <limits>
+#include <string>
+#include <utility>
+
+#include "core/state/session/push_window.h"
+#include "core/state/table/steps.h"
+
+namespace causeway::state {
+namespace {
+
+// Packet ids repeat after 65,535 numbers: never have more than that between the first
+// unacknowledged number and the newest pushed one.
+constexpr std::uint64_t kSpanMax = 65'534;
+constexpr std::uint32_t kPumpSlice = 256;
+// Nothing is pushed to a session that has so much in flight. A message more may be: together less
+// than what makes a gateway close (limits.output_bytes_max).
+constexpr std::uint64_t kInFlightBytesMax = 2U << 20;
+// What one entry pushes at once; beyond that messages wait in the inboxes, as if the windows were
+// closed, and long work pushes them. Half of what a link queues.
+constexpr std::uint64_t kPushedBytesMax = 32U << 20;
+constexpr std::uint64_t kDeliveryBytes = 24;  // on a link, about; a subscription id: 5 at most
+constexpr std::uint64_t kHeldBytes = 160;     // a delivery that waits in a gateway, about
+// A session gets an inbox when one entry has sent it so much. Its gateway would ask too late.
+constexpr std::uint64_t kBurstBytes = 128U << 10;
+// So much may wait for a session that ends with its connection, however low the limits of an inbox
+// are. By default a gateway holds as much for a session without one.
+constexpr std::uint64_t kConnectionBytes = 8U << 20;
+// Messages that make way for one: a lowered limit leaves thousands, and one command does no
+// unbounded work.
+constexpr std::size_t kEvictedMax = 256;
+// So many requests to its own device fit into a full inbox.
+constexpr std::uint64_t kRequestsBeyondMax = 64;
+// Reasons of message/dropped.
+constexpr std::string_view kExpired = "expired";
+constexpr std::string_view kInboxFull = "inbox_full";
+
+ItemMessage message_of(const Outgoing& message) {
+    return ItemMessage{message.topic, message.client_id, message.body, message.expires_at};
+}
+
+std::uint64_t pushed_bytes(const Delivery& delivery) {
+    return kDeliveryBytes + 5 * delivery.subscription_ids.size();
+}
+
+// Without its message.
+Item item_of(const Outgoing& message, const Recipient& to) {
+    Item item;
+    item.qos = to.qos;
+    item.retain = to.retain;
+    item.subscription_ids = to.ids;
+    item.group = to.group;
+    item.from_event = message.from_event;
+    return item;
+}
+
+}  // namespace
+
+bool Inboxes::load(Session& session) {
+    bool ok = true;
+    Inbox& inbox = *session.inbox;
+    items_.scan(session.id, 1, inbox.tail, [&](std::uint64_t n, std::string_view record) {
+        Item item;
+        ok = decode(record, item);
+        const auto bytes = static_cast<std::uint32_t>(held_bytes(item, record));
+        store_.loaded(inbox, item.body_id, bytes);
+        if (n <= inbox.cursor || item.received) {
+            inbox.in_flight.push_back(InFlight{n, item.body_id, bytes, item.qos, item.received});
+            inbox.in_flight_bytes += bytes;
+        }
+        return ok;
+    });
+    return ok;
+}
+
+void Inboxes::deliver(const Outgoing& message, const Recipient& to, std::uint64_t body_id) {
+    if (to.durable()) {
+        std::string device;
+        append(*to.session, message, to, body_id, device);
+        if (const auto woken = device.empty() || !to.session->attached
+                                   ? std::nullopt
+                                   : recipient_of_wake_up(*to.session, device);
+            woken && woken->durable()) {
+            std::string again;  // This wake-up stands for any that it pushes out.
+            append(*to.session, WakeUp(device).message(), *woken, 0, again);
+        }
+    } else {
+        push_direct(*to.session, message, to);
+    }
+}
+
+void Inboxes::watch_burst(const Outgoing& message, const Recipient& to) {
+    if (to.qos == 0 || to.session->inbox || !context_.since(kLevelOfBackpressure)) {
+        return;
+    }
+    std::uint64_t& bytes = context_.pushes.direct_bytes[to.session->id];
+    if (bytes >= kBurstBytes) {
+        store_.provide(*to.session);
+    }
+    bytes += kHeldBytes + message.topic.size() + message.body.size();
+}
+
+void Inboxes::deliver_all(const Outgoing& message, const std::vector<Recipient>& recipients) {
+    for (const Recipient& to : recipients) {  // This comes first, as a session may be named twice.
+        watch_burst(message, to);
+    }
+    std::uint32_t copies = 0;
+    for (const Recipient& to : recipients) {
+        copies += to.durable() ? 1 : 0;
+    }
+    // make_room() knows a request only by an item that holds its own message.
+    const bool shares = copies > 1 && !(may_be_request(message) && context_.since(kLevelOfOffers));
+    const std::uint64_t body_id = shares ? items_.put_body(message_of(message), copies) : 0;
+    for (const Recipient& to : recipients) {
+        deliver(message, to, body_id);
+    }
+}
+
+void Inboxes::deliver_retained(Session& session, const Outgoing& message,
+                               const Subscription& subscription, bool paced) {
+    Recipient to;
+    to.paced = paced;
+    to.session = &session;
+    to.qos = std::min(message.qos, subscription.qos);
+    to.retain = true;
+    if (subscription.identifier != 0) {
+        to.ids.push_back(subscription.identifier);
+    }
+    if (!withholds(message, to)) {
+        deliver(message, to);
+    }
+}
+
+bool Inboxes::withholds(const Outgoing& message, const Recipient& to) const {
+    if (is_needless_request(context_, users_, *to.session, message)) {
+        return true;
+    }
+    if (users_.may_read(*to.session, message.topic, to.qos)) {
+        return false;
+    }
+    steps::spared(context_, message.body, steps::subscriber(to.session->client_id),
+                  "its permissions do not allow it to receive this");
+    return true;
+}
+
+void Inboxes::deliver_retained_from_peer(std::uint64_t session_id, std::string_view filter,
+                                         const Outgoing& message) {
+    Session* session = table_.find(session_id);
+    const Subscription* held = session == nullptr ? nullptr : subscription_of(*session, filter);
+    if (held != nullptr) {
+        deliver_retained(*session, message, *held, false);
+    }
+}
+
+void Inboxes::push_direct(Session& session, const Outgoing& message, const Recipient& to) {
+    if (!session.attached || !streams_.alive(session.stream)) {
+        steps::dropped(context_, message.body, steps::subscriber(session.client_id),
+                       "not connected, and this message is not kept for it");
+        return;
+    }
+    Delivery& delivery =
+        add_delivery(*context_.out, session, message_index(context_, session.stream, message));
+    delivery.qos = to.qos;
+    delivery.retain = to.retain;
+    delivery.subscription_ids = to.ids;
+    context_.pushed += pushed_bytes(delivery);
+    if (to.paced) {
+        const bool was_full = page_is_full(session);
+        session.page_bytes +=
+            static_cast<std::uint32_t>(kHeldBytes + message.topic.size() + message.body.size());
+        delivery.paced = true;
+        delivery.ends_page = !was_full && page_is_full(session);
+        table_.mark(session);
+    }
+    if (to.qos != 0 && !session.direct) {
+        session.direct = true;
+        table_.mark(session);
+    }
+    if (context_.wants(EventKind::kMessageDelivered)) {
+        events_.copy(EventKind::kMessageDelivered, session, item_of(message, to),
+                     message_of(message), {});
+    }
+}
+
+bool Inboxes::window_open(const Session& session) const {
+    const Inbox& inbox = *session.inbox;
+    return session.attached && !former_owners_.awaited(session.id) &&
+           inbox.in_flight.size() < push_window::size(context_, session) &&
+           (inbox.in_flight.empty() || (inbox.in_flight_bytes < kInFlightBytesMax &&
+                                        inbox.cursor < inbox.in_flight.front().n + kSpanMax)) &&
+           streams_.alive(session.stream);  // on a dead stream it counts as detached
+}
+
+// INV-inbox-order.
+void Inboxes::append(Session& session, const Outgoing& message, const Recipient& to,
+                     std::uint64_t body_id, std::string& woken_for) {
+    Inbox& inbox = *session.inbox;
+    Item item = item_of(message, to);
+    item.body_id = body_id;
+    if (body_id == 0) {
+        item.message = message_of(message);
+    } else {
+        item.body_bytes = static_cast<std::uint32_t>(message_of(message).bytes());
+    }
+    std::string record;
+    encode(item, record);
+    const auto bytes = static_cast<std::uint32_t>(held_bytes(item, record));
+    ++context_.counters().inbox_made;
+    const bool is_own_request =
+        may_be_request(message) && !own_device(context_, users_, session, message.topic).empty();
+    const bool always_fits =
+        (session.expiry_s == 0 && inbox.bytes + bytes <= kConnectionBytes &&
+         context_.since(kLevelOfBackpressure)) ||
+        (is_own_request &&
+         inbox.messages < context_.meta.limits.inbox_messages_max + kRequestsBeyondMax);
+    if (session.refuses_when_full) {
+        if (const auto room = store_.room(session); room.messages <= 1 || room.bytes <= bytes) {
+            context_.filled_inboxes.insert(session.id);
+        }
+    } else if (!always_fits && !make_room(session, bytes, item.from_event, woken_for)) {
+        events_.copy(EventKind::kMessageDropped, session, item, message_of(message), kInboxFull);
+        steps::dropped(context_, message.body, steps::subscriber(session.client_id),
+                       "its inbox is full");
+        notices_.count(session, 1);
+        items_.release_body(body_id);
+        return;
+    }
+    const std::uint64_t n = store_.append(session, record, bytes);
+    steps::note(context_, message.body, steps::Kind::kStored, steps::subscriber(session.client_id),
+                to.group);
+    if (inbox.cursor + 1 != n || !window_open(session) ||
+        !push_window::admit(session, to.qos, message.expires_at)) {
+        return;
+    }
+    if (context_.pushed >= kPushedBytesMax) {
+        pump_later(session);
+        return;
+    }
+    notices_.tell(session, n);
+    inbox.cursor = n;
+    inbox.pushed = std::max(inbox.pushed, n);
+    inbox.in_flight.push_back(InFlight{n, body_id, bytes, to.qos, false});  // [MQTT-4.3.2-3]
+    inbox.in_flight_bytes += bytes;
+    Delivery& delivery =
+        add_delivery(*context_.out, session, message_index(context_, session.stream, message));
+    delivery.n = n;
+    delivery.qos = to.qos;
+    delivery.retain = to.retain;
+    delivery.subscription_ids = to.ids;
+    context_.pushed += pushed_bytes(delivery);
+    events_.copy(EventKind::kMessageDelivered, session, item, message_of(message), {});
+}
+
+// True when the inbox can take a message of so many bytes, after evicting the oldest waiting ones.
+bool Inboxes::make_room(Session& session, std::uint64_t bytes, bool for_event,
+                        std::string& woken_for) {
+    Inbox& inbox = *session.inbox;
+    const std::uint64_t messages_max = context_.meta.limits.inbox_messages_max;
+    const std::uint64_t bytes_max = store_.bytes_allowed(inbox);
+    // What is in flight stays. Nothing makes way for a message that has no room beside it.
+    if (inbox.in_flight.size() >= messages_max || inbox.in_flight_bytes + bytes > bytes_max) {
+        return false;
+    }
+    struct Oldest {
+        std::uint64_t n;
+        std::uint64_t body_id;
+        std::uint64_t bytes;
+        bool traced;
+    };
+    const std::size_t evicted_max =
+        context_.since(1) ? kEvictedMax : std::numeric_limits<std::size_t>::max();
+    std::vector<Oldest> oldest;
+    std::uint64_t freed = 0;
+    const auto fits = [&] {
+        return inbox.messages + 1 <= messages_max + oldest.size() &&
+               inbox.bytes + bytes <= bytes_max + freed;
+    };
+    if (fits()) {
+        return true;
+    }
+    store_.scan(session, inbox.cursor, [&](std::uint64_t n, std::string_view record) {
+        Item item;
+        if (decode(record, item) && !item.received) {
+            oldest.push_back(
+                Oldest{n, item.body_id, held_bytes(item, record), steps::is_traced(item)});
+            freed += oldest.back().bytes;
+            if (woken_for.empty() && item.body_id == 0 && may_be_request(item.message)) {
+                woken_for = own_device(context_, users_, session, item.message.topic);
+            }
+        }
+        return !fits() && oldest.size() < evicted_max;
+    });
+    const bool fitting = fits();
+    if (!fitting && oldest.size() < evicted_max) {
+        return false;  // nothing more that can be read
+    }
+    for (const Oldest& item : oldest) {
+        // Else one event could be the end of a whole inbox, message by message.
+        if (!for_event) {
+            events_.copy(EventKind::kMessageDropped, session, item.n, kInboxFull);
+        }
+        if (item.traced) {
+            steps::removed(context_, items_, session, item.n,
+                           "its inbox is full, and this was the oldest");
+        }
+        store_.erase(session, item.n, item.body_id, item.bytes);
+        inbox.cursor = item.n;
+    }
+    notices_.count(session, static_cast<std::uint32_t>(oldest.size()));
+    return fitting || freed >= bytes;  // above a lowered limit it may only become less
+}
+
+// Walks the inbox again for a new connection: PUBREL for what was received, then, by pump(), the
+// rest from the first unacknowledged number on.
+void Inboxes::resume(Session& session) {
+    if (!session.inbox) {
+        return;
+    }
+    Inbox& inbox = *session.inbox;
+    if (!inbox.in_flight.empty()) {
+        // Never forward: behind a window full of received items older ones may still wait.
+        inbox.cursor = std::min(inbox.cursor, inbox.in_flight.front().n - 1);
+    }
+    std::erase_if(inbox.in_flight, [](const InFlight& item) { return !item.received; });
+    inbox.in_flight_bytes = 0;
+    session.pace = {};
+    DropNotices::resumed(inbox);
+    for (const InFlight& item : inbox.in_flight) {
+        inbox.in_flight_bytes += item.bytes;
+        Delivery& delivery = add_delivery(*context_.out, session, 0);
+        delivery.n = item.n;
+        delivery.qos = 2;
+        delivery.release = true;
+    }
+    table_.mark(session);
+    pump_or_queue(session);
+}
+
+// Pushes a slice now and leaves the rest to the work list.
+void Inboxes::pump_or_queue(Session& session) {
+    std::uint32_t budget = kPumpSlice;
+    if (!session.inbox->pumping && pump(session, budget)) {
+        pump_later(session);
+    }
+}
+
+// It needs no step to pace it, because the link has carried as many before.
+void Inboxes::refill(Session& session, std::uint32_t count) {
+    std::swap(context_.replay_left, context_.pushes.refill_left);
+    pump(session, count);
+    std::swap(context_.replay_left, context_.pushes.refill_left);
+}
+
+void Inboxes::pump_later(Session& session) {
+    if (session.inbox->pumping) {
+        return;
+    }
+    WorkItem more;
+    more.kind = WorkItem::Kind::kPump;
+    more.id = session.id;
+    session.inbox->pumping = true;
+    work_.add(std::move(more));
+}
+
+bool Inboxes::pump(Session& session, std::uint32_t& budget) {
+    const Inbox& inbox = *session.inbox;
+    const bool had_backlog = inbox.cursor < inbox.tail;
+    while (inbox.cursor < inbox.tail && window_open(session)) {
+        if (budget == 0 || context_.replay_left == 0) {
+            return true;
+        }
+        if (!pump_some(session, budget)) {
+            return false;
+        }
+        if (inbox.replay_waits && context_.since(kLevelOfBackpressure)) {
+            store_.wake_replay(session);
+        }
+    }
+    if (had_backlog && inbox.cursor == inbox.tail) {
+        caught_up_.push_back(session.id);
+    }
+    return false;
+}
+
+// One scan's worth of pump(). False: the next number would share its packet id with one in flight.
+bool Inboxes::pump_some(Session& session, std::uint32_t& budget) {
+    Inbox& inbox = *session.inbox;
+    struct Waiting {
+        std::uint64_t n;
+        std::string record;
+        bool received;
+    };
+    std::vector<Waiting> waiting;
+    const std::size_t want = std::min<std::size_t>(
+        budget, push_window::size(context_, session) - inbox.in_flight.size());
+    const std::uint64_t room = std::min(
+        kInFlightBytesMax - std::min<std::uint64_t>(kInFlightBytesMax, inbox.in_flight_bytes),
+        context_.replay_left);
+    std::size_t usable = 0;
+    std::uint64_t bytes = 0;
+    bool scanned_all = true;
+    store_.scan(session, inbox.cursor, [&](std::uint64_t n, std::string_view record) {
+        Item item;
+        // Items whose PUBREC was applied are in flight already: walk past them.
+        const bool received = !decode(record, item) || item.received;
+        usable += received ? 0 : 1;
+        bytes += held_bytes(item, record);
+        waiting.push_back(Waiting{n, std::string(record), received});
+        scanned_all = usable < want && waiting.size() < budget && bytes < room;
+        return scanned_all;
+    });
+    budget -= static_cast<std::uint32_t>(waiting.size());
+    table_.mark(session);
+    for (const Waiting& next : waiting) {
+        if (!window_open(session) || context_.replay_left == 0) {
+            return true;
+        }
+        // What was evicted leaves holes, so that the next number may be far from the last one.
+        if (!inbox.in_flight.empty() && next.n > inbox.in_flight.front().n + kSpanMax) {
+            return false;
+        }
+        if (!next.received && !push_waiting(session, next.n, next.record)) {  // [MQTT-4.3.3-6]
+            return true;
+        }
+        inbox.cursor = next.n;
+    }
+    if (scanned_all && window_open(session)) {
+        inbox.cursor = inbox.tail;
+    }
+    return true;
+}
+
+bool Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view record) {
+    Inbox& inbox = *session.inbox;
+    Item item;
+    ItemMessage message;
+    std::string body_record;
+    decode(record, item);
+    const bool found = items_.message_of(item, body_record, message);
+    // What was sent once is completed, expired or not [MQTT-4.4.0-1]: its packet id is in use.
+    const bool expired =
+        // [MQTT-4.3.3-7]
+        n > inbox.pushed && message.expires_at != 0 && message.expires_at <= context_.now();
+    if (!found || expired) {
+        if (found) {
+            events_.copy(EventKind::kMessageDropped, session, item, message, kExpired);
+            steps::note(context_, message.body, steps::Kind::kExpired,
+                        steps::subscriber(session.client_id), "in its inbox");
+        }
+        store_.erase(session, n, item.body_id, held_bytes(item, record));
+        ++context_.counters().inbox_expired;
+        return true;
+    }
+    if (!push_window::admit(session, item.qos, message.expires_at)) {
+        return false;
+    }
+    auto& in_flight = inbox.in_flight;
+    const auto bytes = static_cast<std::uint32_t>(held_bytes(item, record));
+    in_flight.insert(in_flight_at(session, n), InFlight{n, item.body_id, bytes, item.qos, false});
+    inbox.in_flight_bytes += bytes;
+    context_.count_replay(message.bytes() + kDeliveryBytes);
+    notices_.tell(session, n);
+    auto& messages = context_.out->stream(session.stream).messages;
+    messages.push_back(Message{SharedBytes::copy(message.topic), SharedBytes::copy(message.body),
+                               message.expires_at});
+    Delivery& delivery =
+        add_delivery(*context_.out, session, static_cast<std::uint32_t>(messages.size() - 1));
+    delivery.n = n;
+    delivery.qos = item.qos;
+    delivery.retain = item.retain;
+    delivery.dup = n <= inbox.pushed;  // [MQTT-3.3.1-3] [MQTT-4.3.2-2] [MQTT-4.3.3-2]
+    delivery.subscription_ids = item.subscription_ids;
+    if (n > inbox.pushed) {
+        events_.copy(EventKind::kMessageDelivered, session, item, message, {});
+    }
+    inbox.pushed = std::max(inbox.pushed, n);
+    return true;
+}
+
+std::uint32_t Inboxes::pump_slice(const WorkItem& item, std::uint32_t budget, bool& more) {
+    Session* session = table_.find(item.id);
+    more = false;
+    if (session == nullptr || !session->inbox || !session->inbox->pumping) {
+        return 1;
+    }
+    std::uint32_t left = budget;
+    more = pump(*session, left);
+    session->inbox->pumping = more;
+    table_.mark(*session);
+    return budget - left;
+}
+
+Session* Inboxes::receiver(std::uint64_t epoch, StreamId stream) {
+    Session* session = table_.owner(epoch, stream);
+    return session != nullptr ? session : table_.find(former_owners_.session_of(epoch, stream));
+}
+
+ResultCode Inboxes::acknowledge(const Ack& command, StreamId stream) {
+    const bool refills = context_.since(kLevelOfBackpressure);
+    for (std::span<const AckRange> rest(command.ranges); !rest.empty();) {
+        // A client that acknowledges out of order makes many ranges, and one scan serves them all.
+        std::size_t count = 1;
+        while (refills && count < rest.size() && rest[count].epoch == rest.front().epoch) {
+            ++count;
+        }
+        const std::span<const AckRange> ranges = rest.first(count);
+        rest = rest.subspan(count);
+        Session* session = receiver(ranges.front().epoch, stream);
+        if (session != nullptr && refills && ranges.front().last == 0) {
+            store_.provide(*session);
+        }
+        if (session == nullptr || !session->inbox) {
+            continue;  // stale: the new owner gets it again
+        }
+        if (store_.crowded(*session)) {
+            caught_up_.push_back(session->id);
+        }
+        const std::uint32_t freed = remove_acknowledged(*session, ranges);
+        if (refills) {
+            refill(*session, freed);
+        }
+        pump_or_queue(*session);
+    }
+    return ResultCode::kOk;
+}
+
+std::uint32_t Inboxes::remove_acknowledged(Session& session, std::span<const AckRange> ranges) {
+    Inbox& inbox = *session.inbox;
+    auto& in_flight = inbox.in_flight;
+    const bool was_full = inbox.messages > session.receive_maximum;
+    std::size_t at_qos1 = 0;
+    auto end = in_flight.begin();
+    for (const AckRange& range : ranges) {
+        auto at = in_flight_at(session, range.first);
+        for (; at != in_flight.end() && at->n <= range.last; ++at) {
+            if (at->qos == 0) {
+                continue;
+            }
+            DropNotices::confirmed(inbox, at->n);
+            events_.copy(EventKind::kMessageAcked, session, at->n, {});
+            store_.erase(session, at->n, at->body_id, at->bytes);
+            inbox.in_flight_bytes -= at->bytes;
+            at_qos1 += at->qos == 1 ? 1 : 0;
+            at->qos = 0;  // This marks it, so that the rest of the list is moved only once.
+        }
+        end = std::max(end, at);
+    }
+    const auto kept =
+        std::remove_if(in_flight.begin(), end, [](const InFlight& item) { return item.qos == 0; });
+    const auto freed = static_cast<std::uint32_t>(end - kept);
+    in_flight.erase(kept, end);
+    context_.counters().inbox_acknowledged += freed;
+    if (inbox.messages == 0 && in_flight.capacity() > kPumpSlice) {
+        in_flight.shrink_to_fit();
+    }
+    if (was_full && context_.since(kLevelOfBackpressure)) {
+        push_window::widen(session, at_qos1, context_.now());
+    }
+    return freed;
+}
+
+// PUBREC: from here on the message is the client's; what is left is the number («MQTT 5.0 §4.3.3»).
+ResultCode Inboxes::received(const Received& command, StreamId stream) {
+    Session* session = receiver(command.epoch, stream);
+    if (session == nullptr || !session->inbox) {
+        return ResultCode::kStale;
+    }
+    auto& in_flight = session->inbox->in_flight;
+    const auto at = in_flight_at(*session, command.n);
+    if (at == in_flight.end() || at->n != command.n) {
+        return ResultCode::kNotFound;
+    }
+    if (at->received) {
+        return ResultCode::kOk;
+    }
+    events_.copy(EventKind::kMessageAcked, *session, command.n, {});
+    Inbox& inbox = *session->inbox;
+    const std::uint32_t bytes = store_.keep_marker(*session, *at);
+    DropNotices::confirmed(inbox, command.n);
+    inbox.in_flight_bytes += bytes;
+    inbox.in_flight_bytes -= at->bytes;
+    *at = InFlight{command.n, 0, bytes, 2, true};
+    table_.mark(*session);
+    return ResultCode::kOk;
+}
+
+void Inboxes::withdraw(Session& session, std::uint64_t n, std::uint64_t body_id,
+                       std::uint64_t bytes) {
+    Inbox& inbox = *session.inbox;
+    if (const auto at = in_flight_at(session, n); at != inbox.in_flight.end() && at->n == n) {
+        inbox.in_flight.erase(at);
+        inbox.in_flight_bytes -= bytes;
+    }
+    store_.erase(session, n, body_id, bytes);
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,147 @@
+// Sends messages to one session: through its inbox and the window of its connection, or past the
+// inbox for QoS 0 and for a session that has none. Pushing happens inside apply, so every replica
+// knows what was pushed (docs/decisions/0003). Apply thread only.
+//
+// Invariants:
+// - Items are pushed in the order of their numbers, and `cursor` is never beyond `tail`. An item up
+//   to `cursor` is either gone or in `in_flight`, which is sorted by number. Beyond `cursor` only
+//   items whose PUBREC came on an earlier connection are in flight.
+// - The first and the last number in flight are less than 65,535 apart, so their packet ids differ.
+// - No item is pushed while a whole window (push_window.h) or 2 MiB are in flight. That bounds what
+//   a gateway holds for the connection.
+// - Once a session has an inbox, nothing above QoS 0 passes it.
+// - No item is pushed while the session waits for the last word of its former owner.
+// - An item that was pushed before carries DUP and does not expire.
+// - The paced delivery that fills a page says so, and no other does.
+// - In a full inbox the oldest waiting items make way. Those in flight never do.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/state/session/drop_notices.h"
+#include "core/state/session/events.h"
+#include "core/state/session/former_owners.h"
+#include "core/state/session/inbox_store.h"
+#include "core/state/session/recipient.h"
+#include "core/state/session/request_copies.h"
+#include "core/state/session/session_table.h"
+#include "core/state/session/users.h"
+#include "core/state/table/context.h"
+#include "core/state/table/item.h"
+#include "core/state/table/outgoing.h"
+#include "core/state/table/streams.h"
+#include "core/state/table/work.h"
+
+namespace causeway::state {
+
+class Inboxes {
+public:
+    // The parts it works with.
+    struct Uses {
+        SessionTable& table;
+        Items& items;
+        WorkList& work;
+        const Streams& streams;
+        const FormerOwners& former_owners;
+        Events& events;
+        InboxStore& store;
+        DropNotices& notices;
+        const Users& users;
+    };
+    Inboxes(Context& context, const Uses& uses)
+        : context_(context),
+          table_(uses.table),
+          items_(uses.items),
+          work_(uses.work),
+          streams_(uses.streams),
+          former_owners_(uses.former_owners),
+          events_(uses.events),
+          store_(uses.store),
+          notices_(uses.notices),
+          users_(uses.users) {}
+
+    // Effect: reads the inbox of a session that was loaded. False: a row is damaged.
+    bool load(Session& session);
+
+    // Effect: the copy is appended to the inbox if it is durable, and else pushed if a connection
+    // is there. `body_id`: the stored message that durable copies share, of which this one takes
+    // over a reference; 0: it holds its own.
+    void deliver(const Outgoing& message, const Recipient& to, std::uint64_t body_id = 0);
+    // The same for each recipient. A message with several durable copies is stored once.
+    void deliver_all(const Outgoing& message, const std::vector<Recipient>& recipients);
+    // Effect: removes those that may not read the message, or have no use for a request.
+    void keep_readers(const Outgoing& message, std::vector<Recipient>& recipients) const {
+        if (users_.filters_any() || may_be_request(message)) {
+            std::erase_if(recipients, [&](const Recipient& to) { return withholds(message, to); });
+        }
+    }
+    // A retained message for one session and subscription, if the session may read it.
+    void deliver_retained(Session& session, const Outgoing& message,
+                          const Subscription& subscription, bool paced);
+    // The same from a set below level 6, if the session still has the subscription.
+    void deliver_retained_from_peer(std::uint64_t session_id, std::string_view filter,
+                                    const Outgoing& message);
+
+    // PUBACK and PUBCOMP. Ranges of a connection that may no longer speak are ignored. From level
+    // 13 on, the range from 0 to 0 gives the session an inbox.
+    ResultCode acknowledge(const Ack& command, StreamId stream);
+    // PUBREC. kStale: it is from such a connection. kNotFound: the number is not in flight.
+    ResultCode received(const Received& command, StreamId stream);
+    // Effect: an item that somebody else has taken over is gone, in flight or not.
+    void withdraw(Session& session, std::uint64_t n, std::uint64_t body_id, std::uint64_t bytes);
+
+    // Effect: a new connection is sent what is not acknowledged yet.
+    void resume(Session& session);
+    // A slice of pushing what waits; returns the units done and sets `more`.
+    std::uint32_t pump_slice(const WorkItem& item, std::uint32_t budget, bool& more);
+    // Whether an item could be pushed now. Precondition: the session has an inbox.
+    [[nodiscard]] bool window_open(const Session& session) const;
+    // Since this was last called: the sessions for which the last of what waited was pushed, and
+    // those that have acknowledged something in a crowded inbox.
+    [[nodiscard]] std::vector<std::uint64_t> take_caught_up() {
+        return std::exchange(caught_up_, {});
+    }
+
+private:
+    [[nodiscard]] bool withholds(const Outgoing& message, const Recipient& to) const;
+    // The session that this connection owns, or that waits for its last word: of what its client
+    // has received both may speak.
+    [[nodiscard]] Session* receiver(std::uint64_t epoch, StreamId stream);
+    // Gives the session an inbox if this entry has sent it much without one.
+    void watch_burst(const Outgoing& message, const Recipient& to);
+    void push_direct(Session& session, const Outgoing& message, const Recipient& to);
+    void append(Session& session, const Outgoing& message, const Recipient& to,
+                std::uint64_t body_id, std::string& woken_for);
+    // `woken_for` gets the session's device if one of its requests has made way.
+    bool make_room(Session& session, std::uint64_t bytes, bool for_event, std::string& woken_for);
+    // Removes the items in flight that these ranges name, and returns how many they were.
+    std::uint32_t remove_acknowledged(Session& session, std::span<const AckRange> ranges);
+    // Pushes so many waiting items at once, whether or not long work is pushing too.
+    void refill(Session& session, std::uint32_t count);
+    // Pushes waiting items while the window is open; counts those it looks at off `budget`. True:
+    // more could go at once.
+    bool pump(Session& session, std::uint32_t& budget);
+    bool pump_some(Session& session, std::uint32_t& budget);
+    void pump_or_queue(Session& session);
+    void pump_later(Session& session);
+    // False: the item must wait, and the window is closed.
+    bool push_waiting(Session& session, std::uint64_t n, std::string_view record);
+
+    Context& context_;
+    SessionTable& table_;
+    Items& items_;
+    WorkList& work_;
+    const Streams& streams_;
+    const FormerOwners& former_owners_;
+    Events& events_;
+    InboxStore& store_;
+    DropNotices& notices_;
+    const Users& users_;
+    std::vector<std::uint64_t> caught_up_;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,293 @@
+#include "core/state/session/inbox_store.h"
+
+#include <algorithm>
+#include <limits>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/state/table/queue_survey.h"
+#include "core/state/table/tables.h"
+
+namespace causeway::state {
+namespace {
+
+constexpr std::uint64_t kItemNumberMax = ~std::uint64_t{0} - 1;
+// An inbox may hold so much however full the others are: a window of messages in flight, and one
+// more.
+constexpr std::uint64_t kAlwaysBytes = 8U << 20;
+
+// Numbers in 16 bits, rounded down by less than one in 2,000, up to 134 million; in order.
+std::uint16_t packed(std::uint64_t count) {
+    std::uint64_t shift = 0;
+    for (; count > 0xFFF; count >>= 1U) {
+        ++shift;
+    }
+    return shift > 0xF ? 0xFFFF : static_cast<std::uint16_t>(shift << 12U | count);
+}
+
+std::uint64_t unpacked(std::uint16_t count) {
+    return (std::uint64_t{count} & 0xFFFU) << (count >> 12U);
+}
+
+// Nobody comes back to what lies before the first item that the client may have.
+std::uint64_t front_of(const Inbox& inbox) {
+    return inbox.in_flight.empty() ? inbox.cursor
+                                   : std::min(inbox.cursor, inbox.in_flight.front().n - 1);
+}
+
+// There is nothing between the two.
+void note_gap(Inbox& inbox, std::uint64_t before, std::uint64_t next) {
+    const std::uint16_t gap = packed(next - before - 1);
+    if (gap > inbox.gap || (gap != 0 && inbox.gap_end <= front_of(inbox) + 1)) {
+        inbox.gap = gap;
+        inbox.gap_end = next;
+    }
+}
+
+// A session that ends with its connection gets retained messages only as fast as it takes them.
+// Else each onlooker would copy the whole table into its inbox.
+bool is_behind(const Context& context, const Session& session) {
+    return context.since(kLevelOfBackpressure) && session.expiry_s == 0 && session.inbox &&
+           session.inbox->bytes >= session.inbox->in_flight_bytes + kPageBytes / 8;
+}
+
+}  // namespace
+
+void InboxStore::loaded(Inbox& inbox, std::uint64_t body_id, std::uint64_t bytes) {
+    add_item(inbox, bytes);
+    if (body_id != 0) {
+        items_.count_body(body_id);
+    }
+}
+
+bool InboxStore::load_work() {
+    for (const WorkItem& item : work_.parked()) {
+        const Session* session =
+            item.kind == WorkItem::Kind::kReplay ? table_.find(item.id) : nullptr;
+        if (session != nullptr && session->inbox) {
+            session->inbox->replay_waits = true;
+        }
+    }
+    bool ok = true;
+    for (const WorkItem& work : work_.sending()) {
+        if (work.kind != WorkItem::Kind::kPurge) {
+            continue;
+        }
+        items_.scan(work.id, 1, kItemNumberMax, [&](std::uint64_t, std::string_view record) {
+            Item item;
+            ok = decode(record, item);
+            if (item.body_id != 0) {
+                items_.count_body(item.body_id);
+            }
+            return ok;
+        });
+    }
+    return ok;
+}
+
+void InboxStore::provide(Session& session) {
+    if (!session.inbox) {
+        session.inbox = std::make_unique<Inbox>();
+        session.inbox->replay_waits = context_.since(kLevelOfOneBroker);  // one may, for a page
+        table_.mark(session);
+    }
+}
+
+void InboxStore::abandon(Session& session) {
+    if (session.inbox && session.inbox->messages != 0) {
+        const bool ghost = context_.is_ghost(session.client_id);
+        Counters& counters = context_.counters();
+        (ghost ? counters.inbox_moved : counters.inbox_session_ended) += session.inbox->messages;
+        WorkItem purge;
+        purge.options = ghost ? WorkItem::kDisowned : 0;
+        purge.kind = WorkItem::Kind::kPurge;
+        purge.id = session.id;
+        purge.after = before_first(*session.inbox);
+        ByteWriter(purge.text).varint(session.inbox->pushed);
+        if (context_.since(kLevelOfInsight)) {
+            purge.text += trace::cut_text(session.client_id);
+        }
+        work_.add(std::move(purge));
+    }
+    if (session.inbox) {
+        inboxes_messages_ -= session.inbox->messages;
+        take_bytes(*session.inbox, session.inbox->bytes);
+    }
+}
+
+std::uint32_t InboxStore::purge_slice(WorkItem& item, std::uint32_t budget, bool& more,
+                                      LastLook last_look) {
+    std::vector<std::pair<std::uint64_t, std::string>> found;
+    more = false;
+    items_.scan(
+        item.id, item.after + 1, kItemNumberMax, [&](std::uint64_t n, std::string_view record) {
+            Item read;
+            decode(record, read);
+            // Of a shared subscription: the message goes to another member.
+            context_.count_replay(read.group.empty() ? record.size() : held_bytes(read, record));
+            found.emplace_back(n, record);
+            more = found.size() == budget || context_.replay_left == 0;
+            return !more;
+        });
+    const std::uint64_t pushed = ByteReader(item.text).varint();
+    for (const auto& [n, record] : found) {
+        Item read;
+        if (decode(record, read) && item.options != WorkItem::kDisowned) {
+            last_look(read, n <= pushed);
+        }
+        items_.erase(item.id, n);
+        items_.release_body(read.body_id);
+        item.after = n;
+    }
+    return static_cast<std::uint32_t>(found.size());
+}
+
+void InboxStore::add_bytes(Inbox& inbox, std::uint64_t bytes) {
+    inbox.bytes += bytes;
+    inboxes_bytes_ += bytes;
+}
+
+void InboxStore::take_bytes(Inbox& inbox, std::uint64_t bytes) {
+    const std::uint64_t taken = std::min(inbox.bytes, bytes);
+    inbox.bytes -= taken;
+    inboxes_bytes_ -= taken;
+}
+
+void InboxStore::add_item(Inbox& inbox, std::uint64_t bytes) {
+    ++inbox.messages;
+    ++inboxes_messages_;
+    add_bytes(inbox, bytes);
+}
+
+std::uint64_t InboxStore::append(Session& session, std::string_view record, std::uint64_t bytes) {
+    Inbox& inbox = *session.inbox;
+    const std::uint64_t n = ++inbox.tail;  // [MQTT-4.6.0-5] [MQTT-4.6.0-6]
+    context_.kv.append(key_of(Table::kItem, session.id, n), record);
+    add_item(inbox, bytes);
+    table_.mark(session);
+    return n;
+}
+
+std::uint32_t InboxStore::keep_marker(Session& session, const InFlight& item) {
+    Item marker;
+    marker.qos = 2;
+    marker.received = true;
+    std::string record;
+    encode(marker, record);
+    context_.kv.put(key_of(Table::kItem, session.id, item.n), record);
+    items_.release_body(item.body_id);
+    const auto bytes = static_cast<std::uint32_t>(record.size());
+    take_bytes(*session.inbox, item.bytes);
+    add_bytes(*session.inbox, bytes);
+    table_.mark(session);
+    return bytes;
+}
+
+void InboxStore::erase(Session& session, std::uint64_t n, std::uint64_t body_id,
+                       std::uint64_t bytes) {
+    Inbox& inbox = *session.inbox;
+    items_.erase(session.id, n);
+    items_.release_body(body_id);
+    --inbox.messages;
+    --inboxes_messages_;
+    take_bytes(inbox, bytes);
+    table_.mark(session);
+    if (inbox.replay_waits) {
+        wake_replay(session);
+    }
+}
+
+std::uint64_t InboxStore::before_first(const Inbox& inbox) const {
+    return context_.since(1) ? front_of(inbox) : 0;
+}
+
+// A message that is not acknowledged stays at the front, and each connection begins there: it would
+// pass in the store all that was taken out behind it. So the widest gap that was seen is
+// remembered; a number is never used again.
+void InboxStore::scan(const Session& session, std::uint64_t after, Items::Visitor visitor) const {
+    Inbox& inbox = *session.inbox;
+    const std::uint64_t gap_end = inbox.gap_end;
+    const std::uint64_t gap_begin = gap_end - unpacked(inbox.gap);
+    std::uint64_t last = after;
+    bool more = true;
+    const auto visit = [&](std::uint64_t n, std::string_view record) {
+        note_gap(inbox, last, n);
+        last = n;
+        more = visitor(n, record);
+        return more;
+    };
+    if (after + 1 < gap_begin) {
+        items_.scan(session.id, after + 1, gap_begin - 1, visit);
+    }
+    if (more) {
+        items_.scan(session.id, std::max(after + 1, gap_end), inbox.tail, visit);
+    }
+    if (more) {
+        note_gap(inbox, last, inbox.tail + 1);
+    }
+}
+
+// All inboxes of the set share a bound. Each leaves a 16th of what the others have left, so that
+// there is always room for those who have little, and the fullest make way. Below
+// kLevelOfBackpressure each leaves as much as it holds.
+std::uint64_t InboxStore::bytes_allowed(const Inbox& inbox) const {
+    const StateLimits& limits = context_.meta.limits;
+    const std::uint64_t all = limits.all_inboxes_bytes_max;
+    const std::uint64_t beside_others = all - std::min(all, inboxes_bytes_ - inbox.bytes);
+    const std::uint64_t left_free = context_.since(kLevelOfBackpressure)
+                                        ? beside_others / 16
+                                        : std::min(beside_others, inbox.bytes);
+    return std::min(limits.inbox_bytes_max, std::max(beside_others - left_free, kAlwaysBytes));
+}
+
+// bytes_allowed() shrinks while inboxes grow, so a share of it would warn too late. Here 50 means
+// that this inbox is full when all inboxes have doubled.
+std::uint64_t InboxStore::full_percent(std::uint64_t messages, std::uint64_t bytes) const {
+    const StateLimits& limits = context_.meta.limits;
+    const std::uint64_t left_free = context_.since(kLevelOfBackpressure) ? bytes / 15 : bytes;
+    const std::uint64_t of_share =
+        std::min(percent_full(left_free + inboxes_bytes_, limits.all_inboxes_bytes_max),
+                 percent_full(bytes, kAlwaysBytes));
+    return std::max({of_share, percent_full(bytes, limits.inbox_bytes_max),
+                     percent_full(messages, limits.inbox_messages_max)});
+}
+
+InboxStore::Room InboxStore::room(const Session& session) const {
+    constexpr std::uint64_t kAny = std::numeric_limits<std::uint64_t>::max();
+    if (!session.inbox) {
+        return {kAny, kAny};
+    }
+    const std::uint64_t messages_max = context_.meta.limits.inbox_messages_max;
+    const std::uint64_t bytes_max = bytes_allowed(*session.inbox);
+    const Inbox& inbox = *session.inbox;
+    return {messages_max - std::min<std::uint64_t>(messages_max, inbox.messages),
+            bytes_max - std::min(bytes_max, inbox.bytes)};
+}
+
+bool InboxStore::crowded(const Session& session) const {
+    const Room left = room(session);
+    return session.inbox && (left.messages == 0 || left.bytes < session.inbox->bytes);
+}
+
+bool InboxStore::replay_waits(Session& session, bool durable) const {
+    const bool waits =
+        page_is_full(session) || (durable && (crowded(session) || is_behind(context_, session)));
+    if (session.inbox) {
+        session.inbox->replay_waits |= waits;  // others of its replays may wait already
+    }
+    return waits;
+}
+
+void InboxStore::wake_replay(const Session& session) {
+    Inbox& inbox = *session.inbox;
+    const Room left = room(session);
+    if (left.messages >= inbox.messages && left.bytes / 2 >= inbox.bytes &&
+        !page_is_full(session) && !is_behind(context_, session)) {
+        inbox.replay_waits = false;
+        work_.wake_replay(session.id);
+    }
+}
+
+}  // namespace causeway::state

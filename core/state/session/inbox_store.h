@@ -1,0 +1,89 @@
+// The rows of all inboxes: how many there are, what they take, and how much room is left. It sends
+// nothing; inbox.h does. Apply thread only.
+//
+// Invariants:
+// - The items of an inbox are numbered from 1 to `tail` in the order of their arrival. A number is
+//   never used again, so a gap that was seen once stays a gap.
+// - `messages` and `bytes` of an inbox are the sums over its rows, and the totals here are the sums
+//   over all inboxes.
+// - A row that names a shared body holds one reference to it. The rows of a session that has ended
+//   leave the totals at once, but keep their references until they are purged.
+// - While a replay of retained messages is parked, `replay_waits` is set.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include <absl/functional/function_ref.h>
+
+#include "core/state/session/session_table.h"
+#include "core/state/table/context.h"
+#include "core/state/table/item.h"
+#include "core/state/table/work.h"
+
+namespace causeway::state {
+
+class InboxStore {
+public:
+    InboxStore(Context& context, SessionTable& table, Items& items, WorkList& work)
+        : context_(context), table_(table), items_(items), work_(work) {}
+
+    // At the start, for each row of an inbox: counts it and its reference to a body.
+    void loaded(Inbox& inbox, std::uint64_t body_id, std::uint64_t bytes);
+    // At the start: finds the replays that wait, and the rows still to be purged. False: one of
+    // those is damaged.
+    bool load_work();
+
+    // Effect: the session has an inbox from now on.
+    void provide(Session& session);
+    // Effect: the session ends, and long work will purge its rows.
+    void abandon(Session& session);
+    // A slice of that work. `last_look` sees each row before it goes; `begun`: it was sent before.
+    using LastLook = absl::FunctionRef<void(const Item& item, bool begun)>;
+    std::uint32_t purge_slice(WorkItem& item, std::uint32_t budget, bool& more, LastLook last_look);
+
+    // Returns the number of the new item. `bytes`: its held_bytes().
+    std::uint64_t append(Session& session, std::string_view record, std::uint64_t bytes);
+    // Effect: of the item only a marker is left that says PUBREC was applied. Returns its bytes.
+    std::uint32_t keep_marker(Session& session, const InFlight& item);
+    void erase(Session& session, std::uint64_t n, std::uint64_t body_id, std::uint64_t bytes);
+    // Visits the items behind `after` as Items::scan() does.
+    void scan(const Session& session, std::uint64_t after, Items::Visitor visitor) const;
+    // The number before the first item it may hold.
+    [[nodiscard]] std::uint64_t before_first(const Inbox& inbox) const;
+
+    // What this inbox may hold now.
+    [[nodiscard]] std::uint64_t bytes_allowed(const Inbox& inbox) const;
+    // How full an inbox with this content is. At 100 it has reached what it may hold.
+    [[nodiscard]] std::uint64_t full_percent(std::uint64_t messages, std::uint64_t bytes) const;
+    struct Room {
+        std::uint64_t messages = 0;
+        std::uint64_t bytes = 0;
+    };
+    // What its inbox takes without dropping anything.
+    [[nodiscard]] Room room(const Session& session) const;
+    // Whether its inbox is too full for more retained messages.
+    [[nodiscard]] bool crowded(const Session& session) const;
+    // Whether they must wait for that, if they are `durable`, or for the next page. If so the work
+    // item that asks is to be parked. It is woken when half of what waits in the inbox is gone.
+    [[nodiscard]] bool replay_waits(Session& session, bool durable) const;
+    // Effect: the retained messages that wait for its inbox go on, if that has room by now.
+    void wake_replay(const Session& session);
+
+    [[nodiscard]] std::uint64_t total_messages() const { return inboxes_messages_; }
+    [[nodiscard]] std::uint64_t total_bytes() const { return inboxes_bytes_; }
+
+private:
+    void add_bytes(Inbox& inbox, std::uint64_t bytes);
+    void take_bytes(Inbox& inbox, std::uint64_t bytes);
+    void add_item(Inbox& inbox, std::uint64_t bytes);
+
+    Context& context_;
+    SessionTable& table_;
+    Items& items_;
+    WorkList& work_;
+    std::uint64_t inboxes_messages_ = 0;
+    std::uint64_t inboxes_bytes_ = 0;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,46 @@
+#include "core/state/session/inbox_survey.h"
+
+#include <algorithm>
+#include <string_view>
+
+namespace causeway::state {
+namespace {
+
+constexpr std::size_t kSurveyedInboxesMax = 4'096;
+
+void keep_fullest(QueueSurvey& survey, const std::string& client_id, std::uint64_t percent) {
+    auto& found = survey.inboxes_full_percent;
+    found[client_id] = percent;
+    if (found.size() > QueueSurvey::kFoundMax) {
+        found.erase(
+            std::ranges::min_element(found, {}, [](const auto& one) { return one.second; }));
+    }
+}
+
+}  // namespace
+
+void survey_inboxes(const Context& context, const SessionTable& table, const InboxStore& store,
+                    QueueSurvey& survey) {
+    const SessionList& backlog = table.lists().backlog;
+    auto at = backlog.upper_bound(std::string_view{survey.after_client});
+    survey.after_client.clear();
+    // No inbox holds more than all of them together, so a hub with little backlog looks at none.
+    if (survey.inboxes_from_percent == 0 ||
+        store.full_percent(store.total_messages(), store.total_bytes()) <
+            survey.inboxes_from_percent) {
+        return;
+    }
+    for (std::size_t seen = 1; at != backlog.end() && survey.after_client.empty(); ++at, ++seen) {
+        const Session& session = **at;
+        const std::uint64_t percent =
+            store.full_percent(session.inbox->messages, session.inbox->bytes);
+        if (percent >= survey.inboxes_from_percent && !context.is_ghost(session.client_id)) {
+            keep_fullest(survey, session.client_id, percent);
+        }
+        if (seen == kSurveyedInboxesMax) {
+            survey.after_client = session.client_id;
+        }
+    }
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,14 @@
+// The part of a QueueSurvey that finds the fullest inboxes. It changes no state. Apply thread only,
+// between entries.
+#pragma once
+
+#include "core/state/session/inbox_store.h"
+#include "core/state/table/queue_survey.h"
+
+namespace causeway::state {
+
+// Effect: looks at one slice of the inboxes that have a backlog, behind `survey.after_client`.
+void survey_inboxes(const Context& context, const SessionTable& table, const InboxStore& store,
+                    QueueSurvey& survey);
+
+}  // namespace causeway::state

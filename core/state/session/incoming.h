@@ -1,0 +1,32 @@
+// The packet ids of QoS 2 messages that clients have published and not yet released (MQTT 5.0
+// §4.3.3). Apply thread only.
+//
+// Invariants:
+// - Session::incoming is sorted and holds no id twice.
+// - An id is there from the entry that accepts its message until the entry with its PUBREL, however
+//   many connections lie between. Meanwhile a publish with that id is a repetition.
+#pragma once
+
+#include <cstdint>
+
+#include "core/state/session/session_table.h"
+
+namespace causeway::state {
+
+class Incoming {
+public:
+    explicit Incoming(SessionTable& table) : table_(table) {}
+
+    [[nodiscard]] static bool holds(const Session& session, std::uint16_t packet_id);
+    // Precondition: the session does not hold the id.
+    void note(Session& session, std::uint16_t packet_id);
+    // PUBREL. kStale: it is not from the owner. kNotFound: the session does not hold the id.
+    ResultCode release(const Release& command, StreamId stream);
+    // Effect: the session holds no id, as if each had been released.
+    void release_all(Session& session);
+
+private:
+    SessionTable& table_;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,195 @@
+#include "core/state/session/late_answers.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "core/base/seeded_bug.h"
+
+namespace causeway::state {
+namespace {
+
+constexpr char kUnspecifiedError = '\x80';
+
+// During a split, the gateway may know of the child before this set does, or after it.
+std::vector<GroupId> sets_of(const Barrier& command, const Context& context) {
+    const std::vector<GroupId>& others = context.layout.others();
+    std::vector<GroupId> sets(command.sets.begin(), command.sets.end());
+    for (const GroupId set : command.sets) {
+        if (context.split.witnesses(set)) {
+            sets.push_back(context.split.child);
+        } else if (context.since(kLevelOfSplits) && set != context.layout.self() &&
+                   !std::ranges::binary_search(others, set)) {
+            return others;
+        }
+    }
+    return sets;
+}
+
+}  // namespace
+
+ResultCode LateAnswers::await_wills(const Open& command, const CommandHeader& header,
+                                    const std::string& answer) {
+    AskedSets on = peers_.wills_of(command.client_id);
+    if (on.empty() || !interests_.may_wait(false)) {
+        return ResultCode::kOk;
+    }
+    const Session& session = *table_.of_client(command.client_id);
+    WaitingSubscribe waiting;
+    waiting.id = interests_.next_id();
+    waiting.session = session.id;
+    waiting.nonce = session.nonce;
+    waiting.epoch = session.epoch;
+    waiting.seq = header.seq;
+    waiting.detail = answer;
+    if (context_.since(kLevelOfOneBroker) && !CAUSEWAY_BUG(kWillOnlyToItsSet)) {
+        // A will for both halves of a split. The child has the highest number of all sets.
+        if (const SplitRow& split = context_.split;
+            on.back().set != split.child && std::ranges::any_of(on, [&](const Asked& will) {
+                return split.is_for_both(will.set, will.n);
+            })) {
+            on.push_back({split.child, split.shared_upto + 1});
+        }
+        const auto same_set = [](const Asked& a, const Asked& b) { return a.set == b.set; };
+        std::reverse(on.begin(), on.end());  // the last will to each set stays
+        on.erase(std::unique(on.begin(), on.end(), same_set), on.end());
+        for (Asked& will : on) {
+            will.n = mark(will.set, command.client_id, waiting.id) != 0 ? kUntilPassed : will.n;
+        }
+    }
+    wait(std::move(waiting), std::move(on));
+    return ResultCode::kLater;
+}
+
+ResultCode LateAnswers::barrier(const Barrier& command, const CommandHeader& header) {
+    if (!context_.since(kLevelOfOneBroker)) {
+        return ResultCode::kInvalid;
+    }
+    AskedSets on;
+    for (const GroupId set : sets_of(command, context_)) {
+        if (interests_.may_wait(false) &&
+            std::ranges::binary_search(context_.layout.others(), set)) {
+            if (const std::uint64_t n = mark(set, command.client_id, 0); n != 0) {
+                on.push_back(Asked{set, n});
+            }
+        }
+    }
+    if (on.empty()) {
+        return ResultCode::kOk;
+    }
+    WaitingSubscribe waiting;
+    waiting.session = header.stream;
+    waiting.seq = header.seq;
+    wait(std::move(waiting), std::move(on));
+    return ResultCode::kLater;
+}
+
+std::uint64_t LateAnswers::mark(GroupId set, std::string_view client_id, std::uint64_t waiting_id) {
+    PeerItem item;
+    item.kind = PeerItemKind::kMark;
+    item.client_id = client_id;
+    item.session = waiting_id;
+    return peers_.has_room_for_control(set) ? peers_.append(set, item) : 0;
+}
+
+void LateAnswers::wait(WaitingSubscribe waiting, AskedSets on) {
+    waiting.id = waiting.id == 0 ? interests_.next_id() : waiting.id;
+    waiting.deadline = context_.now() + kSubscribeWaitMs;
+    if (waiting.detail.empty()) {
+        waiting.detail.push_back('\0');  // the row has a byte of it for each filter
+    }
+    waiting.filters.push_back(WaitingFilter{0, {}, std::move(on)});
+    interests_.wait(std::move(waiting));
+}
+
+void LateAnswers::take_mark(GroupId from, const PeerItem& mark) {
+    if (mark.session == 0) {
+        return;
+    }
+    // What is in the stream back to that set comes before the answer in any case.
+    AskedSets on = peers_.wills_of(mark.client_id);
+    on.erase(std::remove_if(on.begin(), on.end(),
+                            [&](const Asked& one) {
+                                return one.set == from && !context_.split.is_for_both(from, one.n);
+                            }),
+             on.end());
+    if (on.empty() || !interests_.may_wait(false)) {
+        tell_passed(from, mark.session);
+        return;
+    }
+    WaitingSubscribe waiting;
+    waiting.session = mark.session;
+    waiting.nonce = from.value();
+    wait(std::move(waiting), std::move(on));
+}
+
+void LateAnswers::tell_passed(GroupId set, std::uint64_t waiting_id) {
+    PeerItem item;
+    item.kind = PeerItemKind::kMarkPassed;
+    item.session = waiting_id;
+    if (peers_.has_room_for_control(set)) {
+        peers_.append(set, item);
+    }
+}
+
+void LateAnswers::take_passed(GroupId from, const PeerItem& passed) {
+    if (const auto open = interests_.passed(from, passed.session)) {
+        settle(*open);
+    }
+}
+
+void LateAnswers::peer_applied(GroupId set, std::uint64_t upto) {
+    for (const WaitingSubscribe& waiting : interests_.acknowledged(set, upto)) {
+        settle(waiting);
+    }
+}
+
+bool LateAnswers::still_asks(const WaitingSubscribe& waiting, const Session& session) const {
+    return session.attached && session.epoch == waiting.epoch && streams_.alive(session.stream);
+}
+
+void LateAnswers::settle(const WaitingSubscribe& waiting) {
+    if (waiting.epoch == 0) {
+        const auto stream = static_cast<StreamId>(waiting.session);
+        if (waiting.nonce != 0) {
+            tell_passed(GroupId(static_cast<std::uint32_t>(waiting.nonce)), waiting.session);
+        } else if (streams_.alive(stream)) {
+            context_.out->stream(stream).settled.push_back(Settled{0, 0, waiting.seq, {}});
+        }
+        return;
+    }
+    Session* session = table_.find(waiting.session);
+    if (session == nullptr) {
+        return;
+    }
+    for (const WaitingFilter& filter : waiting.filters) {
+        subscriptions_.confirm(*session, filter.filter, waiting.id);
+    }
+    if (still_asks(waiting, *session)) {
+        context_.out->stream(session->stream)
+            .settled.push_back(Settled{waiting.nonce, waiting.epoch, waiting.seq, waiting.detail});
+    }
+}
+
+// What is still not applied everywhere is refused and taken back, unless a newer SUBSCRIBE waits
+// for it, or nobody is there to be told: then the session keeps it, as if the answer had been lost.
+void LateAnswers::on_timer(std::uint64_t id) {
+    std::optional<WaitingSubscribe> waiting = interests_.expired(id);
+    if (!waiting) {
+        return;
+    }
+    Session* session = table_.find(waiting->session);
+    if (session != nullptr && still_asks(*waiting, *session)) {
+        for (const WaitingFilter& filter : waiting->filters) {
+            if (filter.filter.empty() || interests_.applied(filter)) {
+                continue;  // an OPEN is not refused for what it waited for
+            }
+            waiting->detail[filter.at] = kUnspecifiedError;
+            ++context_.counters().subscribes_timed_out;
+            subscriptions_.take_back(*session, filter.filter, id);
+        }
+    }
+    settle(*waiting);
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,72 @@
+// How many items of its inbox a connection may have been pushed and not have acknowledged. Only a
+// logged acknowledgement opens the window, so the receive maximum alone would give a client one
+// window for each commit. From level 13 on a fast client is therefore pushed items *ahead*, which
+// its gateway holds until the receive maximum allows them (docs/decisions/0064). Apply thread only.
+//
+// Invariant: time alone only narrows the window, so nothing has to be pushed by a timer.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "core/queue/name.h"
+#include "core/state/table/context.h"
+#include "core/state/table/session.h"
+
+namespace causeway::state::push_window {
+
+inline constexpr std::size_t kAheadMax = 8'192;
+inline constexpr std::size_t kAheadMin = 16;  // A slower client does not wait for commits.
+inline constexpr SetMs kHalfLifeMs = 250;
+// An item ahead costs so much credit, and an acknowledgement earns as much. A member of a shared
+// subscription earns 1, so that it keeps only about 50 ms of its work from the other members.
+inline constexpr std::size_t kItemCredit = 8;
+
+inline Pace pace_at(const Pace& pace, SetMs now) {
+    const auto period = static_cast<std::uint32_t>(now / kHalfLifeMs);
+    const std::uint32_t halvings = period - pace.period;
+    return {halvings < 32 ? pace.credit >> halvings : 0, period};
+}
+
+inline bool has_filter_under(const Session& session, std::string_view prefix) {
+    const auto at = session.subscriptions.lower_bound(prefix);
+    return at != session.subscriptions.end() && at->filter.starts_with(prefix);
+}
+
+// Nothing goes ahead while the rules ask for message/delivered, which a push makes. Nor does it
+// while a page is full, since a gateway asks for the next one only when it holds little.
+inline std::size_t size(const Context& context, const Session& session) {
+    if (session.pace.credit == 0 || page_is_full(session) ||
+        (context.meta.limits.events & mask_of(EventKind::kMessageDelivered)) != 0) {
+        return session.receive_maximum;
+    }
+    const std::size_t ahead = pace_at(session.pace, context.now()).credit / kItemCredit;
+    return session.receive_maximum + (ahead < kAheadMin ? 0 : std::min(ahead, kAheadMax));
+}
+
+// Effect: the window widens, because the client has acknowledged `count` items at QoS 1. That of a
+// consumer of queues does not, since a gateway leases their messages only while it holds nothing.
+inline void widen(Session& session, std::size_t count, SetMs now) {
+    if (count == 0 || has_filter_under(session, kQueuePrefix)) {
+        return;
+    }
+    const std::size_t earned = count * (has_filter_under(session, "$share/") ? 1 : kItemCredit);
+    session.pace = pace_at(session.pace, now);
+    session.pace.credit = static_cast<std::uint32_t>(
+        std::min(session.pace.credit + earned, 2 * kAheadMax * kItemCredit));
+}
+
+// Returns whether the open window takes this message, and closes the window if not. A push ends a
+// message's expiry, and binds one at QoS 2 to its session, so neither kind goes ahead.
+inline bool admit(Session& session, std::uint8_t qos, SetMs expires_at) {
+    if (session.inbox->in_flight.size() < session.receive_maximum ||
+        (qos == 1 && expires_at == 0)) {
+        return true;
+    }
+    session.pace = {};
+    return false;
+}
+
+}  // namespace causeway::state::push_window

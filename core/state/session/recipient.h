@@ -1,0 +1,51 @@
+// Who gets a copy of a message, and how a copy is addressed to a connection. Apply thread only.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include <absl/container/inlined_vector.h>
+
+#include "core/state/table/context.h"
+#include "core/state/table/outgoing.h"
+#include "core/state/table/session.h"
+
+namespace causeway::state {
+
+struct Recipient {
+    Session* session = nullptr;
+    std::uint8_t qos = 0;
+    bool retain = false;
+    absl::InlinedVector<std::uint32_t, 2> ids;  // subscription identifiers
+    std::string_view group;                     // the shared subscription it comes by; empty: none
+    bool paced = false;                         // past the inbox it counts towards the page
+
+    // Whether the copy goes through the inbox.
+    [[nodiscard]] bool durable() const { return qos != 0 && session->inbox; }
+};
+
+// The index of the message in the stream's list; added unless it is the last one there.
+inline std::uint32_t message_index(Context& context, StreamId stream, const Outgoing& message) {
+    auto& messages = context.out->stream(stream).messages;
+    const bool same = !messages.empty() &&
+                      messages.back().body.view().data() == message.body.data() &&
+                      messages.back().topic.view().data() == message.topic.data() &&
+                      messages.back().expires_at == message.expires_at;
+    if (!same) {
+        context.pushed += message.topic.size() + message.body.size();
+        messages.push_back(
+            Message{context.share(message.topic), context.share(message.body), message.expires_at});
+    }
+    return static_cast<std::uint32_t>(messages.size() - 1);
+}
+
+// A new delivery to the session's connection. `message` is an index into its stream's messages.
+inline Delivery& add_delivery(Outputs& out, const Session& session, std::uint32_t message) {
+    Delivery& delivery = out.stream(session.stream).deliveries.emplace_back();
+    delivery.nonce = session.nonce;
+    delivery.epoch = session.epoch;
+    delivery.message = message;
+    return delivery;
+}
+
+}  // namespace causeway::state

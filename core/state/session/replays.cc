@@ -1,0 +1,227 @@
+#include "core/state/session/replays.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "core/base/seeded_bug.h"
+
+namespace causeway::state {
+namespace {
+
+// Topics that are looked at for one page of another set, and what each costs of the entry's bytes.
+constexpr std::uint32_t kPageTopics = 1'024;
+constexpr std::uint64_t kLookBytes = 32;
+
+// While it lives, the entry takes at most so many bytes more out of the table.
+class ReplayShare {
+public:
+    ReplayShare(Context& context, std::uint64_t bytes)
+        : context_(context), beyond_(context.replay_left - std::min(context.replay_left, bytes)) {
+        context_.replay_left -= beyond_;
+    }
+    ~ReplayShare() { context_.replay_left += beyond_; }
+    ReplayShare(const ReplayShare&) = delete;
+    ReplayShare& operator=(const ReplayShare&) = delete;
+
+private:
+    Context& context_;
+    std::uint64_t beyond_;
+};
+
+bool is_paced(const Context& context) {
+    return context.since(kLevelOfOneBroker) && !CAUSEWAY_BUG(kReplayUnpaced);
+}
+
+}  // namespace
+
+bool Replays::is_needless(const WorkItem& item) const {
+    const bool here = item.kind == WorkItem::Kind::kReplay ? item.set.value() == 0
+                                                           : item.options == WorkItem::kPage;
+    return here && context_.since(kLevelOfStorms) && retained_.lacks(item.text);
+}
+
+std::uint32_t Replays::go_on(WorkItem item, std::uint32_t budget) {
+    if (is_needless(item)) {
+        if (item.kind == WorkItem::Kind::kReplay) {
+            end(item.id);
+        }
+        return 1;
+    }
+    if (budget == 0 || context_.replay_left == 0) {
+        work_.add(std::move(item));
+        return 0;
+    }
+    if (item.kind == WorkItem::Kind::kPeerReplay) {
+        return answer(std::move(item), budget);
+    }
+    Session* session = table_.find(item.id);
+    if (session == nullptr || subscription_of(*session, item.text) == nullptr) {
+        end(item.id);
+        return 1;
+    }
+    if (store_.replay_waits(*session, item.options != 0 && context_.since(1))) {
+        work_.park(std::move(item));
+        return 1;
+    }
+    if (item.set.value() != 0) {
+        ask_page(item);
+        return 1;
+    }
+    bool more = false;
+    const std::uint32_t done = deliver_slice(*session, item, budget, more);
+    if (more) {
+        work_.add(std::move(item));
+    } else {
+        end(item.id);
+    }
+    return done;
+}
+
+void Replays::end(std::uint64_t session_id) {
+    if (context_.since(kLevelOfOneBroker)) {
+        work_.wake_next_replay(session_id);
+    }
+}
+
+void Replays::turn_page(Session& session) {
+    if (page_is_full(session)) {
+        work_.wake_next_replay(session.id);
+    }
+    if (session.page_bytes != 0) {
+        session.page_bytes = 0;
+        table_.mark(session);
+    }
+}
+
+std::uint32_t Replays::deliver_slice(Session& session, WorkItem& item, std::uint32_t budget,
+                                     bool& more) {
+    Subscription subscription;
+    subscription.identifier = item.identifier;
+    subscription.qos = item.options;
+    const bool paced = is_paced(context_);
+    std::uint64_t bytes = paced ? kPageBytes - session.page_bytes : context_.replay_left;
+    if (subscription.qos != 0 && context_.since(1)) {
+        const InboxStore::Room room = store_.room(session);
+        bytes = std::min(bytes, room.bytes);
+        budget = static_cast<std::uint32_t>(std::min<std::uint64_t>(budget, room.messages));
+    }
+    const ReplayShare share(context_, bytes);
+    return retained_.visit_slice(item, budget, more, [&](const Outgoing& message) {
+        inboxes_.deliver_retained(session, message, subscription, paced);
+    });
+}
+
+// --- the topics are in another set ---------------------------------------------------------------
+
+void Replays::ask_page(const WorkItem& item) {
+    PeerItem ask;
+    ask.kind = PeerItemKind::kPageAsk;
+    ask.session = item.id;
+    ask.filter = item.text;
+    ask.after = item.after_text;
+    ask.resumed = true;
+    peers_.append(item.set, ask);
+}
+
+void Replays::take_page(GroupId from, const PeerItem& page) {
+    Session* session = table_.find(page.session);
+    const Subscription* held =
+        session == nullptr ? nullptr : subscription_of(*session, page.filter);
+    if (held == nullptr) {
+        end(page.session);
+        return;
+    }
+    WorkItem rest;
+    rest.kind = WorkItem::Kind::kReplay;
+    rest.id = session->id;
+    rest.set = from;
+    rest.text = std::string(page.filter);
+    rest.options = held->qos;
+    std::string_view after = page.after;
+    const bool has_room = !page_is_full(*session);
+    ByteReader in(page.page);
+    PeerItem one;
+    while (has_room && !in.at_end() && (held->qos == 0 || !store_.crowded(*session)) &&
+           decode(in.string(), one)) {
+        after = one.topic;
+        if (one.expires_at == 0 || one.expires_at > context_.now()) {
+            inboxes_.deliver_retained(*session, outgoing_of(one), *held, is_paced(context_));
+        }
+    }
+    if (in.at_end() && page.upto.empty()) {
+        end(session->id);
+        return;
+    }
+    rest.after_text = std::string(in.at_end() ? page.upto : after);
+    go_on(std::move(rest), 1);
+}
+
+// --- the session is in another set ---------------------------------------------------------------
+
+void Replays::take_ask(GroupId from, const PeerItem& ask) {
+    WorkItem replay;
+    replay.kind = WorkItem::Kind::kPeerReplay;
+    replay.id = ask.session;
+    replay.set = from;
+    replay.text = std::string(ask.filter);
+    if (ask.kind == PeerItemKind::kRetainedAsk) {
+        work_.add(std::move(replay));
+        return;
+    }
+    replay.after_text = std::string(ask.after);
+    replay.options = ask.resumed ? WorkItem::kResumedPage : WorkItem::kPage;
+    go_on(std::move(replay), 1);
+}
+
+std::uint32_t Replays::answer(WorkItem item, std::uint32_t budget) {
+    if (peers_.crowded(item.set)) {
+        work_.park(std::move(item));
+        return 1;
+    }
+    if (item.options != WorkItem::kAll) {
+        return send_page(item);
+    }
+    bool more = false;
+    const std::uint32_t done =
+        retained_.visit_slice(item, budget, more, [&](const Outgoing& message) {
+            PeerItem found = peer_item_of(message, PeerItemKind::kRetained);
+            found.session = item.id;
+            found.filter = item.text;
+            peers_.append(item.set, found);
+        });
+    if (more) {
+        work_.add(std::move(item));
+    }
+    return done;
+}
+
+std::uint32_t Replays::send_page(WorkItem& item) {
+    const std::string after = item.after_text;
+    std::string messages;
+    std::string one;
+    bool more = false;
+    const ReplayShare share(context_, kPageBytes);
+    const std::uint32_t done =
+        retained_.visit_slice(item, kPageTopics, more, [&](const Outgoing& message) {
+            one.clear();
+            encode(peer_item_of(message, PeerItemKind::kMessage), one);
+            ByteWriter(messages).string(one);
+        });
+    context_.count_replay(done * kLookBytes);
+    if (more || !messages.empty() || item.options == WorkItem::kResumedPage) {
+        PeerItem page;
+        page.kind = PeerItemKind::kPage;
+        page.session = item.id;
+        page.filter = item.text;
+        page.after = after;
+        if (more) {
+            page.upto = item.after_text;
+        }
+        page.page = messages;
+        peers_.append(item.set, page);
+    }
+    return done;
+}
+
+}  // namespace causeway::state

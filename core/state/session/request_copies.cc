@@ -1,0 +1,82 @@
+#include "core/state/session/request_copies.h"
+
+#include <algorithm>
+
+#include "core/base/concat.h"
+#include "core/message/body.h"
+#include "core/state/table/tables.h"
+
+namespace causeway::state {
+
+WakeUp::WakeUp(std::string_view device, std::string_view payload)
+    : topic_(shadow::command_topic(device, shadow::kWakeUpId, shadow::kRequestLevel)),
+      body_(make_body({}, payload)) {}
+
+Outgoing WakeUp::message() const {
+    return {.topic = topic_, .body = body_, .client_id = {}, .qos = 1, .from_event = true};
+}
+
+std::string_view own_device(const Context& context, const Users& users, const Session& session,
+                            std::string_view topic) {
+    const auto address = shadow::address_of(topic);
+    if (!context.since(kLevelOfOffers) || !address || id_of_request(address).empty()) {
+        return {};
+    }
+    const auto owner = session.has_user ? std::nullopt : users.owner_of(session);
+    const bool may_be_own = session.has_user ? users.user_of(session) == address->device
+                            : owner          ? owner->device == address->device
+                                             : session.of_device;
+    return may_be_own ? address->device : std::string_view();
+}
+
+bool is_needless_request(const Context& context, const Users& users, const Session& session,
+                         const Outgoing& message) {
+    if (!may_be_request(message) || !context.since(kLevelOfOffers) ||
+        id_of_request(shadow::address_of(message.topic)).empty()) {
+        return false;
+    }
+    const std::string_view device = own_device(context, users, session, message.topic);
+    if (parse_body(message.body).payload == shadow::kWakeUp) {
+        return !session.attached || device.empty();
+    }
+    if (session.attached || device.empty()) {
+        return false;
+    }
+    // Only a subscription to all requests is woken when the session is resumed.
+    const auto owner = users.owner_of(session);
+    const WakeUp all(device);
+    return owner && owner->takes_commands &&
+           std::ranges::any_of(session.subscriptions, [&all](const Subscription& held) {
+               return topic_matches(held.filter, all.message().topic);
+           });
+}
+
+std::optional<Recipient> recipient_of_wake_up(Session& session, std::string_view device) {
+    const std::string topic =
+        shadow::command_topic(device, shadow::kWakeUpId, shadow::kRequestLevel);
+    Recipient to;
+    for (const Subscription& held : session.subscriptions) {
+        if (topic_matches(held.filter, topic)) {
+            to.session = &session;
+            to.qos = std::max(to.qos, std::min<std::uint8_t>(held.qos, 1));
+            if (held.identifier != 0) {
+                to.ids.push_back(held.identifier);
+            }
+        }
+    }
+    return to.session == nullptr ? std::nullopt : std::optional(std::move(to));
+}
+
+bool may_have_requests(const Context& context, std::string_view device) {
+    bool found = !context.layout.owns(device);
+    if (!found && context.meta.retained_messages != 0) {
+        const std::string prefix = key_of(Table::kRetained, concat(device, "/$commands/"));
+        context.kv.scan(prefix, after_prefix(prefix), [&found](std::string_view, std::string_view) {
+            found = true;
+            return false;
+        });
+    }
+    return found;
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,46 @@
+// Which sessions get a copy of a command's request, from level 15 on (INV-stopped-request). For the
+// device's own connection any copy is only a wake-up, at which it asks the device's set what it may
+// write. So its session needs none while it is away, and one when it is back. Apply thread only.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/shadow/topics.h"
+#include "core/state/session/recipient.h"
+#include "core/state/session/users.h"
+#include "core/state/table/context.h"
+#include "core/state/table/outgoing.h"
+
+namespace causeway::state {
+
+// The message that wakes a device's connections for all of its requests.
+class WakeUp {
+public:
+    explicit WakeUp(std::string_view device, std::string_view payload = shadow::kWakeUp);
+    // It points into this object.
+    [[nodiscard]] Outgoing message() const;
+
+private:
+    std::string topic_;
+    std::string body_;
+};
+
+// False: the message is neither a request nor a wake-up.
+[[nodiscard]] inline bool may_be_request(const auto& message) {
+    return message.client_id.empty() && message.topic.ends_with("/request");
+}
+// The device of a request or wake-up, if the session may be that device's. Else it is empty.
+[[nodiscard]] std::string_view own_device(const Context& context, const Users& users,
+                                          const Session& session, std::string_view topic);
+// The message is a request or a wake-up for which the session has no use.
+[[nodiscard]] bool is_needless_request(const Context& context, const Users& users,
+                                       const Session& session, const Outgoing& message);
+// How the session gets the device's wake-ups. Nothing: it has not subscribed to all its requests.
+[[nodiscard]] std::optional<Recipient> recipient_of_wake_up(Session& session,
+                                                            std::string_view device);
+// False: this set has the device, and no command waits for it.
+[[nodiscard]] bool may_have_requests(const Context& context, std::string_view device);
+
+}  // namespace causeway::state

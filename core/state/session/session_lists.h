@@ -1,0 +1,57 @@
+// The sessions of a set in the order of their client ids, so that an operator's page needs no
+// scan. Apply decides nothing by them. SessionTable keeps them; apply thread only.
+//
+// Invariants:
+// - `all` holds every session. The other two hold those whose flag Session::in_backlog or
+//   Session::in_dropped is set, which is right as of the last commit.
+// - A subscriber that keeps up never enters or leaves a list, since what is on its way to a
+//   connection is no backlog.
+#pragma once
+
+#include <string_view>
+
+#include <absl/container/btree_set.h>
+
+#include "core/state/table/session.h"
+
+namespace causeway::state {
+
+struct ByClientId {
+    using is_transparent = void;
+    static std::string_view id_of(std::string_view id) { return id; }
+    static std::string_view id_of(const Session* session) { return session->client_id; }
+    bool operator()(const auto& a, const auto& b) const { return id_of(a) < id_of(b); }
+};
+using SessionList = absl::btree_set<const Session*, ByClientId>;
+
+struct SessionLists {
+    SessionList all;
+    SessionList backlog;
+    SessionList dropped;
+
+    // Effect: the session is in the lists that its inbox calls for.
+    void update(Session& session) {
+        if (const Inbox* inbox = session.inbox.get()) {
+            const bool waits = inbox->messages > (session.attached ? sent_count(session) : 0);
+            place(session, backlog, session.in_backlog, waits);
+            place(session, dropped, session.in_dropped, inbox->dropped != 0);
+        }
+    }
+    void erase(Session& session) {
+        place(session, backlog, session.in_backlog, false);
+        place(session, dropped, session.in_dropped, false);
+        all.erase(&session);
+    }
+
+private:
+    static void place(const Session& session, SessionList& list, bool& listed, bool belongs) {
+        if (belongs && !listed) {
+            list.insert(&session);
+        } else if (listed && !belongs) {
+            list.erase(&session);
+        }
+        listed = belongs;
+    }
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,102 @@
+// The parts that keep the sessions of a set, wired together. Each is given the parts it uses, all
+// of which stand above it in the list, so calls go one way only. Only the machine sees the whole.
+// Apply thread only.
+#pragma once
+
+#include "core/state/session/drop_notices.h"
+#include "core/state/session/events.h"
+#include "core/state/session/fanout.h"
+#include "core/state/session/former_owners.h"
+#include "core/state/session/groups.h"
+#include "core/state/session/inbox.h"
+#include "core/state/session/inbox_store.h"
+#include "core/state/session/incoming.h"
+#include "core/state/session/late_answers.h"
+#include "core/state/session/presences.h"
+#include "core/state/session/session_table.h"
+#include "core/state/session/sessions.h"
+#include "core/state/session/share.h"
+#include "core/state/session/subscribe.h"
+#include "core/state/session/subscription_index.h"
+#include "core/state/session/users.h"
+#include "core/state/session/wills.h"
+
+namespace causeway::state {
+
+struct SessionParts {
+    // The parts of the machine that sessions share with others.
+    struct Uses {
+        Items& items;
+        Queues& queues;
+        Streams& streams;
+        WorkList& work;
+        Peers& peers;
+        Interests& interests;
+    };
+    SessionParts(Context& context, const Uses& uses)
+        : groups(context),
+          former_owners(context),
+          table(context),
+          users(context, table),
+          incoming(table),
+          events(context, uses.items, uses.queues),
+          wills(context, table, uses.queues),
+          store(context, table, uses.items, uses.work),
+          notices(context, table),
+          inboxes(context, {table, uses.items, uses.work, uses.streams, former_owners, events,
+                            store, notices, users}),
+          index(context, groups, users),
+          presences(context, groups, uses.peers, uses.work, uses.streams),
+          sharing(context, {table, uses.items, uses.work, uses.streams, uses.peers, groups, store,
+                            inboxes, presences, users}),
+          fanout(context, uses.peers, index, inboxes, sharing),
+          subscriptions(context, {table, uses.work, uses.peers, uses.interests, events, store,
+                                  notices, index, sharing}),
+          late_answers(context, {table, uses.streams, uses.peers, uses.interests, subscriptions}),
+          life(context, {table, uses.streams, former_owners, events, wills, store, inboxes, sharing,
+                         subscriptions, users}) {}
+    SessionParts(const SessionParts&) = delete;
+    SessionParts& operator=(const SessionParts&) = delete;
+
+    // After the work list was loaded. False: a row is damaged.
+    bool load() {
+        if (!groups.load() || !former_owners.load() || !table.load() || !users.load() ||
+            !subscriptions.load()) {
+            return false;
+        }
+        index.load_interests();
+        for (const auto& [id, session] : table.all()) {
+            wills.arm(*session);
+            life.arm(*session);
+            if (session->inbox && !inboxes.load(*session)) {
+                return false;
+            }
+            table.loaded(*session);
+        }
+        return store.load_work();
+    }
+    void flush() {
+        table.flush();
+        groups.flush();
+    }
+
+    Groups groups;
+    FormerOwners former_owners;
+    SessionTable table;
+    Users users;
+    Incoming incoming;
+    Events events;
+    Wills wills;
+    InboxStore store;
+    DropNotices notices;
+    Inboxes inboxes;
+    SubscriptionIndex index;
+    Presences presences;
+    Sharing sharing;
+    Fanout fanout;
+    Subscriptions subscriptions;
+    LateAnswers late_answers;
+    Sessions life;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,302 @@
+#include "core/state/session/sessions.h"
+
+#include "core/base/seeded_bug.h"
+#include "core/state/session/incoming.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+
+namespace causeway::state {
+
+bool Sessions::may_owe(const Session& session, StreamId stream) const {
+    return context_.since(1) && session.attached && session.stream != stream &&
+           streams_.alive(session.stream) && session.inbox && !session.inbox->in_flight.empty() &&
+           !former_owners_.awaited(session.id);
+}
+
+Session* Sessions::resumable(Session& session, const Open& command) {
+    Session* left = &session;
+    if (session.attached) {
+        const bool alive = streams_.alive(session.stream);
+        if (alive) {
+            context_.out->stream(session.stream)
+                .takeovers.push_back(Takeover{session.nonce, session.epoch});
+        }
+        const SetMs at = alive ? context_.now() : streams_.died_at(session.stream);
+        const std::uint64_t id = session.id;
+        if (context_.is_in_grace(session.stream)) {
+            wills_.cancel(session);
+        } else if (command.clean_start) {
+            wills_.fire(session);
+        }
+        detach(session, CloseReason::kLost, at, alive ? "taken_over" : "gateway_lost");
+        left = table_.find(id);
+        if (left == nullptr) {
+            return nullptr;
+        }
+    }
+    const SetMs now = context_.now();
+    // Due, but no step came yet: too late to be cancelled («MQTT 5.0 §3.1.3.2.2»).
+    wills_.fire_if_due(*left);
+    const bool expired = left->expires_at != 0 && left->expires_at <= now;
+    if (command.clean_start || expired) {  // [MQTT-3.1.2-4] [MQTT-3.1.4-4] [MQTT-3.2.2-2]
+        end(*left);
+        return nullptr;
+    }
+    return left;
+}
+
+ResultCode Sessions::claim(const Open& command, std::string& answer) {
+    Session* session = table_.of_client(command.client_id);
+    const Users::Claim judged = users_.judge(session, command.opener);
+    if (judged == Users::Claim::kForeign) {
+        events_.refused(command, "client_identifier_not_valid");
+        return ResultCode::kConflict;
+    }
+    const bool too_many = judged == Users::Claim::kTooMany;
+    if (too_many || (session == nullptr && table_.size() >= context_.meta.limits.sessions_max)) {
+        events_.refused(command, "quota_exceeded");
+        answer.append(too_many ? kUserIsFull : std::string_view{});
+        return ResultCode::kQuotaExceeded;
+    }
+    if (session != nullptr && judged == Users::Claim::kEvicts) {
+        end_now(*session);
+    }
+    return ResultCode::kOk;
+}
+
+// INV-one-owner.
+ResultCode Sessions::open(const Open& command, StreamId stream, std::string& answer) {
+    if (context_.split.child && !context_.layout.owns(command.client_id)) {
+        return ResultCode::kMoved;
+    }
+    Session* session = table_.of_client(command.client_id);
+    const bool again = session != nullptr && session->attached && session->stream == stream &&
+                       session->nonce == command.nonce;
+    if (!again) {
+        if (const ResultCode code = claim(command, answer); code != ResultCode::kOk) {
+            return code;
+        }
+        session = table_.of_client(command.client_id);
+        const bool owed = session != nullptr && may_owe(*session, stream);
+        const std::uint64_t old_epoch = owed ? session->epoch : 0;
+        const StreamId old_stream = owed ? session->stream : 0;
+        session = session == nullptr ? nullptr : resumable(*session, command);
+        const bool present = session != nullptr;  // [MQTT-3.1.2-5]
+        if (!present) {
+            session = &table_.create(command.client_id);  // [MQTT-3.1.2-6]
+        }
+        // Behind the cut of a forced promotion, the client may have finished those handshakes, and
+        // would now lose a new message with the same packet id.
+        if (context_.since(kLevelOfCampuses) &&
+            session->epoch / kSkippedNumbers < context_.meta.next_epoch / kSkippedNumbers) {
+            Incoming(table_).release_all(*session);
+        }
+        session->present = present;
+        attach(*session, command, stream);
+        events_.opened(*session, command);
+        if (owed && present) {
+            former_owners_.await(session->id, old_epoch, old_stream);
+        } else if (const StreamId by = former_owners_.stream_of(session->id);
+                   by == stream || !streams_.alive(by)) {
+            former_owners_.forget(
+                session->id);  // what it had to say stands before this, or is lost
+        }
+    }
+    encode(OpenAnswer{session->epoch, session->expiry_s, session->present}, answer);
+    subscriptions_.tell_queues(*session, answer);
+    if (again) {
+        return ResultCode::kOk;
+    }
+    const std::string_view device = command.opener.device;
+    const auto to =
+        command.opener.takes_commands ? recipient_of_wake_up(*session, device) : std::nullopt;
+    if (to) {  // At QoS 0 it passes the inbox.
+        inboxes_.deliver(WakeUp(device, shadow::kTakesAll).message(),
+                         {.session = session, .ids = {}, .group = {}});
+    }
+    if (!former_owners_.awaited(session->id)) {
+        inboxes_.resume(*session);
+    }
+    if (to && may_have_requests(context_, device)) {
+        inboxes_.deliver(WakeUp(device).message(), *to);
+    }
+    return ResultCode::kOk;
+}
+
+void Sessions::attach(Session& session, const Open& command, StreamId stream) {
+    table_.attach(session, stream, command.nonce);
+    events_.keep_login(session, command);
+    if (users_.opened(session, command.opener)) {
+        subscriptions_.reindex(session);
+    }
+    disarm(session);  // [MQTT-4.1.0-1]
+    const std::uint32_t expiry_max = context_.meta.limits.session_expiry_max_s;
+    session.expiry_s = std::min(command.session_expiry_interval_s, expiry_max);
+    users_.note_owner(session, command.opener);
+    session.receive_maximum = std::max<std::uint16_t>(command.receive_maximum, 1);
+    wills_.attached(session, command);
+    session.refuses_when_full =
+        command.opener.refuse_when_full && context_.since(kLevelOfBackpressure);
+    if (session.expiry_s != 0 || session.refuses_when_full) {
+        store_.provide(session);
+    }
+    sharing_.attached(session);
+}
+
+void Sessions::detach(Session& session, CloseReason reason, SetMs at, std::string_view why) {
+    events_.detached(session, why);
+    table_.detach(session);
+    wills_.detached(session, reason, at);
+    if (session.expiry_s == 0) {  // [MQTT-3.1.2-23]
+        end(session);
+        return;
+    }
+    session.expires_at =
+        session.expiry_s == kNeverExpires ? 0 : at + std::uint64_t{session.expiry_s} * 1000;
+    arm(session);
+    sharing_.detached(session);
+}
+
+void Sessions::arm(const Session& session) {
+    if (session.expires_at != 0) {
+        context_.timers.insert(Timer{session.expires_at, Timer::Kind::kSession, session.id});
+    }
+}
+
+void Sessions::disarm(Session& session) {
+    context_.timers.erase(Timer{session.expires_at, Timer::Kind::kSession, session.id});
+    session.expires_at = 0;
+}
+
+void Sessions::on_timer(std::uint64_t session_id) {
+    Session* session = table_.stored(session_id);
+    if (session == nullptr) {
+        return;
+    }
+    if (context_.is_ghost(session->client_id)) {  // else a restart would set its timers again
+        disarm(*session);
+        wills_.cancel(*session);
+        return;
+    }
+    if (session->expires_at != 0 && session->expires_at <= context_.now()) {  // [MQTT-4.1.0-2]
+        end(*session);
+        return;
+    }
+    wills_.fire_if_due(*session);
+}
+
+void Sessions::end(Session& session) {
+    disarm(session);
+    wills_.fire(session);  // «MQTT 5.0 §3.1.2.5»: at the latest when the session ends
+    subscriptions_.unsubscribe_all(session);
+    users_.forget_owner(session);
+    store_.abandon(session);
+    former_owners_.forget(session.id);
+    events_.forget_login(session);
+    users_.forget(session);
+    table_.erase(session);
+}
+
+void Sessions::erase_ghost(Session& session) {
+    if (!CAUSEWAY_BUG(kGhostWillFires)) {
+        wills_.cancel(session);
+    }
+    end(session);
+}
+
+void Sessions::end_now(Session& session) {
+    if (!session.attached) {
+        end(session);
+        return;
+    }
+    if (streams_.alive(session.stream)) {
+        context_.out->stream(session.stream)
+            .takeovers.push_back(Takeover{session.nonce, session.epoch});
+    }
+    session.expiry_s = 0;
+    detach(session, CloseReason::kLost, context_.now(), "lost");
+}
+
+ResultCode Sessions::set_readable(const Readable& command, StreamId stream) {
+    if (!context_.since(kLevelOfUsers)) {
+        return ResultCode::kInvalid;
+    }
+    Session* session = table_.owner(command.epoch, stream);
+    if (session == nullptr) {
+        return ResultCode::kStale;
+    }
+    if (users_.set_readable(*session, command.filter)) {
+        subscriptions_.reindex(*session);
+    }
+    sharing_.attached(*session);  // it may now read what waits for members that are away
+    return ResultCode::kOk;
+}
+
+// INV-session-end.
+ResultCode Sessions::close(const Close& command, StreamId stream) {
+    Session* session = table_.owner(command.epoch, stream);
+    if (session == nullptr) {
+        on_last_word(former_owners_.session_of(command.epoch, stream));
+        return ResultCode::kStale;
+    }
+    if (command.session_expiry_interval_s && session->expiry_s != 0) {
+        session->expiry_s =
+            std::min(*command.session_expiry_interval_s, context_.meta.limits.session_expiry_max_s);
+    }
+    constexpr std::array<std::string_view, 3> kWhy = {"normal", "with_will", "lost"};
+    detach(*session, command.reason, context_.now(),
+           kWhy[static_cast<std::size_t>(command.reason)]);
+    return ResultCode::kOk;
+}
+
+void Sessions::on_last_word(std::uint64_t session_id) {
+    former_owners_.forget(session_id);
+    Session* session = table_.find(session_id);
+    if (session != nullptr && session->attached && streams_.alive(session->stream)) {
+        inboxes_.resume(*session);
+    }
+}
+
+std::uint32_t Sessions::detach_slice(WorkItem& item, std::uint32_t budget, bool& more) {
+    const bool for_all = item.id == 0;
+    if (for_all && item.text.empty()) {
+        for (const StreamId stream : streams_.dead()) {
+            ByteWriter(item.text).varint(stream);
+        }
+    }
+    std::uint32_t looked_at = 0;
+    while (looked_at < budget) {
+        const auto next = table_.all().upper_bound(item.after);
+        if (next == table_.all().end()) {
+            more = end_walk(item);
+            return looked_at;
+        }
+        ++looked_at;
+        item.after = next->first;
+        Session& session = *next->second;
+        if (session.attached && !context_.is_ghost(session.client_id) &&
+            !context_.is_in_grace(session.stream) &&
+            (for_all ? !streams_.alive(session.stream) : session.stream == item.id)) {
+            detach(session, CloseReason::kLost, streams_.died_at(session.stream), "gateway_lost");
+        }
+    }
+    more = true;
+    return looked_at;
+}
+
+bool Sessions::end_walk(WorkItem& item) {
+    if (item.id != 0) {
+        streams_.forget(static_cast<StreamId>(item.id));
+        return false;
+    }
+    for (ByteReader in(item.text); !in.at_end();) {
+        streams_.forget(static_cast<StreamId>(in.varint()));
+    }
+    item.text.clear();
+    item.after = 0;
+    return !streams_.dead().empty();  // it may have passed their sessions before they died
+}
+
+}  // namespace causeway::state

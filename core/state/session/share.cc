@@ -1,0 +1,562 @@
+#include "core/state/session/share.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/hash.h"
+#include "core/base/seeded_bug.h"
+#include "core/message/topic.h"
+#include "core/state/table/steps.h"
+
+namespace causeway::state {
+namespace {
+
+// Members whose waiting messages a new connection asks for, below level 6.
+constexpr std::size_t kWakeMax = 64;
+constexpr std::string_view kHandedOver = "handed to another member of the shared subscription";
+
+bool in_group(const Session& session) {
+    return std::any_of(session.subscriptions.begin(), session.subscriptions.end(),
+                       [](const Subscription& held) { return is_shared_filter(held.filter); });
+}
+
+// A set that has told nothing may be.
+bool is_connected(const Member& member) {
+    return member.session != nullptr ? member.session->attached
+                                     : !member.presence || member.presence->connected != 0;
+}
+
+std::size_t times_passed(std::string_view passed, GroupId set) {
+    std::size_t times = 0;
+    for (ByteReader in(passed); !in.at_end() && !in.failed();) {
+        times += in.varint() == set.value() ? 1 : 0;
+    }
+    return times;
+}
+
+}  // namespace
+
+// 3: takes it at once. 2: when its window opens. 1: when it comes back. 0: not at all.
+Sharing::Standing Sharing::standing(const Member& member, const GroupChoice& choice) const {
+    if (choice.paced && lacks_room(member)) {
+        return {};
+    }
+    if (member.session == nullptr) {
+        if (const std::size_t times = times_passed(choice.passed, member.set); times != 0) {
+            return {times == 1 && choice.keep && !choice.own_sessions_only ? 1 : 0};
+        }
+        if (choice.own_sessions_only || !member.presence || CAUSEWAY_BUG(kFeedAbsentMembers)) {
+            return {choice.own_sessions_only ? 0 : 3};
+        }
+        const Presence& there = *member.presence;
+        if (there.connected != 0) {
+            return there.ready != 0 && !peers_.busy(member.set) ? Standing{3, there.ready}
+                                                                : Standing{2, there.connected};
+        }
+        return {choice.keep && there.keeping != 0 ? 1 : 0, there.keeping};
+    }
+    const Session& session = *member.session;
+    if (&session == choice.except) {
+        return {};
+    }
+    if (session.attached && streams_.alive(session.stream)) {
+        return {!session.inbox || inboxes_.window_open(session) ? 3 : 2};
+    }
+    return {choice.keep && session.inbox && member.qos != 0 ? 1 : 0};
+}
+
+bool Sharing::lacks_room(const Member& member) const {
+    if (member.session == nullptr) {
+        return peers_.busy(member.set) || (member.presence && member.presence->ready == 0);
+    }
+    const Session& session = *member.session;
+    return member.qos == 0 || !session.inbox ? page_is_full(session) : store_.crowded(session);
+}
+
+bool Sharing::may_read(const Member& member, const Outgoing& message) const {
+    return member.session == nullptr ||
+           users_.may_read(*member.session, message.topic, std::min(member.qos, message.qos));
+}
+
+// One turn cannot serve topics that different members may read: with two such topics in
+// alternation, some members would never be next. The lot comes from what all replicas know.
+const Member* Sharing::draw(const Group& group, const GroupChoice& choice) {
+    const Counters& counters = context_.counters();
+    const std::uint64_t seed = choice.unlogged
+                                   ? ++unlogged_draws_
+                                   : counters.publishes + counters.inbox_made + counters.peer_made +
+                                         counters.peer_accepted + counters.inbox_handed_over;
+    context_.spend(group.members.size());
+    std::vector<const Member*> readiest;
+    int best_readiness = choice.readiness_min;
+    for (const Member& member : group.members) {
+        const int ready = standing(member, choice).readiness;
+        if (ready < best_readiness || !may_read(member, choice.message)) {
+            continue;
+        }
+        if (ready > best_readiness) {
+            readiest.clear();
+            best_readiness = ready;
+        }
+        readiest.push_back(&member);
+    }
+    return readiest.empty() ? nullptr : readiest[hash64(group.filter, seed) % readiest.size()];
+}
+
+const Member* Sharing::choose(Group& group, const GroupChoice& choice) {
+    Turns& turns = choice.unlogged ? group.unlogged : group.logged;
+    Turn& turn =
+        choice.own_sessions_only && context_.since(kLevelOfOneBroker) ? turns.own : turns.all;
+    const auto& members = group.members;
+    const auto after = std::ranges::upper_bound(members, turn.last, {}, &Member::order);
+    auto first = static_cast<std::size_t>(after - members.begin());
+    const Member* again = first == 0 ? nullptr : &members[first - 1];
+    if (again != nullptr && again->presence && again->order() == turn.last &&
+        turn.repeats + 1 < standing(*again, choice).members) {
+        --first;
+    } else {
+        again = nullptr;
+    }
+    const Member* best = nullptr;
+    int best_readiness = choice.readiness_min - 1;
+    for (std::size_t i = 0; i < members.size() && best_readiness < 3; ++i) {
+        const Member& member = members[(first + i) % members.size()];
+        context_.spend(1);
+        if (const int ready = standing(member, choice).readiness; ready > best_readiness) {
+            best = &member;
+            best_readiness = ready;
+        }
+    }
+    if (best == nullptr) {
+        return nullptr;
+    }
+    if (may_read(*best, choice.message)) {
+        turn = Turn{best->order(), best == again ? turn.repeats + 1 : 0};
+    } else if (best = draw(group, choice); best != nullptr) {
+        best_readiness = standing(*best, choice).readiness;
+    } else {
+        return nullptr;
+    }
+    if (!choice.unlogged) {
+        groups_.mark(group);
+        if (best->session != nullptr) {
+            presences_.touch(group);  // it may have a backlog from now on
+        }
+        if (best->session != nullptr && best_readiness == 1) {
+            strand(group);
+        }
+    }
+    return best;
+}
+
+// The other sets cannot tell from this set's presence that its members may not read the message.
+void Sharing::note_passing(const Group& group, const Outgoing& message, std::string& passed) const {
+    GroupChoice choice(message);
+    choice.own_sessions_only = true;
+    choice.keep = message.qos != 0;
+    context_.spend(group.members.size());
+    bool any_denied = false;
+    int readiness = 0;
+    for (const Member& member : group.members) {
+        if (may_read(member, message)) {
+            readiness = std::max(readiness, standing(member, choice).readiness);
+        } else {
+            any_denied = true;
+        }
+    }
+    const GroupId self = context_.layout.self();
+    const std::size_t times = !any_denied || readiness > 1 ? 0 : readiness == 1 ? 1 : 2;
+    while (times_passed(passed, self) < times) {
+        ByteWriter(passed).varint(self.value());
+    }
+}
+
+// The sender has chosen this set by what it was told, and that may be old.
+const Member* Sharing::choose_on_arrival(Group& group, const Outgoing& message,
+                                         std::string_view passed) {
+    GroupChoice choice(message);
+    choice.passed = passed;
+    choice.keep = message.qos != 0;
+    if (!context_.since(kLevelOfOneBroker) || CAUSEWAY_BUG(kFeedAbsentMembers)) {
+        choice.own_sessions_only = !context_.layout.owns(message.topic);
+        return choose(group, choice);
+    }
+    for (const int readiness_min : {2, 1}) {
+        choice.readiness_min = readiness_min;
+        for (const bool own : {true, false}) {
+            choice.own_sessions_only = own;
+            if (const Member* member = choose(group, choice)) {
+                return member;
+            }
+            if (own && readiness_min == 2) {
+                presences_.tell(group);
+            }
+        }
+    }
+    return nullptr;
+}
+
+std::optional<Sharing::Chosen> Sharing::choose_for(std::uint32_t slot, const Outgoing& message,
+                                                   bool unlogged) {
+    Group& group = groups_.at(slot);
+    GroupChoice choice(message);
+    choice.unlogged = unlogged;
+    choice.keep = message.qos != 0;
+    const Member* member = choose(group, choice);
+    if (member == nullptr) {
+        return std::nullopt;
+    }
+    return Chosen{*member, group.filter};
+}
+
+bool Sharing::has_member_in(std::uint32_t slot, GroupId set) const {
+    return std::ranges::binary_search(groups_.at(slot).members, Member{nullptr, set}.order(), {},
+                                      &Member::order);
+}
+
+Recipient Sharing::recipient_of(const Member& member, std::string_view filter) {
+    Recipient to;
+    to.session = member.session;
+    to.qos = member.qos;  // [MQTT-4.8.2-3]
+    to.retain = member.retain_as_published;
+    to.group = filter;
+    if (member.identifier != 0) {
+        to.ids.push_back(member.identifier);
+    }
+    return to;
+}
+
+void Sharing::send_to_group_of(GroupId set, std::string_view filter, const Outgoing& message,
+                               std::string_view passed) {
+    PeerItem item = peer_item_of(message, PeerItemKind::kGroup);
+    item.passed = passed;
+    item.filter = filter;
+    peers_.append(set, item);
+}
+
+void Sharing::hand_to(const Member& member, std::string_view filter, const Outgoing& message,
+                      bool paced) {
+    if (member.session == nullptr) {
+        send_to_group_of(member.set, filter, message);
+        return;
+    }
+    Recipient to = recipient_of(member, filter);
+    to.qos = std::min(to.qos, message.qos);
+    to.retain = to.retain && message.retain;
+    to.paced = paced;
+    inboxes_.deliver(message, to);
+}
+
+void Sharing::deliver_to_group(std::string_view filter, const Outgoing& message,
+                               std::string_view passed) {
+    const bool here = context_.layout.owns(message.topic);
+    Group* group = groups_.find(filter);
+    const Member* member = group == nullptr ? nullptr : choose_on_arrival(*group, message, passed);
+    if (member != nullptr && member->session != nullptr) {
+        hand_to(*member, filter, message);
+        return;
+    }
+    std::string onward(passed);
+    if (group != nullptr && users_.filters_any()) {
+        note_passing(*group, message, onward);
+    }
+    if (member != nullptr) {
+        send_to_group_of(member->set, filter, message, onward);
+    } else if (!here) {
+        // Its last member left while the message was on its way; the topic's set has heard so
+        // before it gets this.
+        send_to_group_of(context_.layout.owner(message.topic), filter, message, onward);
+    } else {
+        steps::dropped(context_, message.body, steps::subscriber(filter),
+                       onward.empty() ? "no member is left" : "no member may receive this");
+    }
+}
+
+std::optional<GroupId> Sharing::deliver_unlogged_to_group(std::string_view filter,
+                                                          const Outgoing& message,
+                                                          std::string& passed) {
+    Group* group = groups_.find(filter);
+    if (group == nullptr) {
+        return std::nullopt;
+    }
+    GroupChoice choice(message);
+    choice.own_sessions_only = true;
+    choice.unlogged = true;
+    if (const Member* member = choose(*group, choice)) {
+        hand_to(*member, filter, message);
+        return std::nullopt;
+    }
+    const std::size_t before = passed.size();
+    note_passing(*group, message, passed);
+    if (passed.size() == before) {
+        return std::nullopt;
+    }
+    choice.own_sessions_only = false;
+    choice.passed = passed;
+    const Member* other = choose(*group, choice);
+    return other == nullptr ? std::nullopt : std::optional(other->set);
+}
+
+void Sharing::regroup(const Session& session) {
+    if (!session.inbox || session.inbox->messages == 0) {
+        return;
+    }
+    WorkItem work;
+    work.kind = WorkItem::Kind::kRegroup;
+    work.id = session.id;
+    work.after = store_.before_first(*session.inbox);
+    // What no member of another set may read comes back, and must not be handed over for ever.
+    if (context_.since(kLevelOfUsers)) {
+        ByteWriter(work.after_text).varint(session.inbox->tail);
+    }
+    work_.add(std::move(work));
+}
+
+void Sharing::detached(const Session& session) {
+    if (in_group(session)) {
+        presences_.touch(session);
+        regroup(session);
+        if (context_.since(kLevelOfOneBroker) &&
+            (page_is_full(session) || store_.crowded(session))) {
+            wake_groups(session);  // a backlog may have waited for this one alone
+        }
+    }
+}
+
+AskedSets Sharing::joined(std::string_view filter) {
+    Group& group = *groups_.find(filter);
+    presences_.touch(group);
+    return group.told && group.told->connected != 0 ? AskedSets{} : presences_.tell(group);
+}
+
+void Sharing::left(const Session& session, std::string_view filter) {
+    if (session.attached) {
+        regroup(session);
+    }
+    Group* group = groups_.find(filter);
+    if (group == nullptr || !context_.since(kLevelOfOneBroker)) {
+        return;
+    }
+    if (group->members.front().session == nullptr) {  // sessions come first
+        presences_.forget(*group);
+    }
+    presences_.touch(*group);
+    if (session.attached) {
+        wake_group(filter, &session);
+    }
+}
+
+void Sharing::fit(std::string_view filter) {
+    if (Group* group = groups_.find(filter)) {
+        presences_.forget(*group);
+        strand(*group);
+    }
+}
+
+void Sharing::strand(Group& group) {
+    if (!group.stranded && context_.since(kLevelOfOneBroker)) {
+        group.stranded = true;
+        groups_.mark(group);
+    }
+}
+
+void Sharing::wake_group(std::string_view filter, const Session* session) {
+    Group* group = groups_.find(filter);
+    std::size_t left = kWakeMax;
+    if (group != nullptr && context_.since(kLevelOfOneBroker)) {
+        if (!std::exchange(group->stranded, false)) {
+            return;
+        }
+        groups_.mark(*group);
+        left = group->members.size();
+    }
+    for (std::size_t i = 0; group != nullptr && i < group->members.size() && left != 0; ++i) {
+        const Session* other = group->members[i].session;
+        if (other != nullptr && other != session && !other->attached) {
+            regroup(*other);
+            --left;
+        }
+    }
+}
+
+void Sharing::wake_groups(const Session& session) {
+    for (const Subscription& held : session.subscriptions) {
+        if (is_shared_filter(held.filter)) {
+            wake_group(held.filter, &session);
+        }
+    }
+}
+
+void Sharing::attached(const Session& session) {
+    presences_.touch(session);
+    wake_groups(session);
+}
+
+void Sharing::end_entry() {
+    for (const std::uint64_t id : inboxes_.take_caught_up()) {
+        const bool matters = context_.since(kLevelOfOneBroker) && groups_.after({}) != nullptr;
+        if (const Session* session = matters ? table_.find(id) : nullptr) {
+            attached(*session);
+        }
+    }
+    presences_.end_entry();
+}
+
+const Member* Sharing::awaited(const Group& group) const {
+    const Member* slow = nullptr;
+    for (const Member& member : group.members) {
+        if (is_connected(member) && lacks_room(member)) {
+            slow = &member;
+            if (member.session == nullptr && peers_.busy(member.set)) {
+                break;
+            }
+        }
+    }
+    return slow;
+}
+
+// `from` keeps what nobody else can take at once; null: the session has ended.
+bool Sharing::hand_over(const Item& item, const ItemMessage& message, const Session* from) {
+    Outgoing outgoing;
+    outgoing.topic = message.topic;
+    outgoing.body = message.body;
+    outgoing.client_id = message.client_id;
+    outgoing.expires_at = message.expires_at;
+    outgoing.qos = item.qos;
+    outgoing.retain = item.retain;
+    outgoing.from_event = item.from_event;
+    const bool here = context_.layout.owns(message.topic);
+    const bool one_broker = context_.since(kLevelOfOneBroker);
+    GroupChoice choice(outgoing);
+    choice.own_sessions_only = !here && !one_broker;
+    choice.paced = one_broker && from != nullptr;
+    choice.keep = from == nullptr;
+    choice.readiness_min = from == nullptr ? 1 : 2;
+    choice.except = from;
+    Group* group = groups_.find(item.group);
+    const Member* member = group == nullptr ? nullptr : choose(*group, choice);
+    if (member != nullptr) {
+        hand_to(*member, item.group, outgoing, choice.paced);
+        return true;
+    }
+    if (from == nullptr && !here) {
+        send_to_group_of(context_.layout.owner(message.topic), item.group, outgoing);
+        return true;
+    }
+    return false;
+}
+
+void Sharing::take_back(const Ack& command, StreamId stream) {
+    if (!users_.filters_any()) {
+        return;
+    }
+    for (const AckRange& range : command.ranges) {
+        const Session* session = table_.owner(range.epoch, stream);
+        const std::uint64_t last =
+            session == nullptr ? 0 : std::min(range.last, users_.doubtful_upto(*session));
+        if (last == 0 || last < range.first || !session->inbox) {
+            continue;
+        }
+        std::vector<std::uint64_t> numbers;
+        for (const InFlight& sent : session->inbox->in_flight) {
+            if (sent.n >= range.first && sent.n <= last && !sent.received) {
+                numbers.push_back(sent.n);
+            }
+        }
+        for (const std::uint64_t n : numbers) {
+            std::string record;
+            std::string body;
+            Item item;
+            ItemMessage message;
+            if (items_.get(session->id, n, record, item) && !item.group.empty() &&
+                items_.message_of(item, body, message) &&
+                !users_.may_read(*session, message.topic, item.qos)) {
+                hand_over(item, message, nullptr);
+            }
+        }
+    }
+}
+
+std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool& more) {
+    Session* session = table_.find(work.id);
+    more = false;
+    work.set = GroupId();
+    if (session == nullptr || !session->inbox) {
+        return 1;
+    }
+    const Inbox& inbox = *session->inbox;
+    std::vector<std::pair<std::uint64_t, std::string>> found;
+    std::uint32_t looked_at = 0;
+    const std::uint64_t last =
+        work.after_text.empty() ? inbox.tail : ByteReader(work.after_text).varint();
+    store_.scan(*session, work.after, [&](std::uint64_t n, std::string_view record) {
+        if (n > last) {
+            return false;
+        }
+        Item item;
+        // Begun at QoS 2, or with a client that is there: finished where it was begun
+        // [MQTT-4.8.2-4].
+        const bool under_way = session->attached && n <= inbox.cursor;
+        const bool sent_before = n <= inbox.pushed && (!session->attached || context_.since(2));
+        if (decode(record, item) && !item.group.empty() && !item.received && !under_way &&
+            !(sent_before && item.qos == 2)) {
+            found.emplace_back(n, record);
+            context_.count_replay(held_bytes(item, record));
+        }
+        work.after = n;
+        more = ++looked_at == budget || context_.replay_left == 0;
+        return !more;
+    });
+    for (const auto& [n, record] : found) {
+        Item item;
+        ItemMessage message;
+        std::string body;
+        decode(record, item);
+        const bool stays = session->attached && subscription_of(*session, item.group) != nullptr;
+        if (stays || !items_.message_of(item, body, message)) {
+            continue;
+        }
+        if (!hand_over(item, message, session)) {
+            Group* group = context_.since(kLevelOfOneBroker) ? groups_.find(item.group) : nullptr;
+            if (group == nullptr) {
+                continue;
+            }
+            strand(*group);
+            const Member* slow = awaited(*group);
+            if (slow == nullptr) {
+                continue;
+            }
+            // A member that has room again wakes the group, but a stream only what is parked.
+            more = slow->session == nullptr && peers_.busy(slow->set);
+            work.after = n - 1;
+            work.set = slow->set;
+            break;
+        }
+        steps::spared(context_, message.body, steps::subscriber(session->client_id), kHandedOver);
+        inboxes_.withdraw(*session, n, item.body_id, held_bytes(item, record));
+        ++context_.counters().inbox_handed_over;
+    }
+    return looked_at + 1;
+}
+
+std::uint32_t Sharing::purge_slice(WorkItem& work, std::uint32_t budget, bool& more) {
+    ByteReader text(work.text);
+    text.varint();
+    const std::string_view client_id = text.rest();
+    return store_.purge_slice(work, budget, more, [&](const Item& item, bool begun) {
+        ItemMessage message;
+        std::string body;
+        // [MQTT-4.8.2-5]
+        if (!item.group.empty() && !item.received && !(begun && item.qos == 2) &&
+            items_.message_of(item, body, message) && hand_over(item, message, nullptr)) {
+            steps::spared(context_, message.body, steps::subscriber(client_id), kHandedOver);
+        } else {
+            steps::removed(context_, items_, client_id, item, "its session ended");
+        }
+    });
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,278 @@
+#include "core/state/session/subscribe.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "core/base/seeded_bug.h"
+#include "core/message/session_queues.h"
+#include "core/message/topic.h"
+#include "core/queue/name.h"
+#include "core/state/table/tables.h"
+
+namespace causeway::state {
+namespace {
+
+constexpr char kQuotaExceededCode = '\x97';
+constexpr char kNoSubscriptionExisted = '\x11';
+
+// A session from level 0 may have any filter under the prefix, and any number of them.
+SessionQueues queues_of(Session& session) {
+    SessionQueues all;
+    for (auto at = session.subscriptions.lower_bound(kQueuePrefix);
+         at != session.subscriptions.end() && is_queue_filter(at->filter); ++at) {
+        const std::string_view name = queue_of_filter(at->filter);
+        if (is_queue_name(name) && all.queues.size() < kSessionQueuesMax) {
+            all.queues.push_back({name, at->identifier, std::min<std::uint8_t>(at->qos, 1)});
+        }
+    }
+    if (const Inbox* inbox = session.inbox.get()) {
+        all.first = inbox->cursor + 1;
+        if (!inbox->in_flight.empty()) {
+            all.first = std::min(all.first, inbox->in_flight.front().n);
+        }
+        all.last = inbox->pushed;
+    }
+    return all;
+}
+
+}  // namespace
+
+bool Subscriptions::names_queue(std::string_view filter) const {
+    return is_queue_filter(filter) && context_.since(kLevelOfQueues);
+}
+
+void Subscriptions::tell_queues(Session& session, std::string& answer) const {
+    if (context_.since(kLevelOfQueues)) {
+        encode(queues_of(session), answer);
+    }
+}
+
+bool Subscriptions::load() {
+    bool ok = true;
+    const std::string prefix = key_of(Table::kSubscription);
+    context_.kv.scan(prefix, after_prefix(prefix),
+                     [&](std::string_view key, std::string_view value) {
+                         Session* session = table_.stored(ByteReader(key.substr(1)).key_u64());
+                         Subscription subscription;
+                         subscription.filter = std::string(key.substr(9));
+                         ok = session != nullptr && decode(value, subscription);
+                         if (ok) {
+                             index_.link(*session, subscription);
+                             session->subscriptions.insert(std::move(subscription));
+                         }
+                         return ok;
+                     });
+    return ok;
+}
+
+ResultCode Subscriptions::subscribe(const Subscribe& command, const CommandHeader& header,
+                                    std::string& answer) {
+    Session* session = table_.owner(command.epoch, header.stream);
+    if (session == nullptr) {
+        return ResultCode::kStale;
+    }
+    WaitingSubscribe waiting;
+    waiting.session = session->id;
+    waiting.nonce = session->nonce;
+    waiting.epoch = session->epoch;
+    waiting.seq = header.seq;
+    for (const SubscriptionRequest& request : command.filters) {
+        const char code = subscribe_one(*session, request, waiting);
+        waiting.detail.push_back(code);
+    }
+    if (std::any_of(command.filters.begin(), command.filters.end(),
+                    [this](const SubscriptionRequest& one) { return names_queue(one.filter); })) {
+        tell_queues(*session, waiting.detail);
+    }
+    answer = waiting.detail;
+    if (waiting.filters.empty() || CAUSEWAY_BUG(kSubackBeforeInterest)) {
+        return ResultCode::kOk;
+    }
+    waiting.deadline = context_.now() + kSubscribeWaitMs;
+    interests_.wait(std::move(waiting));
+    return ResultCode::kLater;
+}
+
+char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& request,
+                                  WaitingSubscribe& waiting) {
+    auto& held = session.subscriptions;
+    const auto same = held.lower_bound(request.filter);
+    const bool is_new = same == held.end() || same->filter != request.filter;
+    const bool queue = names_queue(request.filter);
+    const bool full =
+        is_new && (held.size() >= context_.meta.limits.subscriptions_per_session_max ||
+                   (queue && queues_of(session).queues.size() >= kSessionQueuesMax));
+    const bool across =
+        !queue && context_.layout.shared() && !context_.reached(request.filter).empty();
+    if (full || (across && (!interests_.has_room(request.filter) || !interests_.may_wait(true)))) {
+        return kQuotaExceededCode;
+    }
+    if (!is_new) {  // [MQTT-3.8.4-3]
+        // Not unsubscribe_one(): other sets need not hear of it.
+        index_.unlink(session, request.filter);
+    }
+    Subscription subscription{std::string(request.filter),
+                              request.identifier,
+                              request.qos,
+                              request.no_local,
+                              request.retain_as_published,
+                              0};
+    const bool shared = is_shared_filter(request.filter);
+    // Others get what a member leaves behind, and a wildcard may match more than memory holds.
+    const bool needs_inbox = context_.since(kLevelOfBackpressure)
+                                 ? shared || has_wildcard(request.filter)
+                                 : shared && !session.direct;
+    if (needs_inbox && request.qos != 0) {
+        store_.provide(session);
+    }
+    const bool alone = across && !index_.has_own_subscription(request.filter);
+    // In one step with index_.unlink(), so that no message falls between [MQTT-3.8.4-4].
+    index_.link(session, subscription);
+    if (across) {
+        interests_.add(request.filter, request.qos, alone);
+        AskedSets on = interests_.outstanding(request.filter);
+        for (const Asked& told : shared ? sharing_.joined(request.filter) : AskedSets{}) {
+            on.push_back(told);
+        }
+        if (!on.empty()) {
+            waiting.id = waiting.id == 0 ? interests_.next_id() : waiting.id;
+            subscription.waiting = waiting.id;
+            waiting.filters.push_back(
+                WaitingFilter{static_cast<std::uint32_t>(waiting.detail.size()),
+                              std::string(request.filter), std::move(on)});
+        }
+    }
+    write(session, subscription);
+    held.insert(is_new ? same : held.erase(same), std::move(subscription));
+    // Retain handling: 0 always, 1 only for a new subscription, 2 never («MQTT 5.0 §3.8.3.1»).
+    // [MQTT-3.3.1-9] [MQTT-3.3.1-10] [MQTT-3.3.1-11]
+    const bool wanted = request.retain_handling == 0 || (request.retain_handling == 1 && is_new);
+    if (wanted && !shared && !queue) {
+        ask_retained(session, request);
+    }
+    if (shared) {
+        sharing_.wake_group(request.filter, &session);
+    }
+    notices_.subscribed(session, request.filter);
+    events_.subscription(EventKind::kSessionSubscribed, session, request.filter, request.qos);
+    return static_cast<char>(request.qos);
+}
+
+void Subscriptions::write(const Session& session, const Subscription& subscription) {
+    std::string value;
+    encode(subscription, value);
+    context_.kv.put(key_of(Table::kSubscription, session.id, subscription.filter), value);
+}
+
+// From this set by the work list; from others by a question behind the interest in their stream, so
+// that no message falls between the two.
+void Subscriptions::ask_retained(const Session& session, const SubscriptionRequest& request) {
+    work_.forget_replay(session.id, request.filter);  // this one begins anew
+    WorkItem replay;
+    replay.kind = WorkItem::Kind::kReplay;
+    replay.id = session.id;
+    replay.text = std::string(request.filter);
+    replay.identifier = request.identifier;
+    replay.options = request.qos;
+    const bool in_pages = context_.since(kLevelOfOneBroker);
+    if (in_pages) {
+        replays_.push_back(std::move(replay));
+    } else {
+        work_.add(std::move(replay));
+    }
+    if (!context_.layout.shared()) {
+        return;
+    }
+    PeerItem ask;
+    ask.kind = in_pages ? PeerItemKind::kPageAsk : PeerItemKind::kRetainedAsk;
+    ask.session = session.id;
+    ask.filter = request.filter;
+    for (const GroupId set : context_.layout.reached(request.filter)) {
+        peers_.append(set, ask);
+    }
+}
+
+void Subscriptions::unsubscribe_one(Session& session, SubscriptionSet::iterator at) {
+    const std::string filter = at->filter;
+    index_.unlink(session, filter);
+    session.subscriptions.erase(at);  // the inbox is left alone [MQTT-3.10.4-3]
+    context_.kv.erase(key_of(Table::kSubscription, session.id, filter));
+    work_.forget_replay(session.id, filter);
+    if (is_shared_filter(filter) && !context_.is_ghost(session.client_id)) {
+        sharing_.left(session, filter);
+    }
+    if (interests_.asked() != 0 && !index_.has_own_subscription(filter)) {
+        interests_.drop(filter);
+    }
+}
+
+ResultCode Subscriptions::unsubscribe(const Unsubscribe& command, StreamId stream,
+                                      std::string& answer) {
+    Session* session = table_.owner(command.epoch, stream);
+    if (session == nullptr) {
+        return ResultCode::kStale;
+    }
+    for (const std::string_view filter : command.filters) {
+        answer.push_back(remove(*session, filter) ? '\0' : kNoSubscriptionExisted);
+    }
+    return ResultCode::kOk;
+}
+
+bool Subscriptions::remove(Session& session, std::string_view filter) {
+    const auto held = session.subscriptions.find(filter);
+    if (held == session.subscriptions.end()) {
+        return false;
+    }
+    unsubscribe_one(session, held);
+    events_.subscription(EventKind::kSessionUnsubscribed, session, filter, 0);
+    return true;
+}
+
+void Subscriptions::unsubscribe_all(Session& session) {
+    while (!session.subscriptions.empty()) {
+        unsubscribe_one(session, std::prev(session.subscriptions.end()));
+    }
+}
+
+void Subscriptions::confirm(Session& session, std::string_view filter, std::uint64_t waiting) {
+    const Subscription* held = subscription_of(session, filter);
+    if (held != nullptr && held->waiting == waiting) {
+        held->waiting = 0;
+        write(session, *held);
+    }
+}
+
+void Subscriptions::take_back(Session& session, std::string_view filter, std::uint64_t waiting) {
+    const Subscription* held = subscription_of(session, filter);
+    if (held != nullptr && held->waiting == waiting) {
+        unsubscribe_one(session, session.subscriptions.find(filter));
+    }
+}
+
+void Subscriptions::fit(const Session& session) {
+    for (const Subscription& held : session.subscriptions) {
+        if (!names_queue(held.filter)) {
+            interests_.fit(held.filter);
+        }
+        if (is_shared_filter(held.filter)) {
+            sharing_.fit(held.filter);
+        }
+    }
+}
+
+std::uint32_t Subscriptions::fit_slice(WorkItem& item, std::uint32_t budget, bool& more) {
+    std::uint32_t looked_at = 0;
+    auto next = table_.all().upper_bound(item.after);
+    for (; next != table_.all().end() && looked_at < budget; ++next) {
+        item.after = next->first;
+        looked_at += 1 + static_cast<std::uint32_t>(next->second->subscriptions.size());
+        if (!context_.is_ghost(next->second->client_id)) {
+            fit(*next->second);
+        }
+    }
+    more = next != table_.all().end();
+    return looked_at;
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,122 @@
+// Who wants which topics: the subscriptions of this set's sessions, the groups of shared
+// subscriptions and the interests of other sets, in one trie. Apply thread only.
+//
+// Invariants:
+// - A plain subscription or interest is one target in the trie. A shared one is a member of its
+//   group, and the group is one target for as long as it has members.
+// - A plain subscription that matches more than its session may read is in the NarrowedIndex
+//   instead, by the read filter that the session has now.
+// - Only this part lets members join and leave groups.
+// - An interest of another set is held once, however often it is added, and has one row.
+// - The order of matches may differ between replicas, because it depends on when each was loaded.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/message/trie.h"
+#include "core/state/session/groups.h"
+#include "core/state/session/narrowed_index.h"
+#include "core/state/session/users.h"
+#include "core/state/session/wide_filters.h"
+#include "core/state/table/context.h"
+
+namespace causeway::state {
+
+class SubscriptionIndex {
+public:
+    SubscriptionIndex(Context& context, Groups& groups, const Users& users)
+        : context_(context), groups_(groups), users_(users) {}
+
+    // Effect: reads the interests of other sets.
+    void load_interests();
+
+    // Effect: also sets its place. Precondition: the session is not linked to this filter.
+    void link(Session& session, Subscription& subscription);
+    // Precondition: it is, and still has that subscription.
+    void unlink(Session& session, std::string_view filter);
+    // Call it when the session's read filter has changed.
+    void reindex(Session& session);
+    // Another set has subscriptions to the filter, or none any more.
+    void add_interest(GroupId set, std::string_view filter, bool qos0_only = false);
+    void drop_interest(GroupId set, std::string_view filter);
+    // Effect: the row of the interest keeps it. True: that set has ready members now, and was
+    // not known to have any.
+    bool set_presence(GroupId set, std::string_view filter, const Presence& presence);
+
+    // In a half of a split. Effect: the other half is a member in the place of its sessions.
+    void replace_ghosts(Group& group);
+    // Effect: of the next `count` interests from `cursor` on, those in the other half's topics go.
+    // True: they were the last.
+    bool erase_ghosts(std::string& cursor, std::size_t count);
+    // In a witness. Effect: the child is a member of every group that the parent is in.
+    void repeat_memberships(GroupId parent, GroupId child);
+
+    // Calls `visit` with each Target whose filter matches. It must neither change the index nor
+    // match. The same topic again is not looked up again. Sessions that may not read the topic are
+    // mostly left out, unless `also_denied` is set.
+    template <typename Visit>
+    void match(std::string_view topic, Visit&& visit, bool also_denied = false) {
+        // Only the other half of a split knows what a ghost may read by now.
+        also_denied = also_denied || context_.half.other;
+        if (topic != matched_topic_ || topic.empty() || also_denied != matched_denied_) {
+            look_up(topic, also_denied);
+        }
+        context_.spend(matched_.size());
+        for (const Target& target : matched_) {
+            visit(target);
+        }
+    }
+    // Whether a session of this set subscribes to exactly this filter.
+    [[nodiscard]] bool has_own_subscription(std::string_view filter);
+
+    // As Machine::take_width_changes().
+    [[nodiscard]] WidthChanges take_width_changes(bool all);
+
+    [[nodiscard]] std::size_t subscriptions() const { return subscription_count_; }
+    [[nodiscard]] std::size_t held_interests() const { return held_interests_; }
+    // Estimates of heap memory.
+    [[nodiscard]] std::size_t subscriptions_bytes() const {
+        return subscription_count_ * sizeof(Subscription) + filter_bytes_;
+    }
+    [[nodiscard]] std::size_t trie_bytes() const {
+        return trie_.memory_bytes() + narrowed_.memory_bytes();
+    }
+
+private:
+    void look_up(std::string_view topic, bool also_denied);
+    void link_plain(Session& session, const Subscription& subscription);
+    void unlink_plain(const Session& session, const Subscription& subscription);
+    // Both are for the targets of sessions and groups, which make a filter wide.
+    std::uint32_t insert(std::string_view filter, const Target& target);
+    void erase(std::string_view filter, std::uint32_t place);
+    // The trie, for a change.
+    TopicTrie<Target>& changing() {
+        matched_topic_.clear();
+        return trie_;
+    }
+    // False: the interest is held already, at that QoS.
+    bool link_set(GroupId set, std::string_view filter, bool qos0_only);
+    void join(std::string_view filter, const Member& member);
+    // False: it was no member.
+    bool leave(std::string_view filter, std::uint64_t order);
+
+    Context& context_;
+    Groups& groups_;
+    const Users& users_;
+    TopicTrie<Target> trie_;
+    NarrowedIndex narrowed_;
+    WideFilters wide_;
+    bool matched_denied_ = false;
+    std::string matched_topic_;  // the last one; empty: the trie has changed since
+    std::vector<Target> matched_;
+    std::vector<std::uint32_t> group_places_;  // in the trie, by slot
+    std::size_t held_interests_ = 0;
+    std::size_t subscription_count_ = 0;
+    std::size_t filter_bytes_ = 0;  // of subscriptions, on the heap
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,159 @@
+#include "core/state/session/users.h"
+
+#include <utility>
+
+#include "core/state/table/tables.h"
+
+namespace causeway::state {
+
+bool Users::load() {
+    bool ok = true;
+    const std::string prefix = key_of(Table::kUser);
+    context_.kv.scan(prefix, after_prefix(prefix),
+                     [&](std::string_view key, std::string_view value) {
+                         Session* session = table_.stored(ByteReader(key.substr(1)).key_u64());
+                         UserRow row;
+                         ok = session != nullptr && decode(value, row);
+                         if (ok) {
+                             add(*session, std::move(row));
+                         }
+                         return ok;
+                     });
+    return ok;
+}
+
+Users::Claim Users::judge(const Session* session, const Opener& opener) const {
+    if (!context_.since(kLevelOfUsers)) {
+        return Claim::kGranted;
+    }
+    Claim claim = Claim::kGranted;
+    if (session != nullptr) {
+        if (is_of_former_owner(*session, opener)) {
+            return Claim::kEvicts;
+        }
+        if (session->has_user && user_of(*session) == opener.device) {
+            return Claim::kGranted;
+        }
+        const bool closed = session->has_user || (session->of_device && opener.user);
+        const bool over = session->expires_at != 0 && session->expires_at <= context_.now();
+        if (closed && !over && !opener.own_id) {
+            return Claim::kForeign;
+        }
+        claim = session->has_user ? Claim::kEvicts : Claim::kGranted;
+    }
+    if (opener.user && opener.sessions_max != 0) {
+        const auto count = counts_.find(std::string(opener.device));
+        if (count != counts_.end() && count->second >= opener.sessions_max) {
+            return Claim::kTooMany;
+        }
+    }
+    return claim;
+}
+
+bool Users::opened(Session& session, const Opener& opener) {
+    if (!context_.since(kLevelOfUsers)) {
+        return false;
+    }
+    session.of_device =
+        session.of_device || opener.own_id || (!opener.device.empty() && !opener.user);
+    return change(session, opener.user ? opener.device : user_of(session), opener.readable);
+}
+
+bool Users::set_readable(Session& session, std::string_view filter) {
+    return change(session, user_of(session), filter);
+}
+
+std::optional<OwnerRow> Users::owner_of(const Session& session) const {
+    std::string bytes;
+    OwnerRow row;
+    const bool has_row = (session.of_device || session.has_user) && session.inbox &&
+                         context_.kv.get(key_of(Table::kOwner, session.id), bytes) &&
+                         decode(bytes, row);
+    return has_row ? std::optional(std::move(row)) : std::nullopt;
+}
+
+bool Users::is_of_former_owner(const Session& session, const Opener& opener) const {
+    if (opener.incarnation < kFirstIncarnation || session.expiry_s == 0) {
+        return false;
+    }
+    if (const auto owner = owner_of(session)) {
+        return owner->device == opener.device && owner->incarnation != kUnregistered &&
+               owner->incarnation != opener.incarnation;
+    }
+    // It was last opened below level 15, and so before this record was made.
+    return session.has_user ? user_of(session) == opener.device
+                            : session.of_device && opener.own_id;
+}
+
+void Users::note_owner(const Session& session, const Opener& opener) {
+    if (opener.incarnation == 0 || session.expiry_s == 0) {
+        return;
+    }
+    const OwnerRow row{std::string(opener.device), opener.incarnation, opener.takes_commands};
+    if (!session.present || owner_of(session) != row) {
+        std::string bytes;
+        encode(row, bytes);
+        context_.kv.put(key_of(Table::kOwner, session.id), bytes);
+    }
+}
+
+void Users::forget_owner(const Session& session) {
+    if (session.inbox && (session.of_device || session.has_user)) {
+        context_.kv.erase(key_of(Table::kOwner, session.id));
+    }
+}
+
+void Users::forget(Session& session) { change(session, {}, {}); }
+
+std::string_view Users::user_of(const Session& session) const {
+    return session.has_user ? std::string_view{rows_.at(session.id).user} : std::string_view{};
+}
+
+std::string_view Users::readable_by(const Session& session) const {
+    return session.filtered ? std::string_view{rows_.at(session.id).readable} : std::string_view{};
+}
+
+bool Users::change(Session& session, std::string_view user, std::string_view filter) {
+    const bool other_filter = filter != readable_by(session);
+    if (user == user_of(session) && !other_filter) {
+        return false;
+    }
+    const std::uint64_t tail = session.inbox ? session.inbox->tail : 0;
+    UserRow row{std::string(user), std::string(filter), tail};  // `user` may view the old row
+    remove(session);
+    const std::string key = key_of(Table::kUser, session.id);
+    if (row.user.empty() && row.readable.empty()) {
+        context_.kv.erase(key);
+        return other_filter;
+    }
+    std::string value;
+    encode(row, value);
+    context_.kv.put(key, value);
+    add(session, std::move(row));
+    return other_filter;
+}
+
+void Users::add(Session& session, UserRow row) {
+    session.has_user = !row.user.empty();
+    session.filtered = !row.readable.empty();
+    filtered_count_ += session.filtered ? 1 : 0;
+    if (session.has_user) {
+        ++counts_[row.user];
+    }
+    rows_[session.id] = std::move(row);
+}
+
+void Users::remove(Session& session) {
+    if (session.has_user) {
+        const auto count = counts_.find(rows_.at(session.id).user);
+        if (--count->second == 0) {
+            counts_.erase(count);
+        }
+    }
+    filtered_count_ -= session.filtered ? 1 : 0;
+    session.has_user = false;
+    session.filtered = false;
+    rows_.erase(session.id);
+}
+
+}  // namespace causeway::state

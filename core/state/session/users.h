@@ -1,0 +1,81 @@
+// Whose a session is, and what it may read, from level 6 on (docs/decisions/0043-users.md). Only
+// sessions that have a user or a read filter take memory here. Apply thread only.
+//
+// Invariants:
+// - A session that has a user keeps it to its end, and only that user resumes it.
+// - No user resumes or ends a session that a registered device has opened.
+// - A session has a row here exactly if Session::has_user or Session::filtered is set.
+// - No device resumes a session that an earlier incarnation of its key has left. The owner of a
+//   persistent session stands in a second row, from level 15 on, which takes no memory.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <absl/container/flat_hash_map.h>
+
+#include "core/message/read_filter.h"
+#include "core/state/session/session_table.h"
+#include "core/state/table/context.h"
+#include "core/state/table/rows.h"
+
+namespace causeway::state {
+
+class Users {
+public:
+    Users(Context& context, SessionTable& table) : context_(context), table_(table) {}
+
+    // After the sessions. False: a row is damaged.
+    bool load();
+
+    enum class Claim : std::uint8_t {
+        kGranted,
+        kEvicts,   // the session of another user or a former owner must end first
+        kForeign,  // the session is somebody else's
+        kTooMany,  // the user has as many sessions as it may
+    };
+    // `session`: the one of the client id; null: there is none.
+    [[nodiscard]] Claim judge(const Session* session, const Opener& opener) const;
+    // Precondition: the claim was granted, and the session is marked as changed.
+    // Both return whether the session's read filter has changed.
+    bool opened(Session& session, const Opener& opener);
+    bool set_readable(Session& session, std::string_view filter);
+    // Precondition: the session has the expiry of this OPEN.
+    void note_owner(const Session& session, const Opener& opener);
+    // Precondition: the session still has its inbox.
+    void forget_owner(const Session& session);
+    void forget(Session& session);
+
+    [[nodiscard]] std::optional<OwnerRow> owner_of(const Session& session) const;
+
+    // Empty: it has none.
+    [[nodiscard]] std::string_view user_of(const Session& session) const;
+    [[nodiscard]] bool filters_any() const { return filtered_count_ != 0; }
+    [[nodiscard]] bool may_read(const Session& session, std::string_view topic,
+                                std::uint8_t qos) const {
+        return !session.filtered || read_filter_passes(rows_.at(session.id).readable, topic, qos);
+    }
+    // Inbox items up to this number were appended under another read filter.
+    [[nodiscard]] std::uint64_t doubtful_upto(const Session& session) const {
+        return session.filtered ? rows_.at(session.id).changed_at : 0;
+    }
+    // Its read filter; empty: it has none.
+    [[nodiscard]] std::string_view readable_by(const Session& session) const;
+
+private:
+    [[nodiscard]] bool is_of_former_owner(const Session& session, const Opener& opener) const;
+    void add(Session& session, UserRow row);
+    void remove(Session& session);
+    bool change(Session& session, std::string_view user, std::string_view filter);
+
+    Context& context_;
+    SessionTable& table_;
+    absl::flat_hash_map<std::uint64_t, UserRow> rows_;        // by session id
+    absl::flat_hash_map<std::string, std::uint32_t> counts_;  // sessions, by user
+    std::size_t filtered_count_ = 0;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,92 @@
+#include "core/state/session/wills.h"
+
+#include <memory>
+#include <string>
+
+#include "core/base/seeded_bug.h"
+#include "core/message/level.h"
+
+namespace causeway::state {
+
+void Wills::arm(const Session& session) {
+    if (session.will_at != 0) {
+        context_.timers.insert(Timer{session.will_at, Timer::Kind::kSession, session.id});
+    }
+}
+
+void Wills::disarm(Session& session) {
+    context_.timers.erase(Timer{session.will_at, Timer::Kind::kSession, session.id});
+    session.will_at = 0;
+}
+
+void Wills::attached(Session& session, const Open& command) {
+    disarm(session);  // [MQTT-3.1.3-9]
+    session.will.reset();
+    if (command.will) {
+        const WillView& will = *command.will;
+        session.will =
+            std::make_unique<Will>(Will{std::string(will.topic), std::string(will.body),
+                                        will.delay_s, will.expiry_s, will.qos, will.retain});
+    }
+    table_.mark(session);
+}
+
+void Wills::detached(Session& session, CloseReason reason, SetMs at) {
+    if (!session.will) {
+        return;
+    }
+    if (reason == CloseReason::kNormal) {  // [MQTT-3.1.2-10] [MQTT-3.14.4-3]
+        session.will.reset();
+    } else if (session.will->delay_s == 0 || session.expiry_s == 0) {  // [MQTT-3.1.2-8]
+        fire(session);
+    } else {
+        session.will_at = at + std::uint64_t{session.will->delay_s} * 1000;
+        arm(session);
+    }
+    table_.mark(session);
+}
+
+void Wills::fire_if_due(Session& session) {
+    if (session.will_at != 0 && session.will_at <= context_.now()) {
+        fire(session);
+    }
+}
+
+void Wills::fire(Session& session) {
+    if (!session.will) {
+        return;
+    }
+    const Will& will = *session.will;
+    Item item;
+    item.message.topic = will.topic;
+    item.message.body = will.body;
+    item.message.client_id = session.client_id;
+    item.message.expires_at =
+        will.expiry_s == 0 ? 0 : context_.now() + std::uint64_t{will.expiry_s} * 1000;
+    item.qos = will.qos;
+    item.retain = will.retain;
+    item.published = context_.since(1) && !CAUSEWAY_BUG(kWillAfterTheRules);
+    if (item.published) {
+        encode(item, fired_.emplace_back());
+    }
+    if (!context_.since(kLevelOfStorms) || !context_.meta.limits.wills_skip_rules) {
+        const std::uint64_t n = queues_.send(queues_.open(QueueKind::kSelf, "self"), item, 0);
+        context_.out->self_items.push_back(SelfItem{n,
+                                                    will.topic,
+                                                    will.body,
+                                                    session.client_id,
+                                                    will.qos,
+                                                    will.retain,
+                                                    {},
+                                                    context_.now()});
+    }
+    cancel(session);
+}
+
+void Wills::cancel(Session& session) {
+    session.will.reset();
+    disarm(session);
+    table_.mark(session);
+}
+
+}  // namespace causeway::state

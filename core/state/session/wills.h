@@ -1,0 +1,53 @@
+// The wills of sessions (MQTT 5.0 §3.1.2.5). A will that fires becomes an item of the set's stream
+// to itself, where the rules see it, unless none of them reads messages. Apply thread only.
+//
+// Invariants:
+// - A will fires at most once, and never after a normal DISCONNECT.
+// - Session::will_at is set exactly while the will of a detached session waits for its delay, and
+//   then a timer is set for that time. If the session expires at the same time, they share the
+//   timer.
+// - Firing delivers nothing, so it is safe while a session is half ended. The machine publishes
+//   what take_fired() gives before it performs the next command.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/state/session/session_table.h"
+#include "core/state/table/context.h"
+#include "core/state/table/queues.h"
+
+namespace causeway::state {
+
+class Wills {
+public:
+    Wills(Context& context, SessionTable& table, Queues& queues)
+        : context_(context), table_(table), queues_(queues) {}
+
+    // Effect: sets the timer of a will that waits; also for a session that was loaded.
+    void arm(const Session& session);
+    // Effect: the will of the new connection, or none, takes the place of one that waits.
+    void attached(Session& session, const Open& command);
+    // Effect: the will is dropped, fires, or waits for its delay, counted from `at`.
+    void detached(Session& session, CloseReason reason, SetMs at);
+    // Effect: the will fires now, if there is one.
+    void fire(Session& session);
+    // The same, if it waits and its delay is over.
+    void fire_if_due(Session& session);
+    // Effect: it has no will any more.
+    void cancel(Session& session);
+    // The wills that fired since the last call, each as an encoded Item.
+    // There are none at level 0, where a will is published after the rules have seen it.
+    [[nodiscard]] std::vector<std::string> take_fired() { return std::exchange(fired_, {}); }
+
+private:
+    void disarm(Session& session);
+
+    Context& context_;
+    SessionTable& table_;
+    Queues& queues_;
+    std::vector<std::string> fired_;
+};
+
+}  // namespace causeway::state

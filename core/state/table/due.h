@@ -1,0 +1,57 @@
+// When the leased and delayed items of one queue become visible: its rows of the due table, the
+// first of which are in memory too. An acknowledged lease leaves a row that the store passes over
+// again and again until it compacts, and they lie at the front: whoever looked there for the next
+// item would pass all that was acknowledged lately. What is in memory is found again after a start
+// and decides nothing: every replica gives the same answers, whatever it holds.
+//
+// Apply thread only.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <absl/container/btree_set.h>
+
+#include "core/message/command.h"
+#include "core/state/table/kv.h"
+
+namespace causeway::state {
+
+class DueRows {
+public:
+    struct Row {
+        SetMs at = 0;
+        std::uint64_t n = 0;
+        auto operator<=>(const Row&) const = default;  // NOLINT(modernize-use-nullptr): no pointer
+    };
+
+    // `prefix` is that of the rows' keys, and the same in every call.
+    void put(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n,
+             std::string_view value = {});
+    void erase(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n);
+    // Effect: erases the row. Result: the value that it was put with.
+    std::string take(Kv& kv, std::string_view prefix, const Row& row);
+
+    // The first items that are visible by `until`, at most `max` of them, by time.
+    [[nodiscard]] std::vector<std::uint64_t> first(Kv& kv, std::string_view prefix, SetMs until,
+                                                   std::size_t max);
+    // The first row; zeros: there is none.
+    [[nodiscard]] Row next(Kv& kv, std::string_view prefix);
+    [[nodiscard]] std::size_t rows_in_memory() const { return head_.size(); }
+
+private:
+    static constexpr Row kEnd{std::numeric_limits<SetMs>::max(),
+                              std::numeric_limits<std::uint64_t>::max()};
+
+    // Effect: up to `max` rows more are in memory, all before `to`.
+    void read(Kv& kv, std::string_view prefix, const Row& to, std::size_t max);
+
+    absl::btree_set<Row> head_;  // every row before `known_`
+    Row known_;
+};
+
+}  // namespace causeway::state

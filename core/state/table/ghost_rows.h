@@ -1,0 +1,44 @@
+// The walk by which a half of a split finds the other half's rows. Apply thread only.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/state/table/context.h"
+#include "core/state/table/tables.h"
+
+namespace causeway::state {
+
+// Effect: looks at one slice of the table from `cursor` on, and calls erase(key) for each ghost.
+// The name that decides stands in the key from the byte `name_at` on. True: that was the last
+// slice.
+bool erase_ghost_rows(Context& context, Table table, std::size_t name_at, std::string& cursor,
+                      auto erase) {
+    constexpr std::size_t kSliceRows = 1'024;
+    constexpr std::size_t kSliceBytes = 4U << 20;
+    const std::string from = std::max(cursor, key_of(table));
+    std::vector<std::string> ghosts;
+    std::size_t rows = 0;
+    std::size_t bytes = 0;
+    bool done = true;
+    context.kv.scan(from, after_prefix(key_of(table)),
+                    [&](std::string_view key, std::string_view value) {
+                        if (rows++ == kSliceRows || bytes >= kSliceBytes) {
+                            cursor = key;
+                            done = false;
+                        } else if (context.is_ghost(key.substr(name_at))) {
+                            ghosts.emplace_back(key);
+                        }
+                        bytes += key.size() + value.size();
+                        return done;
+                    });
+    for (const std::string_view key : ghosts) {
+        erase(key);
+    }
+    return done;
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,270 @@
+#include "core/state/table/interests.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "core/state/table/rows.h"
+#include "core/state/table/tables.h"
+
+namespace causeway::state {
+namespace {
+
+AskedSets::const_iterator at_set(const AskedSets& asked, GroupId set) {
+    return std::find_if(asked.begin(), asked.end(),
+                        [&](const Asked& one) { return one.set == set; });
+}
+
+bool is_subscribe(const WaitingSubscribe& waiting) {
+    return !waiting.filters.empty() && !waiting.filters.front().filter.empty();
+}
+
+}  // namespace
+
+bool Interests::load() {
+    bool ok = true;
+    const std::string asked = key_of(Table::kAsked);
+    context_.kv.scan(asked, after_prefix(asked), [&](std::string_view key, std::string_view value) {
+        ok = decode(value, asked_[std::string(key.substr(1))]);
+        return ok;
+    });
+    const std::string waiting = key_of(Table::kWaiting);
+    context_.kv.scan(waiting, after_prefix(waiting),
+                     [&](std::string_view key, std::string_view value) {
+                         WaitingSubscribe one;
+                         one.id = ByteReader(key.substr(1)).key_u64();
+                         ok = ok && decode(value, one);
+                         if (ok) {
+                             remember(std::move(one));
+                         }
+                         return ok;
+                     });
+    return ok;
+}
+
+bool Interests::has_room(std::string_view filter) const {
+    const std::vector<GroupId> reached = context_.reached(filter);
+    return std::all_of(reached.begin(), reached.end(),
+                       [&](GroupId set) { return peers_.has_room_for_control(set); });
+}
+
+bool Interests::is_qos0_only(std::string_view filter) const {
+    std::string row;
+    return context_.since(kLevelOfBackpressure) && has_wildcard(filter) &&
+           context_.kv.get(key_of(Table::kAskedQos0, filter), row);
+}
+
+void Interests::add(std::string_view filter, std::uint8_t qos, bool alone) {
+    const bool known = asked_.contains(filter);
+    if (qos == 0 && alone && !known && context_.since(kLevelOfBackpressure) &&
+        has_wildcard(filter) && !is_shared_filter(filter)) {
+        context_.kv.put(key_of(Table::kAskedQos0, filter), {});
+    }
+    fit(filter);
+    if (qos != 0 && known && is_qos0_only(filter)) {
+        keep(filter, {});  // so that every set is told again
+        fit(filter);
+    }
+}
+
+void Interests::tell(GroupId set, std::string_view filter, PeerItemKind kind, AskedSets& told) {
+    PeerItem item;
+    item.kind = kind;
+    item.filter = filter;
+    item.qos0_only = kind == PeerItemKind::kInterestAdd && is_qos0_only(filter);
+    const std::uint64_t n = peers_.append(set, item);
+    if (kind == PeerItemKind::kInterestAdd) {
+        told.push_back(Asked{set, n});
+    }
+}
+
+void Interests::keep(std::string_view filter, AskedSets told) {
+    const std::string key = key_of(Table::kAsked, filter);
+    if (told.empty()) {
+        if (is_qos0_only(filter)) {
+            context_.kv.erase(key_of(Table::kAskedQos0, filter));
+        }
+        asked_.erase(std::string(filter));
+        context_.kv.erase(key);
+        return;
+    }
+    std::string value;
+    encode(told, value);
+    context_.kv.put(key, value);
+    asked_.insert_or_assign(std::string(filter), std::move(told));
+}
+
+void Interests::fit(std::string_view filter) {
+    const std::vector<GroupId> reached = context_.reached(filter);
+    const auto found = asked_.find(filter);
+    const AskedSets old = found == asked_.end() ? AskedSets{} : found->second;
+    AskedSets told;
+    for (const Asked& one : old) {
+        if (!std::binary_search(reached.begin(), reached.end(), one.set)) {
+            tell(one.set, filter, PeerItemKind::kInterestDrop, told);
+        } else if (!context_.half.child || one.n > peers_.inherited(one.set)) {
+            told.push_back(one);
+        }
+    }
+    const bool all_kept = told.size() == old.size() && told.size() == reached.size();
+    if (all_kept) {
+        return;
+    }
+    for (const GroupId set : reached) {
+        if (at_set(told, set) == told.end()) {
+            tell(set, filter, PeerItemKind::kInterestAdd, told);
+        }
+    }
+    keep(filter, std::move(told));
+}
+
+void Interests::drop(std::string_view filter) {
+    const auto found = asked_.find(filter);
+    if (found == asked_.end()) {
+        return;
+    }
+    const AskedSets old = found->second;
+    AskedSets none;
+    for (const Asked& one : old) {
+        tell(one.set, filter, PeerItemKind::kInterestDrop, none);
+        // The child has a copy of what its parent was told.
+        if (const GroupId child = context_.split.child;
+            context_.split.is_for_both(one.set, one.n) && at_set(old, child) == old.end()) {
+            tell(child, filter, PeerItemKind::kInterestDrop, none);
+        }
+    }
+    keep(filter, std::move(none));
+}
+
+bool Interests::fit_slice(std::string& after) {
+    constexpr int kFilters = 1'024;
+    const std::uint64_t made = context_.counters().peer_made;
+    for (int i = 0; i < kFilters && !peers_.slice_is_full(made); ++i) {
+        const auto next = asked_.upper_bound(after);
+        if (next == asked_.end()) {
+            return true;
+        }
+        after = next->first;
+        fit(after);
+    }
+    peers_.end_slice(made);
+    return false;
+}
+
+void Interests::repeat_marks(GroupId parent, GroupId child) {
+    std::vector<WaitingSubscribe> changed;
+    for (const auto& [id, waiting] : waiting_) {
+        if (waiting_on_.contains(std::tuple(parent, kUntilPassed, id))) {
+            changed.emplace_back(waiting.subscribe)
+                .filters.front()
+                .on.push_back({child, kUntilPassed});
+        } else if (waiting.subscribe.epoch == 0 && waiting.subscribe.nonce == parent.value()) {
+            changed.emplace_back(waiting.subscribe).nonce = child.value();
+            changed.back().id = next_id();
+        }
+    }
+    for (WaitingSubscribe& waiting : changed) {
+        if (waiting_.contains(waiting.id)) {
+            take(waiting.id);
+        }
+        wait(std::move(waiting));
+    }
+}
+
+AskedSets Interests::outstanding(std::string_view filter) const {
+    AskedSets left;
+    const auto found = asked_.find(filter);
+    if (found != asked_.end()) {
+        for (const Asked& one : found->second) {
+            if (!peers_.acknowledged(one.set, one.n)) {
+                left.push_back(one);
+            }
+        }
+    }
+    return left;
+}
+
+bool Interests::may_wait(bool subscribe) const {
+    const std::size_t alike =
+        subscribe ? waiting_subscribes_ : waiting_.size() - waiting_subscribes_;
+    return (context_.since(kLevelOfOneBroker) ? alike : waiting_.size()) <
+           context_.meta.limits.waiting_subscribes_max;
+}
+
+void Interests::wait(WaitingSubscribe waiting) {
+    std::string value;
+    encode(waiting, value);
+    context_.kv.put(key_of(Table::kWaiting, waiting.id), value);
+    remember(std::move(waiting));
+}
+
+void Interests::remember(WaitingSubscribe waiting) {
+    const std::uint64_t id = waiting.id;
+    Waiting& kept = waiting_[id];
+    context_.timers.insert(Timer{waiting.deadline, Timer::Kind::kSubscribe, id});
+    for (const WaitingFilter& filter : waiting.filters) {
+        for (const Asked& on : filter.on) {
+            if (!peers_.acknowledged(on.set, on.n)) {
+                kept.left += waiting_on_.emplace(on.set, on.n, id).second ? 1 : 0;
+            }
+        }
+    }
+    waiting_subscribes_ += is_subscribe(waiting) ? 1 : 0;
+    kept.subscribe = std::move(waiting);
+}
+
+WaitingSubscribe Interests::take(std::uint64_t id) {
+    const auto found = waiting_.find(id);
+    WaitingSubscribe subscribe = std::move(found->second.subscribe);
+    waiting_.erase(found);
+    for (const WaitingFilter& filter : subscribe.filters) {
+        for (const Asked& on : filter.on) {
+            waiting_on_.erase(std::tuple(on.set, on.n, id));
+        }
+    }
+    waiting_subscribes_ -= is_subscribe(subscribe) ? 1 : 0;
+    context_.timers.erase(Timer{subscribe.deadline, Timer::Kind::kSubscribe, id});
+    context_.kv.erase(key_of(Table::kWaiting, id));
+    return subscribe;
+}
+
+std::vector<WaitingSubscribe> Interests::acknowledged(GroupId set, std::uint64_t upto) {
+    std::vector<WaitingSubscribe> done;
+    while (true) {
+        const auto at =
+            waiting_on_.lower_bound(std::tuple(set, std::uint64_t{0}, std::uint64_t{0}));
+        if (at == waiting_on_.end() || std::get<0>(*at) != set || std::get<1>(*at) > upto) {
+            return done;
+        }
+        const std::uint64_t id = std::get<2>(*at);
+        waiting_on_.erase(at);
+        if (--waiting_.at(id).left == 0) {
+            done.push_back(take(id));
+        }
+    }
+}
+
+std::optional<WaitingSubscribe> Interests::passed(GroupId set, std::uint64_t id) {
+    if (!waiting_on_.contains(std::tuple(set, kUntilPassed, id))) {
+        return std::nullopt;
+    }
+    WaitingSubscribe open = take(id);
+    AskedSets& on = open.filters.front().on;
+    on.erase(at_set(on, set));
+    if (on.empty()) {
+        return open;
+    }
+    wait(std::move(open));
+    return std::nullopt;
+}
+
+std::optional<WaitingSubscribe> Interests::expired(std::uint64_t id) {
+    return waiting_.contains(id) ? std::optional(take(id)) : std::nullopt;
+}
+
+bool Interests::applied(const WaitingFilter& filter) const {
+    return std::all_of(filter.on.begin(), filter.on.end(),
+                       [&](const Asked& on) { return peers_.acknowledged(on.set, on.n); });
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,81 @@
+#include "core/state/table/item.h"
+
+#include "core/state/table/rows.h"
+#include "core/state/table/tables.h"
+
+namespace causeway::state {
+
+void Items::put(std::uint64_t queue, std::uint64_t n, const Item& item) {
+    // The item's views may point into a record the caller holds, never into scratch_.
+    scratch_.clear();
+    encode(item, scratch_);
+    context_.kv.put(key_of(Table::kItem, queue, n), scratch_);
+}
+
+void Items::append(std::uint64_t queue, std::uint64_t n, const Item& item) {
+    scratch_.clear();
+    encode(item, scratch_);
+    context_.kv.append(key_of(Table::kItem, queue, n), scratch_);
+}
+
+bool Items::get(std::uint64_t queue, std::uint64_t n, std::string& record, Item& item) const {
+    return context_.kv.get(key_of(Table::kItem, queue, n), record) && decode(record, item);
+}
+
+void Items::erase(std::uint64_t queue, std::uint64_t n) {
+    context_.kv.erase(key_of(Table::kItem, queue, n));
+}
+
+void Items::scan(std::uint64_t queue, std::uint64_t from, std::uint64_t to, Visitor visitor) const {
+    if (from > to) {
+        return;
+    }
+    const std::string begin = key_of(Table::kItem, queue, from);
+    std::string end = key_of(Table::kItem, queue, to);
+    end.push_back('\0');
+    context_.kv.scan(begin, end, [&](std::string_view key, std::string_view value) {
+        ByteReader reader(key.substr(9));
+        return visitor(reader.key_u64(), value);
+    });
+}
+
+std::uint64_t Items::put_body(const ItemMessage& message, std::uint32_t references) {
+    if (references_.size() >= bodies_max_ && context_.since(1)) {
+        return 0;
+    }
+    if (references_.size() >= kSmallBodiesMax && context_.since(kLevelOfBackpressure) &&
+        message.bytes() * references <= kSmallCopiesBytes) {
+        return 0;
+    }
+    const std::uint64_t id =
+        context_.meta.next_body++ | (is_marked(message.body) ? kTracedBody : 0);
+    scratch_.clear();
+    encode(message, scratch_);
+    context_.kv.put(key_of(Table::kBody, id), scratch_);
+    references_[id] = references;
+    return id;
+}
+
+bool Items::message_of(const Item& item, std::string& record, ItemMessage& message) const {
+    if (item.body_id == 0) {
+        message = item.message;
+        return true;
+    }
+    if (!context_.kv.get(key_of(Table::kBody, item.body_id), record)) {
+        return false;
+    }
+    return decode(record, message);
+}
+
+void Items::release_body(std::uint64_t body_id) {
+    const auto found = references_.find(body_id);
+    if (found == references_.end()) {
+        return;
+    }
+    if (--found->second == 0) {
+        references_.erase(found);
+        context_.kv.erase(key_of(Table::kBody, body_id));
+    }
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,115 @@
+// The one queue primitive: numbered items under a queue id. Inbox, operator queue, outbox and the
+// set's stream to itself all keep their items here; what differs is who consumes them (inbox.h,
+// queues.h).
+//
+// An item holds its message inline, or names a shared body that several inboxes point to: a body
+// is stored once per set whatever the fan-out. Reference counts live in memory and are rebuilt by
+// load(). Apply thread only.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include <absl/container/flat_hash_map.h>
+#include <absl/container/inlined_vector.h>
+#include <absl/functional/function_ref.h>
+
+#include "core/state/table/context.h"
+
+namespace causeway::state {
+
+// Views; valid while the record or the command they came from is.
+struct ItemMessage {
+    std::string_view topic;
+    std::string_view client_id;
+    std::string_view body;  // body.h; of an outbox item: the encoded request
+    SetMs expires_at = 0;   // 0: never
+
+    [[nodiscard]] std::uint64_t bytes() const {
+        return topic.size() + client_id.size() + body.size();
+    }
+};
+
+struct Item {
+    ItemMessage message;           // when body_id is 0
+    std::uint64_t body_id = 0;     // else where the message is
+    std::uint32_t body_bytes = 0;  // and its size; 0 in records of older versions
+    std::uint8_t qos = 0;
+    bool retain = false;
+    bool received = false;  // QoS 2: PUBREC was applied; the message is gone
+    absl::InlinedVector<std::uint32_t, 2> subscription_ids;
+    std::string_view group;   // the shared subscription it came by; empty: none
+    bool from_event = false;  // made by a rule of an event: makes no event itself
+    std::string_view event;   // of the self stream: an event (core/message/event.h)
+                              // Of an outbox: its original (core/queue/parking.h), if it is kept.
+    bool published = false;   // of the self stream: a will that only the rules have not seen yet
+    // Queues only.
+    std::string_view key;
+    std::string_view tags;  // { string }
+    std::string_view reason;
+    SetMs sent_at = 0;
+    SetMs visible_at = 0;  // of a leased or delayed item; 0: neither
+    SetMs first_received_at = 0;
+    std::uint64_t lease = 0;
+    std::uint32_t receive_count = 0;
+
+    [[nodiscard]] std::uint64_t bytes() const {
+        return message.topic.size() + unmarked(message.body).size() + key.size() + tags.size() +
+               event.size() + 32;
+    }
+};
+
+void encode(const Item& item, std::string& out);
+bool decode(std::string_view in, Item& out);
+
+// What an item takes of its inbox: its record, and its message though others may share that.
+inline std::uint64_t held_bytes(const Item& item, std::string_view record) {
+    return record.size() + item.body_bytes;
+}
+
+// In the id of a shared body that has a mark. No other is read to tell what became of it.
+inline constexpr std::uint64_t kTracedBody = std::uint64_t{1} << 62U;
+
+class Items {
+public:
+    // Messages that inboxes share are counted in memory, 20 to 40 bytes each.
+    static constexpr std::size_t kBodiesMax = 4'000'000;
+    // Beyond so many there is a backlog. From level 13 on a message is then copied if its copies
+    // are this small together, so that the backlog takes no memory and is read by scans alone.
+    static constexpr std::size_t kSmallBodiesMax = 50'000;
+    static constexpr std::uint64_t kSmallCopiesBytes = 4U << 10;
+    explicit Items(Context& context, std::size_t bodies_max = kBodiesMax)
+        : context_(context), bodies_max_(bodies_max) {}
+
+    void put(std::uint64_t queue, std::uint64_t n, const Item& item);
+    // The same for a number above all that the queue has had.
+    void append(std::uint64_t queue, std::uint64_t n, const Item& item);
+    // The views of `item` point into `record`.
+    bool get(std::uint64_t queue, std::uint64_t n, std::string& record, Item& item) const;
+    void erase(std::uint64_t queue, std::uint64_t n);
+    // Visits items n in [from, to] in order until the visitor returns false. The visitor must not
+    // change the table.
+    using Visitor = absl::FunctionRef<bool(std::uint64_t n, std::string_view record)>;
+    void scan(std::uint64_t queue, std::uint64_t from, std::uint64_t to, Visitor visitor) const;
+
+    // Stores a message once for `references` items. 0: there are too many such messages, and each
+    // item holds its own.
+    std::uint64_t put_body(const ItemMessage& message, std::uint32_t references);
+    // The message of an item, wherever it is. Views point into the item's record or into `record`.
+    bool message_of(const Item& item, std::string& record, ItemMessage& message) const;
+    // One item less points to it; 0 is allowed.
+    void release_body(std::uint64_t body_id);
+    // For load(): one more item points to it.
+    void count_body(std::uint64_t body_id) { ++references_[body_id]; }
+    [[nodiscard]] std::size_t bodies() const { return references_.size(); }
+
+private:
+    Context& context_;
+    std::size_t bodies_max_;
+    absl::flat_hash_map<std::uint64_t, std::uint32_t> references_;
+    std::string scratch_;
+};
+
+}  // namespace causeway::state

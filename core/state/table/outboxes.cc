@@ -1,0 +1,197 @@
+#include "core/state/table/outboxes.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/queue/parking.h"
+#include "core/state/table/rows.h"
+#include "core/state/table/steps.h"
+#include "core/state/table/tables.h"
+
+namespace causeway::state {
+namespace {
+
+// Every read of the store pays for each dropped range until the next flush, so few are dropped.
+constexpr std::uint64_t kBacklogItems = 16'384;
+constexpr std::uint64_t kDroppedItemsMin = 64;
+// So many give way for each new delivery. Steps take the rest.
+constexpr std::uint32_t kGivingWayAtOnce = 2;
+// The limit of an outbox can fall, so one with old deliveries is looked at this often.
+constexpr SetMs kOverdueLookMs = 10'000;
+
+}  // namespace
+
+ResultCode Outboxes::done(const OutboxDone& command) {
+    Queue* outbox = queues_.find(QueueKind::kOutbox, command.sink);
+    if (outbox == nullptr) {
+        return ResultCode::kNotFound;
+    }
+    if (command.fate == OutboxDone::Fate::kOvertaken) {
+        let_overtake(*outbox, command.n);
+        return ResultCode::kOk;
+    }
+    if (command.delivered && command.following != 0 && context_.since(kLevelOfDestinations)) {
+        return take_delivered(*outbox, command.n, std::min(command.following, kOutboxFollowingMax));
+    }
+    std::string record;
+    Item item;
+    if (!queues_.get(*outbox, command.n, record, item)) {
+        return ResultCode::kNotFound;
+    }
+    take_out(*outbox, command.n, item);
+    if (command.delivered) {
+        ++outbox->acknowledged;
+        ++context_.counters().sink_delivered;
+    } else {
+        give_up(*outbox, item, command);
+    }
+    return ResultCode::kOk;
+}
+
+void Outboxes::take_out(Queue& outbox, std::uint64_t n, const Item& item) {
+    queues_.remove(outbox, n, item);
+    for (OutboxHeir& heir : outbox.heirs) {
+        heir.left -= n <= heir.upto ? 1 : 0;
+    }
+    queues_.clear_heirs(outbox);
+}
+
+void Outboxes::give_up(Queue& outbox, const Item& item, const OutboxDone& command) {
+    ++outbox.dead_lettered;
+    ++context_.counters().sink_dead_lettered;
+    const std::string_view queue = command.dead_letter;
+    if (command.fate == OutboxDone::Fate::kParked && context_.parks() &&
+        (queue.empty() || !queues_.has_room(QueueKind::kOperator, queue, 1, item.bytes()))) {
+        steps::given_up(context_, item.message.body, steps::sink(outbox.name),
+                        parking_queue("sink", outbox.name), command.reason);
+        queues_.move_to_dead_letter(outbox, {}, item, command.reason);  // Only the event.
+        queues_.operator_queues().park(outbox.name, item, command.reason);
+        return;
+    }
+    context_.lose(Loss::kSinkGaveUp, outbox.name, queue.empty() ? 1 : 0);
+    steps::given_up(context_, item.message.body, steps::sink(outbox.name), queue, command.reason);
+    queues_.move_to_dead_letter(outbox, queue, item, command.reason);
+}
+
+// A child that is let go is waited for no longer, so that nothing is counted down for it.
+void Outboxes::let_overtake(Queue& outbox, std::uint64_t n) {
+    for (OutboxHeir& heir : outbox.heirs) {
+        if (heir.upto <= n) {
+            heir.upto = heir.left = 0;
+            queues_.mark(outbox);
+        }
+    }
+    queues_.clear_heirs(outbox);
+}
+
+// The leader knows the sizes from its reads, and the others find them in one scan.
+ResultCode Outboxes::take_delivered(Queue& outbox, std::uint64_t first, std::uint64_t following) {
+    if (first > outbox.tail) {
+        return ResultCode::kNotFound;
+    }
+    const std::uint64_t last = std::min(first + following, outbox.tail);
+    const bool backlog = outbox.messages >= kBacklogItems && following >= kDroppedItemsMin;
+    if (backlog && first > outbox.front + 1) {
+        queues_.scan(outbox, 0,
+                     [](std::uint64_t, std::string_view) { return false; });  // It finds front.
+    }
+    first = std::max(first, outbox.front + 1);
+    std::vector<std::pair<std::uint64_t, std::uint64_t>> found;  // with their bytes
+    std::uint64_t next = first;
+    for (; next <= last && outbox.read.has(next); ++next) {
+        found.emplace_back(next, outbox.read.of(next));
+    }
+    queues_.items_.scan(outbox.id, next, last, [&](std::uint64_t n, std::string_view record) {
+        if (Item item; decode(record, item)) {
+            found.emplace_back(n, item.bytes());
+        }
+        return true;
+    });
+    if (found.empty()) {
+        return ResultCode::kNotFound;
+    }
+    // The front of a backlog goes without a tombstone for each row.
+    const bool dropped = backlog && first == outbox.front + 1;
+    if (dropped) {
+        context_.kv.drop(key_of(Table::kItem, outbox.id, first),
+                         key_of(Table::kItem, outbox.id, last + 1));
+        outbox.front = last;
+        outbox.read.forget(last);
+        queues_.mark(outbox);
+    }
+    for (const auto& [n, bytes] : found) {
+        if (dropped) {
+            --outbox.messages;
+            outbox.bytes -= std::min(outbox.bytes, bytes);
+        } else {
+            queues_.remove(outbox, n, bytes);
+        }
+        for (OutboxHeir& heir : outbox.heirs) {
+            heir.left -= n <= heir.upto ? 1 : 0;
+        }
+    }
+    queues_.clear_heirs(outbox);
+    outbox.acknowledged += found.size();
+    context_.counters().sink_delivered += found.size();
+    return ResultCode::kOk;
+}
+
+// The last sixteenth is for the publishes that come before the next step.
+bool Outboxes::is_full(const Queue& outbox) const {
+    return !queues_.has_room(QueueKind::kOutbox, outbox.name, 1 + outbox.messages / 15,
+                             1 + outbox.bytes / 15);
+}
+
+void Outboxes::give_way_after(std::string_view sink, std::uint32_t age_s) {
+    Queue* outbox =
+        context_.since(kLevelOfParking) ? queues_.find(QueueKind::kOutbox, sink) : nullptr;
+    if (outbox == nullptr) {
+        return;
+    }
+    const bool changed = std::exchange(outbox->retention_s, age_s) != age_s;
+    // A timer further ahead is that of a delivery which is still too young.
+    if (changed ||
+        (age_s != 0 && outbox->timer_at <= context_.now() + kOverdueLookMs && is_full(*outbox))) {
+        give_way(*outbox, kGivingWayAtOnce);
+    }
+}
+
+void Outboxes::give_way(Queue& outbox, std::uint32_t budget) {
+    SetMs next = 0;
+    std::string record;
+    while (next == 0 && outbox.retention_s != 0 && outbox.messages != 0) {
+        std::uint64_t oldest = 0;
+        queues_.scan(outbox, 0, [&](std::uint64_t n, std::string_view bytes) {
+            oldest = n;
+            record = bytes;
+            return false;
+        });
+        Item item;
+        if (oldest == 0 || !decode(record, item)) {
+            break;
+        }
+        const SetMs due = item.sent_at + SetMs{outbox.retention_s} * 1000;
+        if (due > context_.now()) {
+            next = due;
+        } else if (!is_full(outbox)) {
+            next = context_.now() + kOverdueLookMs;
+        } else if (budget-- == 0) {
+            next = context_.now();
+        } else {
+            take_out(outbox, oldest, item);
+            give_up(outbox, item,
+                    {outbox.name,
+                     oldest,
+                     false,
+                     "too old for a full outbox",
+                     {},
+                     0,
+                     OutboxDone::Fate::kParked});
+        }
+    }
+    queues_.set_timer(outbox, next);
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,34 @@
+// How deliveries leave the outboxes of a set: they are delivered, given up, or give way to newer
+// ones. It has no state of its own, and is made where it is needed. Apply thread only.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "core/state/table/queues.h"
+
+namespace causeway::state {
+
+class Outboxes {
+public:
+    explicit Outboxes(Queues& queues) : queues_(queues), context_(queues.context_) {}
+
+    ResultCode done(const OutboxDone& command);
+    // Effect: deliveries that are so old give way when the sink's outbox is full. 0: none does.
+    // Some go at once if they are due.
+    void give_way_after(std::string_view sink, std::uint32_t age_s);
+    // Effect: parks up to `budget` deliveries that have to give way, and sets the next timer.
+    void give_way(Queue& outbox, std::uint32_t budget);
+
+private:
+    ResultCode take_delivered(Queue& outbox, std::uint64_t first, std::uint64_t following);
+    void take_out(Queue& outbox, std::uint64_t n, const Item& item);
+    void give_up(Queue& outbox, const Item& item, const OutboxDone& command);
+    void let_overtake(Queue& outbox, std::uint64_t n);
+    [[nodiscard]] bool is_full(const Queue& outbox) const;
+
+    Queues& queues_;
+    Context& context_;
+};
+
+}  // namespace causeway::state

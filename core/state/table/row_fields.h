@@ -1,0 +1,444 @@
+// The descriptions (core/base/flat.h) of the values in a set's tables: docs/formats/state.md. For
+// rows.cc and test/formats only.
+#pragma once
+
+#include "core/base/flat.h"
+#include "core/keyed/fields.h"
+#include "core/message/content_fields.h"
+#include "core/state/table/interests.h"
+#include "core/state/table/keyed_rows.h"
+#include "core/state/table/queues.h"
+#include "core/state/table/rows.h"
+#include "core/state/table/session.h"
+#include "core/state/table/streams.h"
+#include "core/state/table/work.h"
+
+namespace causeway::state {
+
+// A row that says more than this is not ours.
+inline constexpr std::size_t kRowListMax = 65536;
+
+// --- the set ------------------------------------------------------------------------------------
+
+struct CounterField {
+    const char* name;
+    std::uint64_t Counters::*member;
+};
+// The counters that the meta row has at every level, in its order. A new one goes behind them,
+// under since(), and into Counters::operator+=.
+inline constexpr CounterField kCounterFields[] = {
+    {"inbox made", &Counters::inbox_made},
+    {"inbox acknowledged", &Counters::inbox_acknowledged},
+    {"inbox expired", &Counters::inbox_expired},
+    {"inbox evicted", &Counters::inbox_evicted},
+    {"inbox session ended", &Counters::inbox_session_ended},
+    {"queue made", &Counters::queue_made},
+    {"queue acknowledged", &Counters::queue_acknowledged},
+    {"queue expired", &Counters::queue_expired},
+    {"queue dead lettered", &Counters::queue_dead_lettered},
+    {"queue evicted", &Counters::queue_evicted},
+    {"sink made", &Counters::sink_made},
+    {"sink delivered", &Counters::sink_delivered},
+    {"sink dead lettered", &Counters::sink_dead_lettered},
+    {"sink evicted", &Counters::sink_evicted},
+    {"self made", &Counters::self_made},
+    {"self done", &Counters::self_done},
+    {"publishes", &Counters::publishes},
+    {"publishes refused", &Counters::publishes_refused},
+    {"retained evicted", &Counters::retained_evicted},
+    {"peer made", &Counters::peer_made},
+    {"peer acknowledged", &Counters::peer_acknowledged},
+    {"peer evicted", &Counters::peer_evicted},
+    {"peer accepted", &Counters::peer_accepted},
+    {"peer done", &Counters::peer_done},
+    {"peer expired", &Counters::peer_expired},
+    {"peer invalid", &Counters::peer_invalid},
+    {"subscribes timed out", &Counters::subscribes_timed_out},
+    {"fences evicted", &Counters::fences_evicted},
+    {"inbox handed over", &Counters::inbox_handed_over},
+    {"events dropped", &Counters::events_dropped},
+};
+
+// Limits are kept as the whole command that sets them.
+std::string encode_limits(const StateLimits& limits);
+bool decode_limits(std::string_view in, StateLimits& out);
+
+void fields(auto& a, flat::Is<Meta> auto& v) {
+    a.constant("version", std::uint8_t{1});
+    a.varint("time", v.time);
+    a.varint("next epoch", v.next_epoch);
+    a.varint("next id (of sessions, queues and leases)", v.next_id);
+    a.varint("next body", v.next_body);
+    a.varint("next work", v.next_work);
+    a.varint("next stream", v.next_stream);
+    a.varint("retained messages", v.retained_messages);
+    a.varint("retained bytes", v.retained_bytes);
+    a.embedded("limits (a whole set limits command)", v.limits, encode_limits, decode_limits);
+    for (const CounterField& counter : kCounterFields) {
+        a.appended([&] { a.varint(counter.name, v.counters.*counter.member); });
+    }
+    a.since(kLevelOfSplits, [&] {
+        a.varint("inbox moved", v.counters.inbox_moved);
+        a.varint("queue moved", v.counters.queue_moved);
+    });
+    a.since(kLevelOfCovers, [&] {
+        a.varint("cover held", v.counters.cover_held);
+        a.varint("cover returned", v.counters.cover_returned);
+        a.varint("cover late", v.counters.cover_late);
+    });
+    a.since(kLevelOfBackpressure, [&] { fields(a, v.losses); });
+}
+
+void fields(auto& a, flat::Is<Stream::NotOk> auto& v) {
+    a.varint("seq", v.seq);
+    a.fixed("result", v.code);
+    a.fixed("whose refused publish (0: none)", v.publisher);
+}
+
+void fields(auto& a, flat::Is<Stream> auto& v) {
+    a.fixed("node", v.node);
+    a.fixed("boot", v.boot);
+    a.varint("loop", v.loop);
+    a.varint("nonce", v.nonce);
+    a.varint("last seq applied", v.applied);
+    a.varint("died at (0: alive)", v.died_at);
+    a.list("results that were not ok", v.not_ok, flat::kAnyCount);
+}
+
+void fields(auto& a, flat::Is<WorkItem> auto& v, bool& parked) {
+    a.packed(flat::bits<0x7F>("kind", v.kind), flat::bits<0x80>("parked", parked));
+    a.varint("id (a stream for detach, else a session)", v.id);
+    a.varint("after", v.after);
+    a.string("text", v.text);
+    a.string("after text", v.after_text);
+    a.varint("identifier", v.identifier);
+    a.fixed("options", v.options);
+    a.trailing("not 0", v.set.value() != 0, [&] { a.varint("set", v.set); });
+}
+
+// --- sessions -----------------------------------------------------------------------------------
+
+void fields(auto& a, flat::Is<Will> auto& v) {
+    a.string("topic", v.topic);
+    a.string("body", v.body);
+    a.varint("delay in s", v.delay_s);
+    a.varint("message expiry in s", v.expiry_s);
+    a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("retain", v.retain));
+}
+
+void fields(auto& a, flat::Is<Inbox> auto& v) {
+    a.varint("tail", v.tail);
+    a.varint("cursor", v.cursor);
+    a.varint("pushed", v.pushed);
+    a.boolean("pumping", v.pumping);
+}
+
+void fields(auto& a, flat::Is<Session> auto& v) {
+    bool has_will = v.will != nullptr;
+    bool has_inbox = v.inbox != nullptr;
+    bool has_page = v.page_bytes != 0;
+    a.packed(flat::bits<0x01>("attached", v.attached),
+             flat::bits<0x02>("present was answered", v.present),
+             flat::bits<0x04>("has will", has_will), flat::bits<0x08>("has inbox", has_inbox),
+             flat::bits<0x10>("was sent QoS 1 or 2 past an inbox", v.direct),
+             flat::bits<0x20>("has a login row, from level 4", v.has_login),
+             flat::bits<0x40>("has begun a page, from level 6", has_page),
+             flat::bits<0x80>("is a device's, from level 6", v.of_device));
+    a.string("client id", v.client_id);
+    a.varint("epoch", v.epoch);
+    a.varint("stream", v.stream);
+    a.fixed("nonce", v.nonce);
+    a.varint("expiry in s (0xFFFFFFFF: never)", v.expiry_s);
+    a.fixed("receive maximum", v.receive_maximum);
+    a.varint("expires at", v.expires_at);
+    a.varint("will at", v.will_at);
+    a.optional("has will", has_will, v.will);
+    a.optional("has inbox", has_inbox, v.inbox);
+    a.list("QoS 2 packet ids received and not released", v.incoming, flat::kAnyCount,
+           [&](auto& id) { a.fixed("", id); });
+    a.when("has begun a page", has_page, [&] { a.varint("bytes of the page", v.page_bytes); });
+    a.when("has inbox", has_inbox, [&] {
+        const bool more = v.refuses_when_full || v.pace.credit != 0;
+        a.trailing("any were dropped, or more follows", v.inbox->dropped != 0 || more, [&] {
+            a.varint("messages dropped for want of room", v.inbox->dropped);
+            a.varint("of them told", v.inbox->told);
+            a.varint("told before which n (its lower half)", v.inbox->told_before);
+            a.trailing("it refuses or has a pace, from level 13", more, [&] {
+                a.boolean("its full inbox refuses", v.refuses_when_full);
+                a.trailing("it has a pace", v.pace.credit != 0, [&] {
+                    a.varint("credit, in eighths of an item ahead", v.pace.credit);
+                    a.fixed("its set time, in units of 250 ms (the lower half)", v.pace.period);
+                });
+            });
+        });
+    });
+}
+
+void fields(auto& a, flat::Is<Subscription> auto& v) {
+    a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("no local", v.no_local),
+             flat::bits<0x08>("retain as published", v.retain_as_published));
+    a.varint("identifier (0: none)", v.identifier);
+    a.trailing("not 0", v.waiting != 0,
+               [&] { a.varint("newest SUBSCRIBE for it that waits", v.waiting); });
+}
+
+void fields(auto& a, flat::Is<LoginRow> auto& v) {
+    a.string("username", v.username);
+    a.string("peer host", v.peer_host);
+}
+
+void fields(auto& a, flat::Is<UserRow> auto& v) {
+    a.string("key of the user (empty: none)", v.user);
+    a.string("read filter", v.readable);
+    a.varint("tail of the inbox when the filter last changed", v.changed_at);
+}
+
+void fields(auto& a, flat::Is<OwnerRow> auto& v) {
+    a.string("key of the device", v.device);
+    a.varint("its incarnation", v.incarnation);
+    a.boolean("it takes commands", v.takes_commands);
+}
+
+void fields(auto& a, flat::Is<FormerOwnerRow> auto& v) {
+    a.varint("epoch", v.epoch);
+    a.varint("stream", v.stream);
+    a.varint("until", v.until);
+}
+
+void fields(auto& a, flat::Is<GroupRow> auto& v) {
+    a.varint("last member chosen (a session id, or another set with bit 63 set)", v.last);
+    a.trailing("any of it is set, from level 6",
+               v.repeats != 0 || v.last_own != 0 || v.told || v.stranded, [&] {
+                   a.varint("how often in a row that set was chosen again", v.repeats);
+                   a.varint("last session chosen for a message from another set", v.last_own);
+                   a.boolean("messages may wait for a member that is away", v.stranded);
+                   bool told = v.told.has_value();
+                   a.boolean("other sets were told", told);
+                   a.optional("other sets were told", told, v.told);
+               });
+}
+
+// --- messages -----------------------------------------------------------------------------------
+
+void fields(auto& a, flat::Is<ItemMessage> auto& v) {
+    a.varint("expires at", v.expires_at);
+    a.string("topic", v.topic);
+    a.string("client id", v.client_id);
+    a.string("body", v.body);
+}
+
+void fields(auto& a, flat::Is<Item> auto& v) {
+    bool has_group = !v.group.empty();
+    bool shares_body = v.body_id != 0;
+    bool queued = v.sent_at != 0 || v.visible_at != 0 || v.lease != 0 || !v.key.empty() ||
+                  !v.reason.empty() || v.receive_count != 0;
+    bool has_event = !v.event.empty();
+    bool has_tags = !v.tags.empty();
+    bool has_size = v.body_bytes != 0;
+    bool more = v.from_event || has_event || has_tags || has_size || v.published;
+
+    a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("retain", v.retain),
+             flat::bits<0x08>("received", v.received), flat::bits<0x10>("has group", has_group),
+             flat::bits<0x20>("shares body", shares_body), flat::bits<0x40>("queued", queued),
+             flat::bits<0x80>("more", more));
+    a.list("subscription identifiers", v.subscription_ids, kRowListMax);
+    a.when("has group", has_group, [&] { a.string("shared subscription it came by", v.group); });
+    a.when("shares body", shares_body, [&] { a.varint("body id", v.body_id); });
+    a.when("not shares body", !shares_body, [&] { fields(a, v.message); });
+    a.when("queued", queued, [&] {
+        a.string("key", v.key);
+        a.string("reason", v.reason);
+        a.varint("sent at", v.sent_at);
+        a.varint("visible at", v.visible_at);
+        a.varint("first received at", v.first_received_at);
+        a.varint("lease", v.lease);
+        a.varint("receive count", v.receive_count);
+    });
+    a.when("more", more, [&] {
+        a.packed(flat::bits<0x01>("made by a rule of an event", v.from_event),
+                 flat::bits<0x02>("has event", has_event), flat::bits<0x04>("has tags", has_tags),
+                 flat::bits<0x08>("has size", has_size),
+                 flat::bits<0x10>("published", v.published));
+        a.when("has event", has_event, [&] { a.string("event", v.event); });
+        a.when("has tags", has_tags, [&] { a.string("tags (a string each)", v.tags); });
+        a.when("has size", has_size, [&] { a.varint("size of the shared body", v.body_bytes); });
+    });
+}
+
+void fields(auto& a, flat::Is<RetainedRow> auto& v) {
+    a.fixed("QoS", v.qos);
+    a.varint("expires at", v.expires_at);
+    a.string("client id", v.client_id);
+    a.string("body", v.body);
+    a.trailing("it is known, from level 10", v.at != 0, [&] { a.varint("accepted at", v.at); });
+}
+
+void fields(auto& a, flat::Is<RetainedTimerRow> auto& v) {
+    a.varint("time of the next look", v.at);
+}
+
+void fields(auto& a, flat::Is<AnnouncedRow> auto& v) { a.varint("number", v.number); }
+
+void fields(auto& a, flat::Is<Queue> auto& v) {
+    a.varint("id", v.id);
+    a.varint("tail", v.tail);
+    a.varint("cursor", v.cursor);
+    a.varint("messages", v.messages);
+    a.varint("leased", v.leased);
+    a.varint("bytes", v.bytes);
+    a.varint("sent", v.sent);
+    a.varint("acknowledged", v.acknowledged);
+    a.varint("expired", v.expired);
+    a.varint("dead lettered", v.dead_lettered);
+    a.varint("messages max", v.messages_max);
+    a.varint("bytes max", v.bytes_max);
+    a.varint("visibility timeout in s", v.visibility_timeout_s);
+    a.varint("retention in s", v.retention_s);
+    a.varint("receive count max", v.receive_count_max);
+    a.string("dead letter queue", v.dead_letter);
+    a.varint("timer at (of the retention)", v.timer_at);
+    a.trailing("an outbox waits or is waited for, from level 9", v.awaits || !v.heirs.empty(), [&] {
+        a.varint("the parent that it awaits (0: none)", v.awaits);
+        a.list("children that await it", v.heirs, kSlots, [&](auto& heir) {
+            a.varint("set", heir.set);
+            a.varint("tail at the split", heir.upto);
+            a.varint("items left up to there", heir.left);
+        });
+    });
+}
+
+// --- other sets ---------------------------------------------------------------------------------
+
+void fields(auto& a, flat::Is<Peer> auto& v) {
+    a.varint("queue id of the items", v.queue);
+    a.varint("tail", v.tail);
+    a.varint("acknowledged", v.acked);
+    a.varint("messages", v.messages);
+    a.varint("bytes", v.bytes);
+    a.varint("evictable messages", v.evictable);
+    a.varint("no evictable item up to", v.passed);
+    a.varint("no item up to", v.trimmed);
+    a.varint("accepted (the position of the stream from that set)", v.accepted);
+    const bool more = v.cover != PeerCover{} || v.indexed_from != 0;
+    a.trailing("either has covered the other or more follows, from level 10", more, [&] {
+        a.varint("last cover of that set", v.cover.number);
+        a.varint("n of its mark (0: it is on)", v.cover.mark);
+        a.varint("covered messages", v.cover.messages);
+        a.varint("their bytes", v.cover.bytes);
+        a.varint("last n of the round", v.cover.round_end);
+        a.varint("items of the round", v.cover.round_items);
+        a.varint("last cover by that set of which a message has come", v.cover.taken);
+        a.varint("last one whose mark has come", v.cover.closed);
+        a.varint("last one that was not awaited", v.cover.passed);
+        a.trailing("not 0, from level 13", v.indexed_from != 0,
+                   [&] { a.varint("first n from which wills have rows", v.indexed_from); });
+    });
+}
+
+void fields(auto& a, flat::Is<RefusedRow> auto& v) {
+    a.varint("n", v.n);
+    a.fixed("hash of client id and packet id", v.packet);
+    a.fixed("hash of connection, topic and QoS", v.flow);
+    a.fixed("hash of topic, QoS and body", v.content);
+    a.boolean("a later one was accepted", v.overtaken);
+}
+
+void fields(auto& a, flat::Is<FenceRow> auto& v) {
+    a.varint("epoch", v.epoch);
+    a.varint("time of a publish at most 10 s before the last", v.at);
+}
+
+void fields(auto& a, flat::Is<FenceLeaderRow> auto& v) {
+    a.varint("time (0: none yet)", v.led_since);
+    a.trailing("one was forgotten, from level 10", v.forgotten_at != 0,
+               [&] { a.varint("time of the newest fence that was forgotten", v.forgotten_at); });
+}
+
+void fields(auto& a, flat::Is<Asked> auto& v) {
+    a.varint("set", v.set);
+    a.varint("n of the item that said so", v.n);
+}
+
+void fields(auto& a, flat::Is<AskedSets> auto& v) { a.list("sets asked", v, kRowListMax); }
+
+void fields(auto& a, flat::Is<WaitingSubscribe> auto& v) {
+    a.varint("session (of a barrier its stream, of a mark the id in its set)", v.session);
+    a.fixed("nonce (of a barrier 0, of a mark its set)", v.nonce);
+    a.varint("epoch (0: a barrier or a mark, from level 6)", v.epoch);
+    a.varint("seq of the command", v.seq);
+    a.varint("deadline", v.deadline);
+    a.string("detail", v.detail);
+    a.list("filters", v.filters, flat::kAnyCount, [&](auto& one) {
+        a.varint("place in the command", one.at);
+        a.check("below the size of the detail", one.at < v.detail.size());
+        a.string("filter", one.filter);
+        fields(a, one.on);
+    });
+}
+
+// --- records ------------------------------------------------------------------------------------
+
+void fields(auto& a, flat::Is<RecordRow> auto& v) {
+    a.varint("revision", v.revision);
+    a.rest("value", v.value);
+}
+
+void fields(auto& a, flat::Is<RecordTotalsRow> auto& v) {
+    a.varint("next revision", v.next_revision);
+    a.varint("records", v.count);
+    a.varint("their bytes (key, value and 16 each)", v.bytes);
+}
+
+// --- rules with memory --------------------------------------------------------------------------
+
+void fields(auto& a, flat::Is<KeptRuleRow> auto& v) {
+    a.varint("storage", v.storage);
+    fields(a, v.name);
+    fields(a, v.totals);
+}
+
+void fields(auto& a, flat::Is<KeptKeyRow> auto& v) {
+    a.varint("timer at", v.timer_at);
+    a.varint("number of the timer", v.timer);
+    a.rest("row", v.row);
+}
+
+// --- splits -------------------------------------------------------------------------------------
+
+void fields(auto& a, flat::Is<SplitWay> auto& v) {
+    a.varint("set", v.set);
+    a.varint("n of the mark for it", v.mark);
+    a.varint("its last item before the split", v.accepted);
+    a.varint("n that it must have before ghosts go", v.ready);
+    a.boolean("it tells the halves apart", v.known);
+}
+
+void fields(auto& a, flat::Is<SplitRow> auto& v) {
+    a.fixed("stage (0 settled, 1 prepared, 3 half, 4 witness)", v.stage);
+    a.varint("parent", v.parent);
+    a.varint("child", v.child);
+    a.boolean("divided", v.divided);
+    a.varint("the log is kept from (0: it is not)", v.kept_from);
+    a.varint("the entry at which this set ceased to mirror", v.born);
+    a.fixed("phase", v.phase);
+    a.string("cursor of the phase", v.cursor);
+    a.boolean("the interests of the child, or of the other half, have come", v.ready);
+    a.list("items that the next slice waits for", v.awaited, kSlots, [&](auto& item) {
+        a.varint("set", item.first);
+        a.varint("n", item.second);
+    });
+    a.varint("first epoch behind the split", v.first_epoch);
+    a.varint("until when streams may cross", v.loops_until);
+    a.list("streams that have not crossed", v.uncrossed, flat::kAnyCount);
+    a.list("witnesses", v.ways, kSlots);
+    a.varint("last item for both halves", v.shared_upto);
+    a.varint("acknowledged by the parent", v.parent_acked);
+    a.varint("acknowledged by the child", v.child_acked);
+}
+
+void fields(auto& a, flat::Is<MirrorRow> auto& v) {
+    a.varint("child", v.child);
+    a.varint("last entry of the parent that was performed", v.followed);
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,64 @@
+// What apply tells of traced messages (docs/trace-steps.md). Each function notes a step in the
+// outputs if the message has a mark. None changes the state. Apply thread only.
+#pragma once
+
+#include <string_view>
+
+#include "core/message/peer.h"
+#include "core/state/table/item.h"
+#include "core/state/table/session.h"
+
+namespace causeway::state::steps {
+
+using Kind = trace::StepKind;
+using trace::Outcome;
+
+inline trace::Copy subscriber(std::string_view id) { return {trace::Branch::kSubscriber, id}; }
+inline trace::Copy queue(std::string_view name) { return {trace::Branch::kQueue, name}; }
+inline trace::Copy sink(std::string_view name) { return {trace::Branch::kSink, name}; }
+
+inline void note(const Context& context, std::string_view body, Kind kind, trace::Copy copy = {},
+                 std::string_view detail = {}) {
+    if (is_marked(body)) {
+        const bool lost =
+            kind == Kind::kExpired || kind == Kind::kDropped || kind == Kind::kDeadLettered;
+        context.out->steps.add(body, kind, copy, detail, lost ? Outcome::kFailed : Outcome::kOk);
+    }
+}
+inline void dropped(const Context& context, std::string_view body, trace::Copy copy,
+                    std::string_view why) {
+    note(context, body, Kind::kDropped, copy, why);
+}
+// The copy ends, and that is no loss.
+inline void spared(const Context& context, std::string_view body, trace::Copy copy,
+                   std::string_view why) {
+    context.out->steps.add(body, Kind::kDropped, copy, why, Outcome::kSkipped);
+}
+inline void refused(const Context& context, std::string_view body, std::string_view why) {
+    context.out->steps.add(body, Kind::kApplied, {}, why, Outcome::kFailed);
+}
+inline void repeated(const Context& context, std::string_view body) {
+    context.out->steps.add(body, Kind::kApplied, {},
+                           "it repeats a message that was accepted before", Outcome::kSkipped);
+}
+// Effect: amends its step kApplied.
+void unwanted(const Context& context, std::string_view body);
+
+void forwarded(const Context& context, std::string_view body, GroupId to);
+void arrived(const Context& context, std::string_view body, GroupId from);
+// `item` is an encoded PeerItem.
+void evicted_on_the_way(const Context& context, std::string_view item, GroupId to);
+
+[[nodiscard]] inline bool is_traced(const Item& item) {
+    return (item.body_id & kTracedBody) != 0 || is_marked(item.message.body);
+}
+// An item leaves an inbox undelivered. Call before it is erased, and not from within a scan.
+void removed(const Context& context, const Items& items, std::string_view client_id,
+             const Item& item, std::string_view why);
+void removed(const Context& context, const Items& items, const Session& session, std::uint64_t n,
+             std::string_view why);
+// `to` is the dead-letter queue; empty: there is none.
+void given_up(const Context& context, std::string_view body, trace::Copy copy, std::string_view to,
+              std::string_view why);
+
+}  // namespace causeway::state::steps

@@ -1,0 +1,2 @@
+causeway_library(core_trace
+  DEPS core_base core_message)

@@ -1,0 +1,56 @@
+// JSON Web Tokens as credentials, «RFC 7515, 7519», signed with keys of a JWKS (jwks.h). What a
+// token says it is signed with must be what its key is for: a key has one algorithm, and "none" is
+// no algorithm. Pure but for libcrypto; any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include <tl/expected.hpp>
+
+#include "gateway/access/auth/jwks.h"
+
+namespace causeway::auth {
+
+inline constexpr std::size_t kJwtBytesMax = 8192;
+
+struct JwtPolicy {
+    std::string issuer;                // "iss" must be this; empty: any
+    std::string audience;              // "aud" must be or hold this; empty: any
+    std::string claim = "sub";         // that names the device, "PRODUCT/NAME"
+    std::uint32_t leeway_s = 30;       // by so much may clocks differ
+    std::uint32_t lifetime_max_s = 0;  // no token ends later than this from now; 0: any
+};
+
+struct JwtClaims {
+    std::string device_key;
+    std::uint64_t expires_s = 0;
+    std::string key;  // the mark of the one that signed it
+};
+
+enum class JwtFault : std::uint8_t {
+    kMalformed,
+    kAlgorithm,  // none, an unknown one, or not that of the key
+    kKey,        // no such key
+    kSignature,
+    kExpired,   // or without an end
+    kLifetime,  // it ends too late
+    kNotYet,
+    kIssuer,
+    kAudience,
+    kDevice,  // the claim names none
+};
+inline constexpr std::size_t kJwtFaults = 10;
+
+// Three parts of base64url with dots between them.
+[[nodiscard]] bool looks_like_jwt(std::string_view text);
+
+// Effect: the claims of a token that is signed by one of the keys and valid at `now_s`. "exp" must
+// be there. Nothing of the token is believed, and no claim looked at, before its signature is.
+[[nodiscard]] tl::expected<JwtClaims, JwtFault> verify_jwt(std::string_view token, const Jwks& keys,
+                                                           const JwtPolicy& policy,
+                                                           std::uint64_t now_s);
+
+}  // namespace causeway::auth

@@ -1,0 +1,190 @@
+#include "gateway/access/callout/http_callout.h"
+
+#include <openssl/rand.h>
+
+#include <utility>
+
+#include <absl/container/flat_hash_map.h>
+#include <nlohmann/json.hpp>
+
+#include "core/base/check.h"
+#include "core/base/encoding.h"
+#include "core/curl/client.h"
+#include "core/curl/url.h"
+#include "gateway/access/auth/crypto.h"
+#include "gateway/access/auth/device.h"
+
+namespace causeway::callout {
+namespace {
+
+using auth::CalloutAnswer;
+using auth::CalloutQuestion;
+using Json = nlohmann::json;
+
+constexpr std::size_t kAnswerBytesMax = std::size_t{16} * 1024;
+
+curl::Options client_options(const HttpCalloutOptions& options) {
+    curl::Options made;
+    made.ca_file = options.ca_file;
+    made.timeout_ms = options.timeout_ms;
+    made.reply_bytes_max = kAnswerBytesMax;
+    made.reply_bytes_kept = kAnswerBytesMax;
+    return made;
+}
+
+std::string random_key() {
+    std::string key(32, '\0');
+    CW_CHECK(RAND_bytes(reinterpret_cast<unsigned char*>(key.data()),
+                        static_cast<int>(key.size())) == 1);
+    return key;
+}
+
+std::string body_of(const CalloutQuestion& question) {
+    const Json json{{"client_id", question.client_id},
+                    {"user_name", question.user_name},
+                    {"password", question.password},
+                    {"host", question.host},
+                    {"certificate_name", question.certificate_name}};
+    return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+// Anything but a clear yes or no is none.
+CalloutAnswer read_answer(const std::string& body) {
+    CalloutAnswer answer;
+    const Json json = Json::parse(body, nullptr, false);
+    if (!json.is_object() || !json.contains("result") || !json["result"].is_string()) {
+        return answer;
+    }
+    const auto& result = json["result"].get_ref<const std::string&>();
+    if (result == "deny") {
+        answer.result = CalloutAnswer::Result::kDeny;
+    } else if (result == "allow" && json.contains("device") && json["device"].is_string() &&
+               auth::parse_device_key(json["device"].get_ref<const std::string&>())) {
+        answer.result = CalloutAnswer::Result::kAllow;
+        answer.device_key = json["device"].get<std::string>();
+    }
+    return answer;
+}
+
+// Why it is none. Not what it says: that may be what was asked.
+std::string fault_of(const curl::Reply& reply) {
+    if (reply.status == 0) {
+        return reply.error;
+    }
+    if (reply.status >= 300 && reply.status <= 399) {
+        return "HTTP " + std::to_string(reply.status) +
+               "; redirects are not followed: it must be the new address, " +
+               curl::shown_url(reply.location);
+    }
+    if (reply.status != 200) {
+        return "HTTP " + std::to_string(reply.status) + ", and an answer has 200";
+    }
+    return reply.fault != curl::Fault::kNone
+               ? reply.error
+               : R"(an answer is {"result": "allow", "device": "PRODUCT/NAME"} or {"result": "deny"})";
+}
+
+class HttpCallout final : public auth::Callout {
+public:
+    HttpCallout(io::Loop& loop, HttpCalloutOptions options)
+        : loop_(loop),
+          options_(std::move(options)),
+          key_(random_key()),
+          client_(loop, client_options(options_), options_.requests_max) {}
+
+    std::optional<CalloutAnswer> cached(const CalloutQuestion& question) override {
+        const std::string key = key_of(question);
+        for (Generation* const generation : {&young_, &old_}) {
+            const auto found = generation->find(key);
+            if (found != generation->end() && found->second.until > loop_.now_ms()) {
+                return found->second.answer;
+            }
+        }
+        return std::nullopt;
+    }
+
+    void ask(CalloutQuestion question, Answered answered) override {
+        auto request = std::make_shared<Request>();
+        request->key = key_of(question);
+        request->body = body_of(question);
+        request->answered = std::move(answered);
+        const curl::Call call{options_.url, "POST", {{"Content-Type", "application/json"}}};
+        if (!client_.start(call, request->body,
+                           [this, request](const curl::Reply& reply) { ended(*request, reply); })) {
+            tell("more than auth.http_requests_max questions at once");
+            loop_.post(
+                [given = std::move(request->answered)]() mutable { given(CalloutAnswer{}); });
+        }
+    }
+
+private:
+    struct Request {
+        std::string key;
+        std::string body;
+        Answered answered;
+    };
+    struct Kept {
+        CalloutAnswer answer;
+        MonoMs until = 0;
+    };
+    using Generation = absl::flat_hash_map<std::string, Kept>;
+
+    // What was asked, without keeping a password.
+    [[nodiscard]] std::string key_of(const CalloutQuestion& question) const {
+        std::string all;
+        ByteWriter writer(all);
+        for (const std::string* field :
+             {&question.client_id, &question.user_name, &question.password, &question.host,
+              &question.certificate_name}) {
+            writer.string(*field);
+        }
+        return auth::hmac(auth::Digest::kSha256, key_, all);
+    }
+
+    void ended(Request& request, const curl::Reply& reply) {
+        CalloutAnswer answer;
+        if (reply.fault == curl::Fault::kNone && reply.status == 200) {
+            answer = read_answer(reply.body);
+        }
+        if (answer.result == CalloutAnswer::Result::kUnavailable) {
+            tell(fault_of(reply));
+        } else {
+            if (options_.log != nullptr) {
+                options_.log->answered();
+            }
+            if (options_.cache_s != 0) {
+                keep(request.key, answer);
+            }
+        }
+        request.answered(answer);
+    }
+
+    void tell(const std::string& why) {
+        if (options_.log != nullptr) {
+            options_.log->failed(curl::shown_url(options_.url) + ": " + why, loop_.now_ms());
+        }
+    }
+
+    void keep(const std::string& key, const CalloutAnswer& answer) {
+        if (young_.size() >= options_.cached_max / 2) {
+            old_ = std::exchange(young_, {});
+        }
+        young_[key] = Kept{answer, loop_.now_ms() + std::uint64_t{options_.cache_s} * 1000};
+    }
+
+    io::Loop& loop_;
+    HttpCalloutOptions options_;
+    std::string key_;
+    // Two halves: when the younger is full, the older is forgotten and the younger takes its place.
+    Generation young_;
+    Generation old_;
+    curl::Client client_;
+};
+
+}  // namespace
+
+std::unique_ptr<auth::Callout> make_http_callout(io::Loop& loop, HttpCalloutOptions options) {
+    return std::make_unique<HttpCallout>(loop, std::move(options));
+}
+
+}  // namespace causeway::callout

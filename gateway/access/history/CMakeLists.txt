@@ -1,0 +1,2 @@
+causeway_library(gateway_history
+  DEPS core_base gateway_auth)

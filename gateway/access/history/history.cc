@@ -1,0 +1,230 @@
+#include "gateway/access/history/history.h"
+
+#include <algorithm>
+#include <array>
+#include <limits>
+#include <numeric>
+
+#include "core/base/hash.h"
+
+namespace causeway::history {
+
+struct History::Record {
+    // In the order in which they get room.
+    enum Field : std::uint8_t { kAddress, kClientId, kName, kDetail, kFields };
+
+    std::uint64_t first_ms = 0;
+    std::uint64_t time_ms = 0;
+    std::uint64_t first_epoch = 0;
+    std::uint64_t epoch = 0;
+    std::string_view listener;
+    std::uint32_t count = 1;
+    Kind kind{};
+    Cause cause{};
+    std::uint8_t code = 0;
+    bool client_id_cut = false;
+    bool second = false;  // it is under another key too
+    std::array<std::uint8_t, kFields + 1> starts{};
+    std::array<char, 194> texts{};
+
+    Record() = default;
+    explicit Record(const Note& note)
+        : first_ms(note.time_ms),
+          time_ms(note.time_ms),
+          first_epoch(note.epoch),
+          epoch(note.epoch),
+          listener(note.listener),
+          kind(note.kind),
+          cause(note.cause),
+          code(note.code),
+          client_id_cut(note.client_id.size() > kIdBytesMax) {
+        put(kAddress, note.address);
+        put(kClientId, note.client_id);
+        put(kName, note.name == note.client_id ? std::string_view{} : note.name);
+        put(kDetail, note.detail);
+    }
+
+    void put(Field field, std::string_view value) {
+        std::size_t size = std::min({value.size(), kIdBytesMax, texts.size() - starts[field]});
+        while (size != 0 && size < value.size() && (value[size] & 0xC0) == 0x80) {
+            --size;  // not inside a character
+        }
+        std::copy_n(value.begin(), size, texts.begin() + starts[field]);
+        starts[field + 1] = static_cast<std::uint8_t>(starts[field] + size);
+    }
+
+    [[nodiscard]] std::string_view text(Field field) const {
+        return {texts.data() + starts[field], texts.data() + starts[field + 1]};
+    }
+
+    [[nodiscard]] bool repeats(const Record& old) const {
+        return time_ms - old.time_ms <= kFoldMs && kind == old.kind && cause == old.cause &&
+               code == old.code && listener == old.listener && starts == old.starts &&
+               texts == old.texts && old.count != std::numeric_limits<std::uint32_t>::max();
+    }
+
+    [[nodiscard]] bool begins_with(std::string_view prefix) const {
+        return text(kClientId).starts_with(prefix) || text(kName).starts_with(prefix) ||
+               text(kAddress).starts_with(prefix);
+    }
+
+    [[nodiscard]] Event event() const {
+        Event made;
+        made.kind = kind;
+        made.cause = cause;
+        made.code = code;
+        made.client_id = text(kClientId);
+        made.name = text(kName);
+        made.detail = text(kDetail);
+        made.address = text(kAddress);
+        made.listener = listener;
+        made.epoch = epoch;
+        made.time_ms = time_ms;
+        made.first_epoch = first_epoch;
+        made.first_ms = first_ms;
+        made.count = count;
+        made.client_id_cut = client_id_cut;
+        return made;
+    }
+};
+
+// What choosing a place needs stands apart from the records, in few lines of the cache.
+struct History::Shelf {
+    static constexpr std::size_t kPlaces = 32;
+
+    std::size_t used = 0;
+    std::uint64_t forgotten_ms = 0;
+    std::array<std::uint8_t, kPlaces> by_age{};  // places, the oldest first
+    std::array<std::uint8_t, kPlaces> causes{};
+    std::array<std::uint64_t, kPlaces> keys{};
+    std::array<Record, kPlaces> records;
+
+    Shelf() { std::iota(by_age.begin(), by_age.end(), std::uint8_t{0}); }
+
+    // The oldest place of the most frequent cause, of those for which `counts` holds.
+    template <typename Counts>
+    [[nodiscard]] std::size_t most_dispensable(Counts counts) const {
+        std::array<std::uint8_t, kCauses> of_cause{};
+        std::uint8_t most = 0;
+        for (std::size_t place = 0; place < used; ++place) {
+            if (counts(place)) {
+                most = std::max(most, ++of_cause[causes[place]]);
+            }
+        }
+        return *std::find_if(by_age.begin(), by_age.end(), [&](std::size_t place) {
+            return counts(place) && of_cause[causes[place]] == most;
+        });
+    }
+
+    void make_newest(std::size_t place) {
+        auto* const at = std::find(by_age.data(), by_age.data() + used, place);
+        std::rotate(at, at + 1, by_age.data() + used);
+    }
+
+    void add(std::uint64_t key, const Record& record) {
+        std::size_t of_key = 0;
+        for (std::size_t at = 0; at < used; ++at) {
+            if (keys[at] != key) {
+                continue;
+            }
+            ++of_key;
+            if (Record& old = records[at]; record.repeats(old)) {
+                ++old.count;
+                old.time_ms = record.time_ms;
+                old.epoch = record.epoch;
+                make_newest(at);
+                return;
+            }
+        }
+        std::size_t place = used;
+        if (of_key >= kEventsOfKeyMax) {
+            place = most_dispensable([&](std::size_t at) { return keys[at] == key; });
+        } else if (used == kPlaces) {
+            place = most_dispensable([](std::size_t) { return true; });
+            forgotten_ms = std::max(forgotten_ms, records[place].time_ms);
+        } else {
+            ++used;
+        }
+        keys[place] = key;
+        causes[place] = static_cast<std::uint8_t>(record.cause);
+        records[place] = record;
+        make_newest(place);
+    }
+};
+
+History::History(std::size_t events_max, std::uint64_t seed)
+    : shelves_((events_max + Shelf::kPlaces - 1) / Shelf::kPlaces), seed_(seed) {}
+
+History::~History() = default;
+
+void History::add(const Note& note) {
+    if (shelves_.empty()) {
+        return;
+    }
+    Record record(note);
+    if (note.client_id.empty()) {
+        file(note.name.empty() ? note.address : note.name, record);
+        return;
+    }
+    file(note.client_id, record);
+    if (note.kind == Kind::kRefused && !note.name.empty() && note.name != note.client_id) {
+        record.second = true;
+        file(note.name, record);
+    }
+}
+
+void History::file(std::string_view key, const Record& record) {
+    const std::uint64_t hash = hash64(key, seed_);
+    std::unique_ptr<Shelf>& shelf = shelves_[hash % shelves_.size()];
+    if (shelf == nullptr) {
+        shelf = std::make_unique<Shelf>();
+        ++shelves_used_;
+    }
+    shelf->add(hash, record);
+}
+
+std::vector<Event> History::of(std::string_view key) const {
+    std::vector<Event> events;
+    const std::uint64_t hash = hash64(key, seed_);
+    const Shelf* shelf = shelves_.empty() ? nullptr : shelves_[hash % shelves_.size()].get();
+    for (std::size_t place = 0; shelf != nullptr && place < shelf->used; ++place) {
+        if (shelf->keys[place] == hash) {
+            events.push_back(shelf->records[place].event());
+        }
+    }
+    return events;
+}
+
+std::uint64_t History::forgotten_ms(std::string_view key) const {
+    if (shelves_.empty()) {
+        return std::numeric_limits<std::uint64_t>::max();
+    }
+    const Shelf* shelf = shelves_[hash64(key, seed_) % shelves_.size()].get();
+    return shelf == nullptr ? 0 : shelf->forgotten_ms;
+}
+
+std::vector<Event> History::refusals(std::string_view prefix, std::size_t limit) const {
+    std::vector<const Record*> found;
+    for (const auto& shelf : shelves_) {
+        for (std::size_t place = 0; shelf != nullptr && place < shelf->used; ++place) {
+            const Record& record = shelf->records[place];
+            if (record.kind == Kind::kRefused && !record.second && record.begins_with(prefix)) {
+                found.push_back(&record);
+            }
+        }
+    }
+    std::vector<const Record*> newest(std::min(limit, found.size()));
+    std::partial_sort_copy(
+        found.begin(), found.end(), newest.begin(), newest.end(),
+        [](const Record* a, const Record* b) { return a->time_ms > b->time_ms; });
+    std::vector<Event> events;
+    events.reserve(newest.size());
+    for (const Record* record : newest) {
+        events.push_back(record->event());
+    }
+    return events;
+}
+
+std::size_t History::memory_bytes() const { return shelves_used_ * sizeof(Shelf); }
+
+}  // namespace causeway::history

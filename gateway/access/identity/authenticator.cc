@@ -1,0 +1,545 @@
+#include "gateway/access/identity/authenticator.h"
+
+#include <openssl/rand.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/base/hash.h"
+#include "core/io/address.h"
+#include "gateway/access/auth/crypto.h"
+#include "gateway/access/auth/explain.h"
+
+namespace causeway::identity {
+
+using auth::Denial;
+using auth::Scheme;
+
+namespace {
+
+std::string random_bytes(std::size_t size) {
+    std::string bytes(size, '\0');
+    CW_CHECK(RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), static_cast<int>(size)) ==
+             1);
+    return bytes;
+}
+
+Verdict wait() {
+    Verdict verdict;
+    verdict.kind = Verdict::Kind::kWait;
+    return verdict;
+}
+
+// Of a client that has just proven itself. A user must not keep others out by taking their ids.
+std::string flapping_name(bool user, const std::string& device_key, const std::string& client_id) {
+    return user && !client_id.empty() ? device_key + '\0' + client_id : client_id;
+}
+
+std::string text(const std::optional<std::string_view>& value) {
+    return std::string(value.value_or(std::string_view{}));
+}
+
+}  // namespace
+
+Authenticator::Authenticator(io::Loop& loop, const AuthOptions& options, SlowWorkers& workers,
+                             ProductCounts& counts, PskChoices& choices, std::uint64_t random,
+                             Host& host)
+    : loop_(loop),
+      options_(options),
+      workers_(workers),
+      choices_(choices),
+      host_(host),
+      conduct_(options, random),
+      memberships_(loop, options_, counts, status_),
+      passwords_(loop, workers, options_, status_,
+                 {[this](std::uint64_t nonce) { host_.on_attempt(nonce); },
+                  [this](std::string_view device, std::string_view from, bool left) {
+                      if (left) {
+                          proof_failed(device, from);
+                      } else {
+                          conduct_.strike(device, from, loop_.now_ms());
+                      }
+                  }}),
+      pepper_(random_bytes(32)) {}
+
+void Authenticator::attach(Submitter& submitter) {
+    if (options_.make_registry) {
+        registry_ = options_.make_registry(loop_, submitter);
+        registry_->set_events(this);
+        memberships_.set_registry(registry_.get());
+    }
+    if (options_.make_callout) {
+        callout_ = options_.make_callout(loop_);
+    }
+}
+
+void Authenticator::set_settings(std::shared_ptr<const auth::Settings> settings) {
+    options_.settings = std::move(settings);
+    host_.on_recheck({}, false, true);
+}
+
+void Authenticator::tell(std::string_view host, std::string_view identity, std::string_view why) {
+    if (options_.refusals != nullptr) {
+        options_.refusals->refused(host, identity, why, {}, loop_.now_ms());
+    }
+}
+
+Verdict Authenticator::deny(Denial denial, const auth::Presented& presented,
+                            std::string_view identity, std::uint64_t out_ms, std::string_view why) {
+    ++status_.denied[static_cast<std::size_t>(denial)];
+    // A user name that is no device's may be a token.
+    tell(presented.host,
+         memberships_.is_device_client_id(identity) ? identity : presented.client_id,
+         why.empty() ? auth::explain(denial) : why);
+    if (auth::is_failure(denial)) {
+        conduct_.strike(identity, presented.host, loop_.now_ms());
+    }
+    if (denial == Denial::kDisabled || denial == Denial::kBanned) {
+        passwords_.forget(identity);
+    }
+    Verdict verdict;
+    verdict.denial = denial;
+    verdict.why = why;
+    verdict.retry_after_s = static_cast<std::uint32_t>((out_ms + 999) / 1000);
+    return verdict;
+}
+
+Verdict Authenticator::step(std::uint64_t nonce, const std::shared_ptr<Attempt>& attempt,
+                            const auth::Presented& presented,
+                            const auth::ListenerPolicy& listener) {
+    if (!attempt->claimed) {
+        if (auto verdict = begin(*attempt, presented, listener)) {
+            return std::move(*verdict);
+        }
+    }
+    if (registry_ == nullptr || registry_->catalogue() == nullptr) {
+        return deny(Denial::kUnavailable, presented, {});
+    }
+    if (auto verdict = ask_callback(nonce, attempt, presented)) {
+        return std::move(*verdict);
+    }
+    if (auto verdict = ask_registry(nonce, attempt)) {
+        return std::move(*verdict);
+    }
+    if (auto verdict = ask_workers(nonce, attempt, presented)) {
+        return std::move(*verdict);
+    }
+    memberships_.note_user(*attempt, listener);
+    if (attempt->claim.user && registry_->catalogue()->level < kLevelOfUsers) {
+        return deny(Denial::kUnavailable, presented, {}, 0, auth::kWhyUsersNeedLevel);
+    }
+    const std::string_view key = attempt->claim.device_key;
+    if (!attempt->claim.user && !listener.product.empty() &&
+        listener.is_of_users(key.substr(0, key.find('/')))) {
+        return deny(Denial::kUnknownDevice, presented, key, 0, auth::kWhyUserOfAnother);
+    }
+    return decide(nonce, attempt, presented, listener);
+}
+
+std::string Authenticator::identity_on(const auth::ListenerPolicy& listener,
+                                       std::string_view name) const {
+    const auto catalogue = memberships_.known_catalogue();
+    std::string key = auth::Naming{listener.product, catalogue.get()}.key_of(name);
+    return listener.product.empty() || key.empty() ? std::string(name) : std::move(key);
+}
+
+// What needs nobody's answer: who is kept out, and who it says it is.
+std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presented& presented,
+                                            const auth::ListenerPolicy& listener) {
+    const MonoMs now = loop_.now_ms();
+    const std::uint64_t address_out = conduct_.address_out_ms(presented.host, now);
+    if (address_out != 0 && !PasswordLogins::may_be_one(presented, listener.schemes)) {
+        return deny(Denial::kStruckOut, presented, {}, address_out);
+    }
+    const auto catalogue = registry_ == nullptr ? nullptr : registry_->catalogue();
+    const auto banned = [&](std::string_view device) {
+        return catalogue != nullptr &&
+               auth::find_ban(*catalogue, presented.host, presented.client_id, device, now_s()) !=
+                   nullptr;
+    };
+    if (banned({})) {
+        return deny(Denial::kBanned, presented, {});
+    }
+    if (listener.schemes.empty()) {
+        return grant_nobody(presented, listener);
+    }
+    std::optional<auth::JwtFault> token;
+    const auth::Naming naming{listener.product, catalogue.get()};
+    auto claim =
+        auth::claim_of(presented, listener.schemes, *options_.settings, now_s(), &token, naming);
+    if (!claim && address_out != 0) {
+        return deny(Denial::kStruckOut, presented, {}, address_out);
+    }
+    if (!claim && claim.error() == Denial::kNoCredentials) {
+        return deny(claim.error(), presented, text(presented.user_name), 0,
+                    auth::explain_missing(presented, listener.schemes, naming));
+    }
+    if (!claim) {
+        if (claim.error() == Denial::kNone && (listener.anonymous || presented.known)) {
+            return grant_nobody(presented, listener);
+        }
+        const bool nothing = claim.error() == Denial::kNone;
+        return deny(nothing ? Denial::kNoCredentials : claim.error(), presented,
+                    text(presented.user_name), 0,
+                    token ? auth::explain(*token) : std::string_view{});
+    }
+    attempt.claim = std::move(*claim);
+    attempt.claimed = true;
+    const std::string& key = attempt.claim.device_key;
+    const std::uint64_t identity_out = conduct_.identity_out_ms(
+        key.empty() ? text(presented.user_name) : key, presented.host, now);
+    attempt.login.out_ms = std::max(address_out, identity_out);
+    if (attempt.login.out_ms != 0 &&
+        !passwords_.passes_lockout(attempt, presented, identity_out != 0)) {
+        return deny(Denial::kStruckOut, presented, {}, attempt.login.out_ms);
+    }
+    if (!key.empty() && banned(key)) {
+        return deny(Denial::kBanned, presented, {});
+    }
+    return std::nullopt;
+}
+
+std::optional<Verdict> Authenticator::ask_callback(std::uint64_t nonce,
+                                                   const std::shared_ptr<Attempt>& attempt,
+                                                   const auth::Presented& presented) {
+    if (attempt->claim.scheme != Scheme::kHttp || !attempt->claim.device_key.empty()) {
+        return std::nullopt;
+    }
+    if (callout_ == nullptr) {
+        return deny(Denial::kUnavailable, presented, {});
+    }
+    auth::CalloutQuestion question;
+    question.client_id = presented.client_id;
+    question.user_name = text(presented.user_name);
+    question.password = text(presented.password);
+    question.host = presented.host;
+    question.certificate_name =
+        presented.certificate == nullptr ? "" : presented.certificate->common_name;
+    if (!attempt->answer) {
+        attempt->answer = callout_->cached(question);
+    }
+    if (!attempt->answer) {
+        callout_->ask(std::move(question), [this, nonce, held = std::weak_ptr<Attempt>(attempt)](
+                                               const auth::CalloutAnswer& answer) {
+            if (const auto alive = held.lock()) {
+                alive->answer = answer;
+                host_.on_attempt(nonce);
+            }
+        });
+        return wait();
+    }
+    if (attempt->answer->result == auth::CalloutAnswer::Result::kUnavailable) {
+        return deny(Denial::kUnavailable, presented, {});
+    }
+    if (attempt->answer->result == auth::CalloutAnswer::Result::kDeny) {
+        return deny(Denial::kBadCredentials, presented, text(presented.user_name), 0,
+                    "auth.http_url denies it");
+    }
+    attempt->claim.device_key = attempt->answer->device_key;
+    return std::nullopt;
+}
+
+std::optional<Verdict> Authenticator::ask_registry(std::uint64_t nonce,
+                                                   const std::shared_ptr<Attempt>& attempt) {
+    if (attempt->lookup && attempt->generation == generation_) {
+        return std::nullopt;
+    }
+    attempt->generation = generation_;
+    // Of SCRAM it is known only after the proof that it fails, too late to ask again.
+    if (attempt->claim.scheme != Scheme::kScram) {
+        attempt->lookup = registry_->cached(attempt->claim.device_key);
+        attempt->cached = attempt->lookup.has_value();
+    }
+    return attempt->cached ? std::nullopt : std::optional(ask_past_cache(nonce, attempt));
+}
+
+Verdict Authenticator::ask_past_cache(std::uint64_t nonce,
+                                      const std::shared_ptr<Attempt>& attempt) {
+    attempt->cached = false;
+    attempt->generation = generation_;
+    registry_->find_fresh(
+        attempt->claim.device_key, loop_.now_ms() + options_.lookup_timeout_ms,
+        [this, nonce, held = std::weak_ptr<Attempt>(attempt)](const auth::DeviceLookup& lookup) {
+            if (const auto alive = held.lock()) {
+                alive->lookup = lookup;
+                host_.on_attempt(nonce);
+            }
+        });
+    return wait();
+}
+
+std::optional<Verdict> Authenticator::ask_workers(std::uint64_t nonce,
+                                                  const std::shared_ptr<Attempt>& attempt,
+                                                  const auth::Presented& presented) {
+    if (attempt->lookup->status == auth::DeviceLookup::Status::kUnavailable) {
+        return deny(Denial::kUnavailable, presented, {});
+    }
+    forget_what_changed(*attempt);
+    if (attempt->claim.scheme == Scheme::kPassword && !attempt->password) {
+        return check_password(nonce, attempt, presented);
+    }
+    std::optional<Verdict> verdict;
+    if (attempt->claim.scheme == Scheme::kScram && !attempt->derived) {
+        verdict = derive_scram(nonce, attempt, presented.host);
+    }
+    if (verdict && verdict->kind == Verdict::Kind::kDeny) {
+        return deny(Denial::kBusy, presented, {}, std::uint64_t{kBusyRetryS} * 1000);
+    }
+    return verdict;
+}
+
+// The workers' answer is of the record as it was when they were asked.
+void Authenticator::forget_what_changed(Attempt& attempt) const {
+    const auth::Device* device = attempt.lookup->device.get();
+    const auto live = [&](const std::vector<auth::Credential>& credentials) {
+        return auth::live_values(credentials, now_s());
+    };
+    const auto none = std::vector<std::string>();
+    if (attempt.password &&
+        attempt.checked != (device == nullptr ? none : live(device->passwords))) {
+        attempt.password.reset();
+    }
+    if (attempt.derived &&
+        attempt.scram->secrets != (device == nullptr ? none : live(device->secrets))) {
+        attempt.derived = false;
+    }
+}
+
+std::optional<Verdict> Authenticator::check_password(std::uint64_t nonce,
+                                                     const std::shared_ptr<Attempt>& attempt,
+                                                     const auth::Presented& presented) {
+    const auth::Device* device = attempt->lookup->device.get();
+    attempt->checked = device == nullptr ? std::vector<std::string>()
+                                         : auth::live_values(device->passwords, now_s());
+    const std::optional<Denial> denial = passwords_.check(nonce, attempt, presented);
+    if (!denial) {
+        return wait();
+    }
+    if (*denial == Denial::kNone) {
+        return std::nullopt;
+    }
+    return deny(
+        *denial, presented, {},
+        *denial == Denial::kBusy ? std::uint64_t{kBusyRetryS} * 1000 : attempt->login.out_ms);
+}
+
+std::optional<Verdict> Authenticator::derive_scram(std::uint64_t nonce,
+                                                   const std::shared_ptr<Attempt>& attempt,
+                                                   std::string_view host) {
+    std::vector<std::string> secrets;
+    if (attempt->lookup->device != nullptr) {
+        secrets = auth::live_values(attempt->lookup->device->secrets, now_s());
+    }
+    attempt->scram = std::make_shared<ScramProof>();
+    attempt->scram->secrets = secrets;
+    if (secrets.empty()) {
+        secrets.push_back(random_text());  // nobody's
+    }
+    auto keys = std::make_shared<std::vector<auth::ScramKeys>>();
+    auto work = [secrets = std::move(secrets), keys,
+                 salt = auth::scram_salt(pepper_, attempt->claim.scram->user)] {
+        for (const std::string& secret : secrets) {
+            keys->push_back(auth::derive_scram_keys(secret, salt));
+        }
+    };
+    auto done = [this, nonce, keys, held = std::weak_ptr<Attempt>(attempt)] {
+        if (const auto alive = held.lock()) {
+            alive->scram_keys = *keys;
+            alive->derived = true;
+            host_.on_attempt(nonce);
+        }
+    };
+    return workers_.submit(io::responsible_for(host), std::move(work), loop_, std::move(done))
+               ? wait()
+               : Verdict{};
+}
+
+Verdict Authenticator::decide(std::uint64_t nonce, const std::shared_ptr<Attempt>& attempt,
+                              const auth::Presented& presented,
+                              const auth::ListenerPolicy& listener) {
+    const auth::Claim& claim = attempt->claim;
+    const auth::Device* device = attempt->lookup->device.get();
+    const std::string& key = claim.device_key;
+    const auto catalogue = registry_->catalogue();
+    const auto admit = [&] {
+        if (device == nullptr) {
+            return Denial::kUnknownDevice;
+        }
+        const std::string_view client_id =
+            claim.client_id.empty() ? presented.client_id : std::string_view{claim.client_id};
+        // A ban, too, may have come since the first look.
+        return auth::find_ban(*catalogue, presented.host, client_id, key, now_s()) != nullptr
+                   ? Denial::kBanned
+                   : auth::admit(claim, *device, *catalogue, client_id);
+    };
+    if (claim.scheme == Scheme::kScram) {
+        // Whatever there is to say is said behind the proof.
+        return grant(*attempt, presented, listener, {}, admit());
+    }
+    std::string credential = attempt->password.value_or(std::string());
+    Denial denial = device == nullptr ? Denial::kUnknownDevice
+                                      : auth::prove(claim, presented, *device, *options_.settings,
+                                                    now_s(), credential);
+    if (claim.scheme == Scheme::kPassword && credential.empty() && device != nullptr) {
+        denial = Denial::kBadCredentials;
+    }
+    if (denial == Denial::kNone) {
+        denial = admit();
+    }
+    if (denial == Denial::kNone) {
+        return grant(*attempt, presented, listener, std::move(credential), Denial::kNone);
+    }
+    if (attempt->cached) {
+        // By a record of seconds ago; a secret may be new since.
+        return ask_past_cache(nonce, attempt);
+    }
+    return deny(denial, presented, key);
+}
+
+// `after_proof`: what a client is told when SCRAM has proven it. Until then it is told nothing, has
+// no place, and has not made up for its failures.
+Verdict Authenticator::grant(Attempt& attempt, const auth::Presented& presented,
+                             const auth::ListenerPolicy& listener, std::string credential,
+                             Denial after_proof) {
+    const bool scram = attempt.claim.scheme == Scheme::kScram;
+    Verdict verdict;
+    verdict.kind = Verdict::Kind::kGrant;
+    verdict.grant.client_id = attempt.claim.client_id;
+    if (after_proof == Denial::kNone) {
+        after_proof =
+            memberships_.admit_as(attempt, presented, listener, std::move(credential), verdict);
+        if (after_proof != Denial::kNone && !scram) {
+            const bool full =
+                after_proof == Denial::kProductFull || after_proof == Denial::kDeviceFull;
+            return deny(after_proof, presented, attempt.claim.device_key,
+                        full ? std::uint64_t{kBusyRetryS} * 1000 : 0);
+        }
+    }
+    if (scram) {
+        attempt.scram->host = presented.host;
+        attempt.scram->device_key = attempt.claim.device_key;
+        verdict.grant.scram = std::make_unique<ScramStart>(
+            ScramStart{attempt.claim.scram->user, std::move(attempt.scram_keys), attempt.scram,
+                       auth::scram_salt(pepper_, attempt.claim.scram->user), after_proof});
+        return verdict;
+    }
+    const std::string flapper = flapping_name(attempt.claim.user, attempt.claim.device_key,
+                                              verdict.membership->proof.client_id);
+    if (const std::uint64_t out = conduct_.flapping_ms(flapper, loop_.now_ms()); out != 0) {
+        return deny(Denial::kFlapping, presented, {}, out);
+    }
+    ++status_.granted[static_cast<std::size_t>(attempt.claim.scheme)];
+    conduct_.forgive(attempt.claim.device_key, presented.host, loop_.now_ms());
+    passwords_.welcome(attempt);
+    return verdict;
+}
+
+// A client that is no device: of a listener without schemes, or one that shows nothing where it
+// need not.
+Verdict Authenticator::grant_nobody(const auth::Presented& presented,
+                                    const auth::ListenerPolicy& listener) {
+    const auto catalogue = registry_ == nullptr ? nullptr : registry_->catalogue();
+    if (catalogue != nullptr && auth::is_device_client_id(*catalogue, presented.client_id) &&
+        (presented.certificate == nullptr ||
+         !auth::is_client_id_of(presented.client_id, auth::named_device(*presented.certificate)))) {
+        return deny(Denial::kClientId, presented, {});
+    }
+    if (const std::uint64_t out = conduct_.flapping_ms(presented.client_id, loop_.now_ms());
+        out != 0) {
+        return deny(Denial::kFlapping, presented, {}, out);
+    }
+    Verdict verdict;
+    verdict.kind = Verdict::Kind::kGrant;
+    const Denial denial = memberships_.admit_nobody(presented, listener, verdict.grant);
+    return denial != Denial::kNone ? deny(denial, presented, {}) : std::move(verdict);
+}
+
+// --- pre-shared keys ----------------------------------------------------------------------------
+
+void Authenticator::find_psk(std::string_view identity, std::string_view host, TakeKey take) {
+    const std::string key = auth::Naming{}.key_of(identity);
+    const MonoMs now = loop_.now_ms();
+    const bool out =
+        conduct_.address_out_ms(host, now) != 0 || conduct_.identity_out_ms(key, host, now) != 0;
+    if (registry_ == nullptr || key.empty() || out) {
+        take({});
+        return;
+    }
+    // Past the cache: a failed handshake is known too late to ask again.
+    registry_->find_fresh(
+        key, now + options_.lookup_timeout_ms,
+        [this, key, take = std::move(take)](const auth::DeviceLookup& lookup) mutable {
+            std::vector<std::string> secrets;
+            if (lookup.device != nullptr) {
+                secrets = auth::live_values(lookup.device->secrets, now_s());
+            }
+            if (secrets.empty()) {
+                take({{}, {}, lookup.status == auth::DeviceLookup::Status::kUnavailable});
+                return;
+            }
+            const std::string& secret = secrets[choices_.choose(hash64(key), secrets.size())];
+            const std::string bytes = auth::from_base64(secret).value_or(secret);
+            take({bytes, secret, false});
+        });
+}
+
+void Authenticator::psk_failed(std::string_view identity, std::string_view host) {
+    choices_.failed(hash64(auth::Naming{}.key_of(identity)));
+    proof_failed(identity, host);
+}
+
+void Authenticator::proof_failed(std::string_view identity, std::string_view host, Denial why) {
+    ++status_.denied[static_cast<std::size_t>(Denial::kBadCredentials)];
+    tell(host, identity, auth::explain(why));
+    conduct_.strike(auth::Naming{}.key_of(identity), host, loop_.now_ms());
+}
+
+Denial Authenticator::scram_succeeded(std::string_view user, ScramProof& proof) {
+    if (!proof.places.of_product) {  // else it is in, and proves itself again
+        Denial denial = memberships_.enter(proof.entrant, proof.places);
+        const std::string flapper =
+            flapping_name(proof.entrant.user, proof.device_key, proof.entrant.client_id);
+        if (denial == Denial::kNone && conduct_.flapping_ms(flapper, loop_.now_ms()) != 0) {
+            denial = Denial::kFlapping;
+        }
+        if (denial != Denial::kNone) {
+            proof.places = {};
+            ++status_.denied[static_cast<std::size_t>(denial)];
+            tell(proof.host, user, auth::explain(denial));
+            return denial;
+        }
+    }
+    const std::string& key = proof.device_key;
+    ++status_.granted[static_cast<std::size_t>(Scheme::kScram)];
+    conduct_.forgive(key, proof.host, loop_.now_ms());
+    if (proof.secrets.size() > 1) {
+        host_.on_recheck({key}, false, false);
+    }
+    return Denial::kNone;
+}
+
+// --- changes ------------------------------------------------------------------------------------
+
+void Authenticator::on_devices_changed(const std::vector<std::string>& keys) {
+    ++generation_;
+    passwords_.on_devices_changed(keys, *registry_);
+    host_.on_recheck(keys, false, false);
+}
+
+void Authenticator::on_all_devices_changed() {
+    ++generation_;
+    host_.on_recheck({}, true, false);
+}
+
+void Authenticator::on_catalogue_changed() {
+    if (const auto catalogue = registry_->catalogue()) {
+        passwords_.on_catalogue_changed(*catalogue, now_s());
+    }
+    memberships_.on_catalogue_changed();
+    host_.on_recheck({}, false, true);
+}
+
+std::string Authenticator::random_text() { return auth::to_base64(random_bytes(24)); }
+
+}  // namespace causeway::identity

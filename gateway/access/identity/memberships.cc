@@ -1,0 +1,279 @@
+#include "gateway/access/identity/memberships.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "core/message/device_facts.h"
+
+namespace causeway::identity {
+
+using auth::Denial;
+
+namespace {
+
+auth::Policy::List list_of(const std::shared_ptr<const std::vector<auth::Permission>>& listener) {
+    return listener == nullptr ? auth::Policy::List() : auth::Policy::List(*listener);
+}
+
+// A product that turns them on allows each device its own topics, before all other permissions.
+std::vector<auth::Permission> own_topics(const shadow::Features& features) {
+    auth::Permission own;
+    own.publish = own.subscribe = true;
+    if (features.shadows) {
+        own.topics.emplace_back("${product}/${device}/$shadow/#");
+    }
+    if (features.commands) {
+        own.topics.emplace_back("${product}/${device}/$commands/#");
+    }
+    return {own};
+}
+
+}  // namespace
+
+void Memberships::note_user(Attempt& attempt, const auth::ListenerPolicy& listener) const {
+    auth::Claim& claim = attempt.claim;
+    const std::string_view key = claim.device_key;
+    claim.user = !listener.product.empty() && key.substr(0, key.find('/')) == listener.product;
+    attempt.unregistered = false;
+    if (claim.user && claim.certificate_names && attempt.lookup &&
+        attempt.lookup->status == auth::DeviceLookup::Status::kNone) {
+        attempt.lookup->device = stand_in(key);
+        attempt.unregistered = true;
+    }
+}
+
+std::shared_ptr<const auth::Device> Memberships::stand_in(std::string_view device_key) const {
+    const auto key = auth::parse_device_key(device_key);
+    const auto product = key ? registry_->catalogue()->product(key->product) : nullptr;
+    if (!key || product == nullptr || !product->any_certificate) {
+        return nullptr;
+    }
+    auto device = std::make_shared<auth::Device>();
+    device->product = key->product;
+    device->name = key->name;
+    return device;
+}
+
+std::shared_ptr<const auth::Device> Memberships::device_for(
+    Membership& membership, std::string_view device_key,
+    std::shared_ptr<const auth::Device> found) const {
+    auth::Proof& proof = membership.proof;
+    proof.unregistered = found == nullptr;
+    if (found == nullptr && proof.user && proof.certificate_names) {
+        return stand_in(device_key);
+    }
+    return found;
+}
+
+Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
+                             const auth::ListenerPolicy& listener, std::string credential,
+                             Verdict& verdict) {
+    const auth::Device& device = *attempt.lookup->device;
+    const auto product = registry_->catalogue()->product(device.product);
+    auto membership = std::make_unique<Membership>();
+    auth::Proof& proof = membership->proof;
+    proof.scheme = attempt.claim.scheme;
+    proof.credential = std::move(credential);
+    proof.user = attempt.claim.user;
+    proof.unregistered = attempt.unregistered;
+    proof.client_id = attempt.claim.client_id.empty() ? std::string(presented.client_id)
+                                                      : attempt.claim.client_id;
+    if (presented.certificate != nullptr) {
+        proof.subject = presented.certificate->subject;
+        proof.certificate_names = attempt.claim.certificate_names;
+    }
+    membership->host = presented.host;
+    const bool own = !device.permissions.empty() || device.limits != auth::DeviceLimits{};
+    membership->own = own ? attempt.lookup->device : nullptr;
+    membership->product = product;
+    membership->listener = listener.permissions;
+    auth::Subject subject;
+    subject.device_key = device.key();
+    subject.client_id = proof.client_id;
+    subject.user_name = proof.user || listener.is_of_users(device.product)
+                            ? device.name
+                            : presented.user_name.value_or(std::string_view{});
+    subject.certificate_name =
+        presented.certificate == nullptr ? "" : presented.certificate->common_name;
+    verdict.grant.access = auth::Access::bind(policy_for(*membership), std::move(subject));
+    if (verdict.grant.access == nullptr) {
+        return Denial::kNotBound;
+    }
+    verdict.grant.user = proof.user;
+    verdict.grant.refuse_when_full = product->limits.refuse_when_full;
+    verdict.grant.own_id = auth::is_own_client_id(proof.client_id, device);
+    verdict.grant.sessions_max = proof.user ? product->limits.sessions_max : 0;
+    if (registry_->catalogue()->level >= kLevelOfOffers) {
+        verdict.grant.incarnation =
+            proof.unregistered ? kUnregistered : std::max(device.incarnation, kUnnumbered);
+    }
+    // Else a device could leave any number of sessions behind, each under a name of its own.
+    const bool further = !proof.user && !product->any_client_id && !verdict.grant.own_id;
+    verdict.grant.ends_with_connection = further;
+    verdict.grant.device = encode_device_facts(device.product, device.name, device.tags);
+    Entrant entrant{device.key(), proof.client_id, product->limits.connections_max,
+                    further && !listener.replaces_idle, proof.user};
+    if (attempt.scram != nullptr) {
+        if (attempt.scram->secrets.size() == 1) {
+            proof.credential = attempt.scram->secrets.front();
+        }
+        attempt.scram->entrant = std::move(entrant);
+        membership->scram = attempt.scram;
+    } else if (const Denial full = enter(entrant, membership->places); full != Denial::kNone) {
+        return full;
+    }
+    verdict.grant.limits =
+        own && device.limits != auth::DeviceLimits{} ? device.limits : product->limits.device;
+    membership->expires_s = attempt.claim.expires_s;
+    membership->until_s = auth::until_of(proof.scheme, proof.credential, device);
+    verdict.grant.expires_at = end_of(*membership);
+    verdict.membership = std::move(membership);
+    return Denial::kNone;
+}
+
+Denial Memberships::enter(const Entrant& entrant, Places& places) {
+    const std::string product = entrant.device_key.substr(0, entrant.device_key.find('/'));
+    places.of_product = counts_.enter(product, entrant.most);
+    if (!places.of_product) {
+        return Denial::kProductFull;
+    }
+    if (entrant.further) {
+        places.further = counts_.enter_further(entrant.device_key, entrant.client_id);
+        return places.further == nullptr ? Denial::kDeviceFull : Denial::kNone;
+    }
+    return Denial::kNone;
+}
+
+Denial Memberships::admit_nobody(const auth::Presented& presented,
+                                 const auth::ListenerPolicy& listener, Grant& grant) {
+    const auto& permissions = listener.of_others();
+    if (permissions == nullptr && listener.anonymous) {
+        return Denial::kNone;
+    }
+    if (presented.certificate != nullptr && !listener.anonymous) {
+        grant.expires_at = time_of(presented.certificate->ends_s);
+    }
+    auth::Subject subject;
+    subject.client_id = presented.client_id;
+    subject.user_name = presented.user_name.value_or(std::string_view{});
+    subject.certificate_name =
+        presented.certificate == nullptr ? "" : presented.certificate->common_name;
+    const auto mode =
+        listener.filter_deliveries ? auth::Policy::Mode::kFiltering : auth::Policy::Mode::kStrict;
+    auto& kept = policies_[{std::string(), permissions.get(), mode}];
+    if (kept.policy == nullptr) {
+        const auth::Policy::List lists[] = {list_of(permissions)};
+        kept.policy = auth::Policy::compile(lists, mode);
+    }
+    grant.access = auth::Access::bind(kept.policy, std::move(subject));
+    return grant.access == nullptr ? Denial::kNotBound : Denial::kNone;
+}
+
+std::shared_ptr<const auth::Policy> Memberships::policy_for(const Membership& membership) {
+    using Mode = auth::Policy::Mode;
+    const auth::Device* own = membership.own.get();
+    const auth::Product& product = *membership.product;
+    const Mode unfiltered = membership.proof.user ? Mode::kLenient : Mode::kStrict;
+    const Mode mode = product.filter_deliveries ? Mode::kFiltering : unfiltered;
+    const auth::Policy::List of_listener = list_of(membership.listener);
+    if (own != nullptr && !own->permissions.empty()) {
+        const auto given = own_topics(product.features);
+        const auth::Policy::List lists[] = {given, own->permissions, product.permissions,
+                                            of_listener};
+        return auth::Policy::compile(lists, mode);
+    }
+    const auto current = registry_->catalogue()->product(product.name);
+    Compiled& kept = policies_[{product.name, membership.listener.get(), mode}];
+    if (kept.policy == nullptr || kept.product != current) {
+        const auto given = own_topics(product.features);
+        const auth::Policy::List lists[] = {given, product.permissions, of_listener};
+        kept = Compiled{current, auth::Policy::compile(lists, mode)};
+    }
+    return kept.policy;
+}
+
+std::uint64_t Memberships::now_s() const {
+    if (options_.wall_s) {
+        return options_.wall_s();
+    }
+    const auto now = std::chrono::system_clock::now().time_since_epoch();
+    return static_cast<std::uint64_t>(
+        std::chrono::duration_cast<std::chrono::seconds>(now).count());
+}
+
+MonoMs Memberships::time_of(std::uint64_t until_s) const {
+    const std::uint64_t now = now_s();
+    return until_s == 0 ? 0 : loop_.now_ms() + (until_s > now ? until_s - now : 0) * 1000;
+}
+
+MonoMs Memberships::end_of(const Membership& membership) const {
+    const auto [first, last] = std::minmax(membership.expires_s, membership.until_s);
+    return time_of(first == 0 ? last : first);
+}
+
+bool Memberships::stale(const Membership& membership, std::string_view device_key) const {
+    const auto catalogue = registry_->catalogue();
+    return catalogue->product(device_key.substr(0, device_key.find('/'))) != membership.product ||
+           !auth::still_signed(membership.proof, *options_.settings) ||
+           auth::find_ban(*catalogue, membership.host, membership.proof.client_id, device_key,
+                          now_s()) != nullptr;
+}
+
+bool Memberships::is_banned(std::string_view host, std::string_view client_id) const {
+    const auto catalogue = known_catalogue();
+    return catalogue != nullptr &&
+           auth::find_ban(*catalogue, host, client_id, {}, now_s()) != nullptr;
+}
+
+bool Memberships::is_device_client_id(std::string_view client_id) const {
+    const auto catalogue = known_catalogue();
+    return catalogue != nullptr && auth::is_device_client_id(*catalogue, client_id);
+}
+
+void Memberships::look_up(std::string_view device_key, auth::Registry::Found found) {
+    registry_->find(device_key, loop_.now_ms() + options_.lookup_timeout_ms, std::move(found));
+}
+
+Memberships::Rights Memberships::recheck(Membership& membership, std::string_view device_key,
+                                         std::shared_ptr<const auth::Device> device) {
+    ++status_.rechecked;
+    const auto catalogue = registry_->catalogue();
+    const auto product = catalogue->product(device_key.substr(0, device_key.find('/')));
+    auth::Proof& proof = membership.proof;
+    if (membership.scram != nullptr && !membership.scram->proven.empty()) {
+        proof.credential = membership.scram->proven;
+    }
+    Rights rights;
+    if (auth::find_ban(*catalogue, membership.host, proof.client_id, device_key, now_s()) !=
+        nullptr) {
+        rights.denial = Denial::kBanned;
+    } else if (product == nullptr || (proof.unregistered && !product->any_certificate)) {
+        rights.denial = Denial::kUnknownDevice;
+    } else if (!product->enabled || (device != nullptr && !device->enabled)) {
+        rights.denial = Denial::kDisabled;
+    } else if (!product->auth.has(proof.scheme)) {
+        rights.denial = Denial::kSchemeNotAllowed;
+    } else if (!auth::still_signed(proof, *options_.settings) ||
+               (device != nullptr && !auth::still_good(proof, *device, *catalogue, now_s()))) {
+        rights.denial = Denial::kBadCredentials;
+    }
+    if (rights.denial != Denial::kNone) {
+        ++status_.closed;
+        return rights;
+    }
+    membership.product = product;
+    if (device != nullptr) {
+        membership.until_s = auth::until_of(proof.scheme, proof.credential, *device);
+        const bool own = !device->permissions.empty() || device->limits != auth::DeviceLimits{};
+        membership.own = own ? std::move(device) : nullptr;
+    }
+    rights.policy = policy_for(membership);
+    rights.limits = membership.own != nullptr && membership.own->limits != auth::DeviceLimits{}
+                        ? membership.own->limits
+                        : product->limits.device;
+    rights.expires_at = end_of(membership);
+    return rights;
+}
+
+}  // namespace causeway::identity

@@ -1,0 +1,44 @@
+// What can be set about how clients prove who they are.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "gateway/access/auth/authenticate.h"
+#include "gateway/access/auth/callout.h"
+#include "gateway/access/auth/registry.h"
+#include "gateway/access/auth/strikes.h"
+
+namespace causeway {
+class Submitter;
+}
+namespace causeway::io {
+class Loop;
+}
+
+namespace causeway::identity {
+
+class KnownLogins;
+class RefusalLog;
+
+struct AuthOptions {
+    std::shared_ptr<const auth::Settings> settings = std::make_shared<auth::Settings>();
+    auth::StrikeLimits address_failures{300, 60'000, 60'000};
+    auth::StrikeLimits identity_failures{10, 60'000, 60'000};  // of an identity from one address
+    auth::StrikeLimits flapping{};                             // connections of a client id
+    std::uint32_t lookup_timeout_ms = 4'000;
+    unsigned slow_threads = 1;
+    std::size_t slow_queue_max = 256;
+    // The gateway sets these two.
+    std::shared_ptr<KnownLogins> known_logins;
+    std::size_t delayed_refusals_max = 0;  // of wrong passwords, on each loop
+    // Null: there are no devices here, and schemes refuse everybody.
+    std::function<std::unique_ptr<auth::Registry>(io::Loop&, Submitter&)> make_registry;
+    std::function<std::unique_ptr<auth::Callout>(io::Loop&)> make_callout;  // null: no callback
+    std::function<std::uint64_t()> wall_s;  // null: the system's clock; seconds since 1970
+    std::shared_ptr<RefusalLog> refusals;   // null: nothing is logged
+};
+
+}  // namespace causeway::identity

@@ -1,0 +1,137 @@
+// The life of a connection: its stages, and the events that Channel::step() takes. What an event
+// does in a stage is in stages.cc. CONNECT stands for the message in which a client says who it is,
+// in whatever protocol.
+//
+// A connection goes through the stages in the order below and skips those that it does not need.
+// The only way back is from HasAnswer to AwaitsAnswer, and every stage may be followed by Ended.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "gateway/access/identity/authenticator.h"
+
+namespace causeway::transport {
+
+// Who is at the other end of TLS.
+struct TlsIdentity {
+    auth::Certificate certificate;
+    std::string psk_identity;
+    std::string psk_secret;  // empty: its key is of the listener's file
+    bool verified = false;   // the certificate
+};
+
+// Every connection has room for the largest of them, so none holds more than three words.
+namespace stage {
+
+struct AwaitsProxyHeader {
+    std::vector<char> bytes;
+};
+// Who has said nothing yet takes no place among the handshakes.
+struct AwaitsClientHello {};
+struct QueuedForHandshake {
+    std::vector<char> bytes;
+};
+struct Handshaking {
+    std::unique_ptr<TlsIdentity> named;  // of a pre-shared key, not proven yet; null: none
+    bool guesses = false;                // a failure counts against that identity
+};
+struct AwaitsConnect {
+    std::unique_ptr<TlsIdentity> tls;  // null: TLS has proven nothing
+};
+// The authenticator has asked the registry, the callback or the workers.
+struct AwaitsAnswer {
+    std::unique_ptr<TlsIdentity> tls;
+    std::shared_ptr<identity::Attempt> attempt;
+};
+// Until the protocol shows the CONNECT again.
+struct HasAnswer {
+    std::unique_ptr<TlsIdentity> tls;
+    std::shared_ptr<identity::Attempt> attempt;
+};
+// It is known whose CONNECT it is, and too many others are in the core.
+struct QueuedForCore {};
+// Its turn has come. Until the protocol shows the CONNECT again.
+struct Called {};
+// The protocol has taken the CONNECT. It stays here while SCRAM runs.
+struct Admitted {};
+// The core has the CONNECT, even if the client has gone meanwhile.
+struct Opening {};
+// The protocol fills it in.
+struct Online {
+    std::uint64_t since_ms = 0;  // since 1970
+    std::uint64_t bytes_in = 0;
+    std::uint64_t bytes_out = 0;
+};
+struct Ended {};
+
+}  // namespace stage
+
+using Stage =
+    std::variant<stage::AwaitsProxyHeader, stage::AwaitsClientHello, stage::QueuedForHandshake,
+                 stage::Handshaking, stage::AwaitsConnect, stage::AwaitsAnswer, stage::HasAnswer,
+                 stage::QueuedForCore, stage::Called, stage::Admitted, stage::Opening,
+                 stage::Online, stage::Ended>;
+
+// What becomes of a CONNECT.
+struct Decision {
+    enum class Kind : std::uint8_t {
+        kWait,  // the protocol keeps it, and shows it again in Protocol::resume()
+        kGo,
+        kTooOften,  // refused: above client_rate_max
+        kBusy,      // refused: the queue is full
+        kDenied,    // refused by the authenticator
+    };
+    Kind kind = Kind::kWait;
+    auth::Denial denial = auth::Denial::kNone;  // kDenied
+    std::uint32_t retry_after_s = 0;            // of a refusal; 0: trying again would not help
+    identity::Grant grant;                      // given once, perhaps with kWait
+    // Of kDenied, for the history. Each may be empty.
+    std::string_view why;   // static
+    std::string device;     // that it claims to be
+    std::string client_id;  // that its session would have had
+};
+
+namespace event {
+
+// From the stream.
+struct Bytes {
+    std::string_view bytes;
+};
+struct PskNamed {
+    std::string_view name;
+};
+struct HandshakeDone {};
+
+// From admission: it is this connection's turn in the queue that it waits in.
+struct Turn {};
+
+// From the authenticator.
+struct PskFound {
+    identity::Authenticator::Psk psk;
+};
+struct Answered {};
+
+// From the protocol.
+struct Connect {
+    const auth::Presented& presented;  // the channel adds the address and what TLS knows
+    std::size_t bytes;                 // that the protocol keeps if it has to wait
+    Decision& decision;                // the result
+};
+struct Submitted {};  // to the core
+struct Accepted {};   // by the core
+struct LoggedIn {};   // in the place of those three, by a protocol with logins of its own
+struct Over {};
+
+}  // namespace event
+
+using Event = std::variant<event::Bytes, event::PskNamed, event::HandshakeDone, event::Turn,
+                           event::PskFound, event::Answered, event::Connect, event::Submitted,
+                           event::Accepted, event::LoggedIn, event::Over>;
+
+}  // namespace causeway::transport

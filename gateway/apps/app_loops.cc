@@ -1,0 +1,108 @@
+#include "gateway/apps/app_loops.h"
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "gateway/devices/server/gateway.h"
+#include "gateway/http/json_body.h"
+
+namespace causeway::api {
+
+static_assert(net::Guest::has(queues::Calls::kSlot) && net::Guest::has(MessagesApi::kSlot));
+
+struct AppLoops::OnLoop {
+    OnLoop(net::Shard& shard, const AppParts& parts)
+        : loop(shard.loop()),
+          submitter(*shard.guest().submitter),
+          apps(loop, submitter, parts, routes) {
+        shard.guest().events = &apps;
+        shard.guest().streams = &apps.streams();
+    }
+
+    // Any thread, for no row is added any more. Only the main thread knows who has signed out.
+    [[nodiscard]] bool answers(const io::HttpRequest& request) const {
+        return routes.find(request) != nullptr &&
+               (request.header("Authorization") || !request.header("Cookie"));
+    }
+
+    void serve(Door& door, Call call) {
+        if (submitter.elsewhere() == nullptr) {
+            routes.serve(door, std::move(call));
+            return;
+        }
+        io::HttpResponse away =
+            ok({{"code", "unavailable"},
+                {"error", "nothing was done: this campus stands by, so ask the other one"}},
+               503);
+        away.headers.emplace_back("Retry-After", "1");
+        call.responder.respond(std::move(away));
+    }
+
+    io::Loop& loop;
+    Submitter& submitter;
+    Routes routes;
+    Apps apps;
+    std::unique_ptr<io::HttpServer> server;
+};
+
+AppLoops::AppLoops(io::HttpServer& server, net::Gateway& gateway, const AppParts& parts) {
+    for (const auto& shard : gateway.shards()) {
+        OnLoop& one = *loops_.emplace_back(std::make_unique<OnLoop>(*shard, parts));
+        one.server = server.beside(one.loop, [&one, &door = parts.door](io::HttpRequest request,
+                                                                        io::HttpResponder responder,
+                                                                        std::string_view peer) {
+            one.serve(door,
+                      {one.loop, std::move(request), std::move(responder), std::string(peer)});
+        });
+        one.server->pass_on([&one, &server](const io::HttpRequest& request) {
+            return one.answers(request) ? nullptr : &server;
+        });
+    }
+    server.pass_on([this](const io::HttpRequest& request) {
+        return loops_.front()->answers(request) ? loops_[next_++ % loops_.size()]->server.get()
+                                                : nullptr;
+    });
+}
+
+AppLoops::~AppLoops() = default;
+
+void AppLoops::set_tls(const std::shared_ptr<ssl_ctx_st>& tls) {
+    for (const auto& one : loops_) {
+        one->loop.post([&server = *one->server, tls] { server.set_tls(tls); });
+    }
+}
+
+void AppLoops::shut_down() {
+    for (const auto& one : loops_) {
+        one->loop.post([&there = *one] {
+            there.server->end_connections();
+            there.apps.end_polls();
+        });
+    }
+}
+
+void AppLoops::add_latencies(io::Loop& loop, const ApiLatencies& sum,
+                             absl::AnyInvocable<void(const ApiLatencies&)> take) {
+    struct Gathering {
+        ApiLatencies sum;
+        std::size_t missing = 0;
+        absl::AnyInvocable<void(const ApiLatencies&)> take;
+    };
+    const auto all = std::make_shared<Gathering>(Gathering{sum, loops_.size(), std::move(take)});
+    for (const auto& one : loops_) {
+        // The last owner of `all` must be on `loop`, where its responder lives.
+        one->loop.post([&routes = one->routes, &loop, kept = all]() mutable {
+            loop.post([gathering = std::move(kept), own = routes.latencies()] {
+                gathering->sum.publish.add(own.publish);
+                gathering->sum.queues.add(own.queues);
+                gathering->sum.streams.add(own.streams);
+                if (--gathering->missing == 0) {
+                    gathering->take(gathering->sum);
+                }
+            });
+        });
+    }
+}
+
+}  // namespace causeway::api

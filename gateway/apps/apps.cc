@@ -1,0 +1,73 @@
+#include "gateway/apps/apps.h"
+
+#include <algorithm>
+
+namespace causeway::api {
+
+Apps::Apps(io::Loop& loop, Submitter& submitter, const AppParts& parts, Routes& routes)
+    : loop_(loop),
+      submitter_(submitter),
+      marking_(loop, parts.recorder),
+      client_(submitter, [&loop] { return loop.now_ms(); }),
+      queues_{loop, client_, submitter, parts.door, parts.active_rules, marking_},
+      streams_api_{streams_, parts.door, parts.active_rules,
+                   [this] { return fleet_.catalogue()->level; }},
+      fleet_{submitter, client_.calls, streams_.news, parts.door, parts.keys, parts.catalogue},
+      messages_(
+          submitter, marking_, routes,
+          [this](std::string_view product) { return fleet_.catalogue()->features_of(product); }),
+      timer_(loop, [this] { client_.calls.on_timer(); }),
+      hook_(loop.at_turn_end([this] { end_turn(); })) {
+    client_.calls.seal_with(parts.keys);
+    client_.catalog.share(parts.changes);
+    add_queue_routes(queues_, routes);
+    add_topic_routes(queues_, routes);
+    add_sqs_routes(queues_, routes);
+    add_stream_routes(streams_api_, routes);
+    add_fleet_routes(fleet_, routes);
+    parts.watch_queues(
+        loop, client_.polls.waiters(),
+        [this](const std::vector<std::string>& names) { client_.polls.wake(names); });
+    parts.watch_queues(
+        loop, streams_.news.waiters(),
+        [this](const std::vector<std::string>& names) { streams_.news.wake(names); });
+}
+
+void Apps::end_polls() {
+    client_.polls.cancel_all();
+    streams_api_.end_polls();
+    fleet_.stopping = true;
+    streams_.news.wake({});
+}
+
+void Apps::end_turn() {
+    submitter_.flush();
+    const MonoMs at = client_.calls.deadline();
+    if (at != 0 && (!timer_.active() || at < timer_at_)) {
+        timer_at_ = at;
+        timer_.start(at - std::min(at, loop_.now_ms()));
+    }
+}
+
+void Apps::on_result(const CommandTag& tag, ResultCode code, std::string_view detail) {
+    if (tag.slot == queues::Calls::kSlot) {
+        client_.calls.on_result(tag, code, detail);
+    } else {
+        messages_.on_result(tag, code);
+    }
+}
+
+void Apps::on_result_lost(const CommandTag& tag, bool sent) {
+    if (tag.slot == queues::Calls::kSlot) {
+        client_.calls.on_result_lost(tag, sent);
+    } else {
+        messages_.on_result_lost(tag, sent);
+    }
+}
+
+void Apps::on_room() {
+    messages_.on_room();
+    client_.calls.on_room();
+}
+
+}  // namespace causeway::api

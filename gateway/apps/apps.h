@@ -1,0 +1,70 @@
+// What apps send by HTTP, on one loop: queues, fan-out topics, SQS, streams, shadows, commands and
+// publishes. Made and destroyed while that loop does not run.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/io/timer.h"
+#include "gateway/apps/messages_api.h"
+#include "gateway/queues/api/queues_api.h"
+#include "gateway/shadows/fleet_api.h"
+#include "gateway/streams/api/streams_api.h"
+#include "gateway/streams/client/client.h"
+
+namespace causeway::api {
+
+// All of it may be used on any loop, and outlives the loops' last turn.
+struct AppParts {
+    Door& door;
+    const keyring::Keyring& keys;
+    trace::Recorder* recorder = nullptr;  // null: nothing is traced
+    std::function<std::shared_ptr<const rules::RuleSet>()> active_rules;
+    // Node::watch_queues().
+    std::function<void(io::Loop&, std::shared_ptr<const std::atomic<std::size_t>>,
+                       absl::AnyInvocable<void(const std::vector<std::string>&)>)>
+        watch_queues;
+    CatalogueNow catalogue;
+    std::shared_ptr<queues::ChangeCounts> changes = std::make_shared<queues::ChangeCounts>();
+};
+
+// The owner of the submitter passes its events on, and of the results those that are not its own.
+class Apps final : public SubmitterEvents {
+public:
+    // Effect: `routes`, which is the table of this loop, gets the rows.
+    Apps(io::Loop& loop, Submitter& submitter, const AppParts& parts, Routes& routes);
+
+    [[nodiscard]] queues::Client& client() { return client_; }
+    [[nodiscard]] partitions::Client& streams() { return streams_; }
+    // Effect: the long polls of HTTP are answered soon.
+    void end_polls();
+
+    void on_result(const CommandTag& tag, ResultCode code, std::string_view detail) override;
+    void on_result_lost(const CommandTag& tag, bool sent) override;
+    void on_outputs(const StreamOutputs&) override {}
+    void on_room() override;
+    void on_home_lost(GroupId) override { on_room(); }
+
+private:
+    void end_turn();
+
+    io::Loop& loop_;
+    Submitter& submitter_;
+    Marking marking_;
+    queues::Client client_;
+    partitions::Client streams_{submitter_, client_.calls};
+    QueuesApi queues_;
+    StreamsApi streams_api_;
+    FleetApi fleet_;
+    MessagesApi messages_;
+    io::Timer timer_;
+    MonoMs timer_at_ = 0;
+    io::TurnHook hook_;
+};
+
+}  // namespace causeway::api

@@ -1,0 +1,2 @@
+causeway_library(gateway_calls WARM
+  DEPS core_base core_message)

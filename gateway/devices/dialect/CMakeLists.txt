@@ -1,0 +1,2 @@
+causeway_library(gateway_dialect
+  DEPS core_base core_message core_shadow PRIVATE_DEPS PkgConfig::json)

@@ -1,0 +1,122 @@
+#include "gateway/devices/dialect/requests.h"
+
+#include <optional>
+#include <utility>
+
+#include "core/base/concat.h"
+#include "core/shadow/model.h"
+#include "core/shadow/reading.h"
+#include "core/shadow/tree.h"
+
+namespace causeway::dialect {
+namespace {
+
+using shadow::Area;
+
+// The last level of a request's topic, and the name of its shadow or the id of its command.
+struct Verb {
+    std::string_view word;
+    std::string_view name;
+};
+
+std::optional<Verb> verb_of(const shadow::Address& address, shadow::Dialect dialect) {
+    constexpr std::string_view kNamed = "name/";
+    std::string_view rest = address.rest;
+    const bool of_shadow = address.area == Area::kShadow;
+    if (rest == "get" ||
+        (of_shadow && rest == "operation" && dialect == shadow::Dialect::kTencent)) {
+        return Verb{rest, {}};
+    }
+    Verb verb{rest, {}};
+    if (!of_shadow || rest.starts_with(kNamed)) {
+        rest.remove_prefix(of_shadow ? kNamed.size() : 0);
+        verb.name = rest.substr(0, rest.find('/'));
+        if (!shadow::is_name(verb.name) || verb.name.size() == rest.size()) {
+            return std::nullopt;
+        }
+        verb.word = rest.substr(verb.name.size() + 1);
+    }
+    const bool known =
+        of_shadow ? verb.word == "get" || verb.word == "update" || verb.word == "delete"
+                  : verb.word == "running" || verb.word == "succeeded" || verb.word == "failed";
+    return known ? std::optional(verb) : std::nullopt;
+}
+
+std::string encoded(const Asked& asked, std::string_view name, shadow::Request::Action action,
+                    std::string_view token = {}) {
+    const auto sender = asked.waits ? shadow::Sender::kWaitingDevice : shadow::Sender::kDevice;
+    std::string body(asked.mark);
+    encode(shadow::Request{sender, asked.address.device, name, std::move(action), token}, body);
+    std::string output;
+    append_route_output({RouteKind::kShadow, asked.address.device, {}, body, 0, 0, false, {}},
+                        output);
+    return output;
+}
+
+std::string shadow_request(const Asked& asked, Verb verb, bool may_set_desired) {
+    shadow::Document document = verb.word == "update" ? shadow::read_update(asked.payload)
+                                                      : shadow::read_document(asked.payload);
+    const auto refuse = [&document](std::uint16_t status, const char* why) {
+        if (document.status == 0) {
+            document.status = status;
+            document.why = why;
+        }
+    };
+    if (verb.word == "operation") {
+        verb.word = document.type == "get" ? "get" : "update";
+        if (document.type != verb.word || (verb.word == "update" && !document.change)) {
+            refuse(400, "type must be get, or update with a state");
+        }
+    }
+    const std::string change = std::move(document.change).value_or("");
+    if (verb.word == "update" && !may_set_desired &&
+        shadow::writes(shadow::part_of(change, shadow::kDesired))) {
+        refuse(403, "a device may only clear desired, unless its product has devices_set_desired");
+    }
+    const std::string rejected =
+        document.status == 0
+            ? std::string()
+            : shadow::shadow_topic(asked.address.device, verb.name, concat(verb.word, "/rejected"));
+    shadow::Request::Action action = shadow::GetShadow{};
+    if (document.status != 0) {
+        action = shadow::Malformed{rejected, document.status, document.why};
+    } else if (verb.word == "update") {
+        action = shadow::UpdateShadow{document.version, change};
+    } else if (verb.word == "delete") {
+        action = shadow::DeleteShadow{document.version};
+    }
+    return encoded(asked, verb.name, std::move(action), document.token);
+}
+
+std::string command_request(const Asked& asked, const Verb& verb) {
+    if (verb.word == "get") {
+        return encoded(asked, verb.word, shadow::ListWaiting{});
+    }
+    const bool fits = asked.payload.size() <= shadow::kPayloadBytesMax;
+    const std::string result = fits ? shadow::as_json_value(asked.payload) : std::string();
+    if (!fits) {
+        const std::string rejected =
+            shadow::command_topic(asked.address.device, verb.name, "rejected");
+        return encoded(asked, verb.name,
+                       shadow::Malformed{rejected, 413, "a result has at most 16 KiB"});
+    }
+    const shadow::State state = verb.word == "running"  ? shadow::State::kRunning
+                                : verb.word == "failed" ? shadow::State::kFailed
+                                                        : shadow::State::kSucceeded;
+    return encoded(asked, verb.name, shadow::Reply{state, result});
+}
+
+}  // namespace
+
+bool is_request(const shadow::Address& address, shadow::Dialect dialect) {
+    return verb_of(address, dialect).has_value();
+}
+
+std::string output_of(const Asked& asked, const shadow::Features& features) {
+    const Verb verb = verb_of(asked.address, features.dialect).value_or(Verb{});
+    return asked.address.area == Area::kShadow
+               ? shadow_request(asked, verb, features.devices_set_desired)
+               : command_request(asked, verb);
+}
+
+}  // namespace causeway::dialect

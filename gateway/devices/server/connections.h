@@ -1,0 +1,103 @@
+// The MQTT connections of one loop, between their sessions and the core: performs what a session
+// asks for, and gives it its results, deliveries and timers. A connection lives here from accept to
+// the last result owed to it. Loop thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/io/timer.h"
+#include "core/message/submitter.h"
+#include "gateway/access/transport/lobby.h"
+#include "gateway/access/transport/slots.h"
+#include "gateway/devices/server/connection.h"
+#include "gateway/devices/server/fan_out.h"
+#include "gateway/devices/server/paused_line.h"
+#include "gateway/devices/server/queue_consumers.h"
+
+namespace causeway::net {
+
+// Large because it has a method for each event of the core, and for each need of a connection.
+class Connections final : public FanOut::Host, Connection::Host {
+public:
+    // The references outlive it. `released` is called whenever a connection is gone.
+    Connections(io::Loop& loop, const ShardOptions& options, ShardStatus& status,
+                QueueConsumers& queues, io::Task released);
+    // Once, before the first connection.
+    void attach(Submitter& submitter) {
+        submitter_ = &submitter;
+        shared_.effects.run.core = &submitter;
+        shared_.several_sets = submitter.sets().size() > 1 ? &submitter : nullptr;
+    }
+
+    void add(transport::Lobby::Guest guest);
+    [[nodiscard]] const transport::Slots<Connection>& slots() const { return slots_; }
+    // Null: it is closed or gone.
+    [[nodiscard]] Connection* find_open(std::uint64_t nonce) const;
+    // Effect: calls `event(session, effects)`, performs the effects, and releases the connection if
+    // that was its end.
+    template <typename Event>
+    void step(Connection& connection, Event event) {
+        event(connection.session(), shared_.effects);
+        perform(connection);
+        release_if_done(connection);
+    }
+    // Effect: closes it with kAdministrativeAction. Its will is published.
+    void dismiss(Connection& connection, history::Cause cause);
+    [[nodiscard]] const Roster& roster() const { return shared_.roster; }
+    [[nodiscard]] history::History& past() { return shared_.history; }
+    // Effect: nobody is read any more; each connection is closed with kServerShuttingDown when all
+    // that it sent was taken and its publishes are answered.
+    void stop_reading();
+    [[nodiscard]] bool reads() const { return shared_.reads; }
+    // Of slots, timers and the history.
+    [[nodiscard]] std::size_t table_bytes() const {
+        return slots_.memory_bytes() + timers_.memory_bytes() + shared_.history.memory_bytes();
+    }
+
+    // From the core, as in SubmitterEvents.
+    void on_result(const CommandTag& tag, ResultCode code, std::string_view detail);
+    void on_result_lost(const CommandTag& tag, bool sent);
+    void on_takeover(const Takeover& takeover);
+    void on_room();
+    void on_home_lost(GroupId home);
+    void on_home_covered(GroupId home);
+    void on_split(GroupId parent, GroupId child);
+    void hand_out(const Delivery& delivery, const std::vector<Message>& messages,
+                  SetMs set_now) override;
+
+private:
+    void perform(Connection& connection) override;
+    void release_if_done(Connection& connection) override;
+    [[nodiscard]] bool may_read(Connection& connection) const override;
+    void pause(Connection& connection) override;
+    [[nodiscard]] bool available(std::string_view client_id) const override;
+    [[nodiscard]] const std::string* elsewhere() const override { return submitter_->elsewhere(); }
+    void on_translator_due(std::uint64_t nonce) override;
+
+    // Gives the core what the effects have for it. False: some set that it went to is full.
+    bool submit(Connection& connection);
+    void release(Connection& connection);
+    void arm_timer(Connection& connection);
+    void on_timer(std::uint64_t nonce);
+    // False: it has to wait on.
+    bool try_resume(std::uint64_t nonce);
+    // Reads on if the connection waited for its session alone.
+    void resume_if_ready(Connection& connection);
+    // While shutting down: ends the connection if nothing is to be done for it any more.
+    void end_if_done(Connection& connection);
+
+    Connection::Shared shared_;
+    Submitter* submitter_ = nullptr;
+    QueueConsumers& queues_;
+    io::Task released_;
+    io::LoopTimers timers_;
+    transport::Slots<Connection> slots_;
+    PausedLine paused_;
+    std::uint64_t random_;
+};
+
+}  // namespace causeway::net

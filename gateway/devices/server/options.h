@@ -1,0 +1,42 @@
+// What can be set about the gateway. Values only, so that the configuration can hold them without
+// including loops and sockets.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "gateway/access/identity/options.h"
+#include "gateway/access/transport/options.h"
+#include "gateway/devices/session/types.h"
+
+namespace causeway::net {
+
+using AuthOptions = identity::AuthOptions;
+using RefusalLog = identity::RefusalLog;
+using AdmissionOptions = transport::AdmissionOptions;
+using ListenerOptions = transport::ListenerOptions;
+using ListenerTls = transport::ListenerTls;
+
+struct ShardOptions {
+    session::Limits limits;
+    std::uint32_t connections_max = 1'000'000;  // of this loop
+    // The first clients wait in the kernel until the core takes their CONNECTs, so long at most.
+    std::uint32_t core_wait_ms = 2'000;
+    std::uint32_t output_bytes_max = 8U << 20;  // half as much again for answers
+    std::uint32_t tls_handshakes_per_turn = 4;  // that go on in one turn of the loop
+    std::uint32_t history_events_max = 4'096;
+    AdmissionOptions admission;
+    AuthOptions auth;
+    std::uint64_t random = 1;
+    trace::Recorder* recorder = nullptr;  // outlives the gateway; null: nothing is traced
+};
+
+struct GatewayOptions {
+    std::uint32_t loops = 1;
+    // connections_max, half_open_max and accept_rate_max are of the whole gateway.
+    ShardOptions shard;
+    std::vector<ListenerOptions> listeners;
+    std::uint32_t listen_backlog = 4096;  // of those that the configuration makes
+};
+
+}  // namespace causeway::net

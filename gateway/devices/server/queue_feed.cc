@@ -1,0 +1,59 @@
+#include "gateway/devices/server/queue_feed.h"
+
+namespace causeway::net {
+
+QueueFeed::QueueFeed(io::Loop& loop, std::uint32_t output_bytes_max,
+                     std::atomic<std::size_t>& waiters)
+    : loop_(loop),
+      output_bytes_max_(output_bytes_max),
+      consumers_(*this, waiters),
+      timer_(loop, [this] {
+          timer_at_ = 0;
+          consumers_.on_timer(loop_.now_ms());
+      }) {}
+
+void QueueFeed::end_turn() {
+    consumers_.flush();
+    if (const MonoMs due = consumers_.deadline(); due != 0 && due != timer_at_) {
+        const MonoMs now = loop_.now_ms();
+        timer_at_ = due;
+        timer_.start(due > now ? due - now : 0);
+    }
+}
+
+bool QueueFeed::may_ask(GroupId set) const {
+    return !stopped_ && submitter_->available(set) && submitter_->has_room(set);
+}
+
+void QueueFeed::ask(GroupId set, std::string_view command, std::uint64_t token) {
+    submitter_->submit_to(set, command, CommandTag{kSlot, 1, token});
+}
+
+std::uint32_t QueueFeed::room(std::uint64_t nonce) {
+    Connection* connection = connections_->find_open(nonce);
+    return connection == nullptr || !connection->reachable() ||
+                   connection->channel().stream().queued_bytes() > output_bytes_max_
+               ? 0
+               : connection->session().queue_room();
+}
+
+bool QueueFeed::stands_back(std::uint64_t nonce, std::string_view queue) {
+    return connections_->find_open(nonce)->session().stands_back(queue, loop_.now_ms());
+}
+
+std::string_view QueueFeed::client_id(std::uint64_t nonce) {
+    return connections_->find_open(nonce)->session().client_id();
+}
+
+void QueueFeed::deliver(std::uint64_t nonce, const session::LeasedMessage& leased) {
+    Connection* connection = connections_->find_open(nonce);
+    if (connection == nullptr || !connection->reachable()) {
+        consumers_.give_back(leased.source());
+        return;
+    }
+    connections_->step(*connection, [&](auto& session, auto& out) {
+        session.on_queue_message(leased, loop_.now_ms(), out);
+    });
+}
+
+}  // namespace causeway::net

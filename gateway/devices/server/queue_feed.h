@@ -1,0 +1,60 @@
+// Puts QueueConsumers on a loop: gives it its timer, its way into the core and its clients. Loop
+// thread.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "core/io/timer.h"
+#include "core/message/submitter.h"
+#include "gateway/devices/server/connections.h"
+#include "gateway/devices/server/queue_consumers.h"
+
+namespace causeway::net {
+
+class QueueFeed final : QueueConsumers::Host {
+public:
+    // The slot in the tags of its commands; no connection has it.
+    static constexpr std::uint32_t kSlot = ~0U;
+
+    // `waiters`: as of QueueConsumers.
+    QueueFeed(io::Loop& loop, std::uint32_t output_bytes_max, std::atomic<std::size_t>& waiters);
+    // Once, before the loop runs.
+    void attach(Submitter& submitter, Connections& connections) {
+        submitter_ = &submitter;
+        connections_ = &connections;
+        submitter.watch_splits([this](GroupId, GroupId) { consumers_.wake({}, loop_.now_ms()); });
+    }
+
+    [[nodiscard]] QueueConsumers& consumers() { return consumers_; }
+    // Effect: sends what was acknowledged, and sets the timer. At the end of every turn.
+    void end_turn();
+    // Effect: leases no more messages.
+    void stop() { stopped_ = true; }
+
+private:
+    [[nodiscard]] const std::vector<GroupId>& sets() const override { return submitter_->sets(); }
+    [[nodiscard]] GroupId home(std::string_view queue) const override {
+        return submitter_->home(queue);
+    }
+    [[nodiscard]] bool may_ask(GroupId set) const override;
+    void ask(GroupId set, std::string_view command, std::uint64_t token) override;
+    [[nodiscard]] std::uint32_t room(std::uint64_t nonce) override;
+    [[nodiscard]] bool stands_back(std::uint64_t nonce, std::string_view queue) override;
+    [[nodiscard]] std::string_view client_id(std::uint64_t nonce) override;
+    void deliver(std::uint64_t nonce, const session::LeasedMessage& leased) override;
+
+    io::Loop& loop_;
+    std::uint32_t output_bytes_max_;
+    Submitter* submitter_ = nullptr;
+    Connections* connections_ = nullptr;
+    QueueConsumers consumers_;
+    io::Timer timer_;
+    MonoMs timer_at_ = 0;
+    bool stopped_ = false;
+};
+
+}  // namespace causeway::net

@@ -1,0 +1,78 @@
+// The translators of one loop's open connections in other protocols, and their timers. They are
+// kept apart from the connections, so that no other connection pays for the pointer. Loop thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <absl/container/flat_hash_map.h>
+
+#include "core/io/timer.h"
+#include "gateway/access/transport/channel.h"
+#include "gateway/devices/session/session.h"
+#include "gateway/devices/translation/translator.h"
+
+namespace causeway::net {
+
+// While the loop keeps too much of first packets that are not complete, only small ones may wait.
+inline constexpr std::uint32_t kEarlySmall = 16U << 10;
+
+// Effect: the listener's clients speak "http" or "coap". `proves_addresses` is for UDP in the
+// clear, and without it only some requests need the proof.
+void set_protocol(std::string_view name, std::optional<bool> proves_addresses,
+                  transport::ListenerOptions& options);
+
+class Translators {
+public:
+    // A device's clients on this loop that may leave without a word.
+    static constexpr std::size_t kSilentMax = 8;
+
+    // `due` is called with the nonce of a connection whose on_timer() is wanted.
+    Translators(io::Loop& loop, absl::AnyInvocable<void(std::uint64_t nonce)> due);
+
+    void add(const transport::Channel& channel, std::uint32_t packet_bytes_max, std::uint64_t seed);
+    void remove(std::uint64_t nonce);
+
+    // Precondition of all up to ends(): the channel has one. Its client is sent what is due, and
+    // the first two return the packets for its session.
+    [[nodiscard]] std::string take(transport::Channel& channel, std::string_view bytes);
+    [[nodiscard]] std::string on_timer(transport::Channel& channel);
+    void answer(transport::Channel& channel, std::string_view packets);
+    void on_proven(transport::Channel& channel);
+    void keep_for(transport::Channel& channel, std::uint32_t seconds);
+    void end_input(const transport::Channel& channel);
+    [[nodiscard]] std::size_t queued_bytes(const transport::Channel& channel) const;
+
+    // Of any connection. True: it has had its last response, and `out` ends its session.
+    [[nodiscard]] bool ends(std::uint64_t nonce, session::Session& session, session::Effects& out) {
+        return !all_.empty() && end_if_over(nonce, session, out);
+    }
+    // The connections of one device. Effect: those beyond kSilentMax end soon, the lowest first. So
+    // do those that have been silent for long, since the device has come anew.
+    void bound(const std::vector<std::uint64_t>& nonces);
+
+private:
+    struct Entry {
+        std::unique_ptr<translation::Translator> translator;
+        std::string packets{};  // for the session, which was making its own step
+        io::TimerWheel::Id timer{};
+        MonoMs timer_at = 0;  // 0: none is armed
+    };
+
+    // Effect: sends the replies, keeps the packets, and arms the timer.
+    void perform(transport::Channel& channel, Entry& entry, bool can_step);
+    void arm(std::uint64_t nonce, Entry& entry, MonoMs at);
+    bool end_if_over(std::uint64_t nonce, session::Session& session, session::Effects& out);
+
+    io::Loop& loop_;
+    io::LoopTimers timers_;
+    absl::flat_hash_map<std::uint64_t, Entry> all_;
+    translation::Output output_;
+};
+
+}  // namespace causeway::net

@@ -1,0 +1,2 @@
+causeway_library(gateway_session
+  DEPS core_base core_message core_trace core_queue gateway_mqtt gateway_auth gateway_history gateway_dialect)

@@ -1,0 +1,54 @@
+// The messages of queues that one client was sent and has not answered, and their packet ids.
+//
+// The id of any other delivery follows from its number and cannot be chosen (packet_id_of). So
+// these take ids that no such number can have now, and that lie far from the next numbers. Should
+// the numbers reach one all the same, that delivery must wait: see uses(). Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "gateway/devices/session/types.h"
+
+namespace causeway::session {
+
+class QueueFlight {
+public:
+    // A client may answer on this connection what it got on the last. By `random` that is unlikely
+    // to be the id of another message.
+    explicit QueueFlight(std::uint64_t random) : turn_(random >> 32U) {}
+
+    // The client may hold the ids of these numbers, though this connection has not sent them.
+    void reserve(std::uint64_t first, std::uint64_t last);
+    // Number n was sent, so every lower one is either done or outstanding on this connection.
+    void passed(std::uint64_t n) { reserve(n + 1, n); }
+
+    // `oldest` is the lowest number that is outstanding on this connection; 0: none is.
+    [[nodiscard]] std::size_t ids_left(std::uint64_t oldest) const;
+    // Precondition: ids_left().
+    [[nodiscard]] std::uint16_t next_id(std::uint64_t oldest);
+    [[nodiscard]] bool uses(std::uint16_t packet_id) const { return sent_.contains(packet_id); }
+    [[nodiscard]] std::size_t size() const { return sent_.size(); }
+
+    void add(std::uint16_t packet_id, QueueDelivery delivery);
+    std::optional<QueueDelivery> take(std::uint16_t packet_id);
+    void take_all(std::vector<QueueDelivery>& out);
+
+    // A lease of this queue is about to end unanswered, or did so a moment ago.
+    [[nodiscard]] bool lapses(std::string_view queue, MonoMs now) const;
+
+private:
+    // How many numbers behind `last_` have an id that the client cannot hold for another number.
+    [[nodiscard]] std::uint64_t gap(std::uint64_t oldest) const;
+
+    std::map<std::uint16_t, QueueDelivery> sent_;
+    std::uint64_t first_ = 1;
+    std::uint64_t last_ = 0;
+    std::uint64_t turn_;
+};
+
+}  // namespace causeway::session

@@ -1,0 +1,317 @@
+// `$queue/NAME`: a client consumes an operator queue. The driver leases messages for it
+// (gateway/devices/server/queue_consumers.h); here they become QoS 1 publishes whose PUBACK removes
+// the message from its queue.
+//
+// A subscription belongs to the session, so the core keeps it if the session can outlast this
+// connection. A message belongs to its queue, and goes back there when the connection ends.
+#include <algorithm>
+
+#include "core/base/one_line.h"
+#include "core/message/body.h"
+#include "core/message/topic.h"
+#include "core/queue/attributes.h"
+#include "core/queue/name.h"
+#include "core/trace/context.h"
+#include "gateway/access/auth/crypto.h"
+#include "gateway/devices/session/effects.h"
+
+namespace causeway::session {
+
+using mqtt::ReasonCode;
+
+namespace {
+
+constexpr std::size_t kQueueRoomMax = 64;  // leased for a client in advance
+
+auto is_named(std::string_view name) {
+    return [name](const QueueSubscription& one) { return one.queue == name; };
+}
+
+// Left out if MQTT has no such string.
+void add_user_property(std::string_view name, std::string_view value, std::string& out) {
+    mqtt::ForwardProperties one;
+    one.user_properties.push_back({name, value});
+    const std::size_t before = out.size();
+    if (!valid_utf8(value) || !mqtt::append_forward_properties(one, out)) {
+        out.resize(before);
+    }
+}
+
+// What a sender could pass off as the hub's word, and the system attributes of SQS.
+bool is_hidden_attribute(std::string_view name) {
+    const auto own = {"topic", "clientid", "key", "reason", "receive_count", "sent_at_ms", "tag"};
+    return name.starts_with("AWS.") || std::find(own.begin(), own.end(), name) != own.end();
+}
+
+// one_line(), because a client may close on a control character («MQTT 5.0 §1.5.4»).
+std::string properties_of(const LeasedMessage& leased, std::string_view of_publish) {
+    const QueueMessage& message = leased.message;
+    std::string all(trace::without_carried(of_publish));
+    ByteReader attributes(leased.attributes);
+    for (mq::Attribute one; mq::next_attribute(attributes, one);) {
+        if (is_hidden_attribute(one.name)) {
+            continue;
+        }
+        const bool binary = one.type.starts_with("Binary");
+        add_user_property(one_line(one.name),
+                          binary ? auth::to_base64(one.value) : one_line(one.value), all);
+    }
+    const std::string reason = one_line(message.reason);
+    const std::string received = std::to_string(message.receive_count);
+    const std::string sent = std::to_string(message.sent_at);
+    for (const auto& [name, value] :
+         {std::pair<std::string_view, std::string_view>{"topic", message.topic},
+          {"clientid", message.client_id},
+          {"key", message.key},
+          {"reason", reason},
+          {"receive_count", received},
+          {"sent_at_ms", sent}}) {
+        if (!value.empty()) {
+            add_user_property(name, value, all);
+        }
+    }
+    for (ByteReader tags(message.tags); !tags.at_end() && !tags.failed();) {
+        add_user_property("tag", one_line(tags.string()), all);
+    }
+    return all;
+}
+
+// It gives way to the sender's own attribute, and never makes a packet too large for the client.
+// `room`: for the properties.
+void add_trace_context(const LeasedMessage& leased, std::size_t room, std::string& properties) {
+    const trace::Context context = trace::onward_context(leased.message.body);
+    if (context.parent.empty() ||
+        !mq::attribute_of(leased.attributes, trace::kParentName).empty()) {
+        return;
+    }
+    const std::size_t before = properties.size();
+    add_user_property(trace::kParentName, context.parent, properties);
+    if (!context.state.empty()) {
+        add_user_property(trace::kStateName, context.state, properties);
+    }
+    if (properties.size() > room) {
+        properties.resize(before);
+    }
+}
+
+}  // namespace
+
+// --- subscriptions -----------------------------------------------------------------------------
+
+std::span<const QueueSubscription> Session::queues() const {
+    return consumer() != nullptr ? std::span<const QueueSubscription>(consumer()->queues)
+                                 : std::span<const QueueSubscription>();
+}
+
+const QueueSubscription* Session::find_queue(std::string_view name) const {
+    const auto all = queues();
+    const auto found = std::find_if(all.begin(), all.end(), is_named(name));
+    return found == all.end() ? nullptr : &*found;
+}
+
+Session::Consumer& Session::provide_consumer() {
+    std::unique_ptr<Consumer>& own = extras().consumer;
+    if (own == nullptr) {
+        own = std::make_unique<Consumer>(random_);
+        own->flight.passed(direct_count_);
+        if (queue_use_ != QueueUse::kOfSession && outstanding() != 0) {  // else the core tells
+            own->flight.passed(outstanding_.back().n);
+        }
+    }
+    return *own;
+}
+
+void Session::open_queues(bool lasts, std::string_view detail, Effects& out) {
+    const std::optional<SessionQueues> kept = queues_of_open(detail);
+    if (!kept) {
+        queue_use_ = lasts ? QueueUse::kRefused : QueueUse::kUndecided;
+        return;
+    }
+    queue_use_ = lasts ? QueueUse::kOfSession : QueueUse::kOfConnection;
+    for (const SessionQueues::Queue& one : kept->queues) {
+        provide_consumer().flight.reserve(kept->first, kept->last);
+        add_queue({std::string(one.name), one.identifier, one.qos}, out);
+    }
+}
+
+void Session::add_queue(QueueSubscription queue, Effects& out) {
+    Consumer& own = provide_consumer();
+    std::erase_if(own.queues, is_named(queue.queue));  // [MQTT-3.8.4-3]
+    std::erase_if(own.denied, is_named(queue.queue));
+    if (access() == nullptr ||
+        access()->may_subscribe(std::string(kQueuePrefix).append(queue.queue), queue.qos)) {
+        own.queues.push_back(std::move(queue));
+    } else if (queue_use_ == QueueUse::kOfSession) {
+        own.denied.push_back(std::move(queue));
+    }
+    out.queues_changed = true;
+}
+
+void Session::check_queues_again(Effects& out) {
+    if (Consumer* own = consumer()) {
+        std::vector<QueueSubscription> all = own->queues;
+        all.insert(all.end(), own->denied.begin(), own->denied.end());
+        for (QueueSubscription& one : all) {
+            add_queue(std::move(one), out);
+        }
+    }
+}
+
+std::optional<ReasonCode> Session::subscribe_queue(const mqtt::Subscription& subscription,
+                                                   std::uint32_t identifier,
+                                                   causeway::Subscribe& command,
+                                                   PendingFilters& pending, Effects& out) {
+    const std::string_view name = queue_of_filter(subscription.filter);
+    const auto qos = std::min<std::uint8_t>(subscription.qos, 1);
+    if (!is_queue_name(name)) {
+        return ReasonCode::kTopicFilterInvalid;
+    }
+    if (queue_use_ == QueueUse::kRefused) {
+        return ReasonCode::kImplementationSpecificError;
+    }
+    if (queue_use_ == QueueUse::kOfSession) {
+        provide_consumer();  // now: the answer may come behind deliveries that it knows nothing of
+        command.filters.push_back(SubscriptionRequest{subscription.filter, identifier, qos});
+        pending.queues.emplace_back(name);
+        return std::nullopt;
+    }
+    if (find_queue(name) == nullptr && queues().size() >= kSessionQueuesMax) {
+        return ReasonCode::kQuotaExceeded;
+    }
+    if (queue_use_ == QueueUse::kUndecided) {
+        queue_use_ = QueueUse::kWithoutInbox;
+    }
+    add_queue({std::string(name), identifier, qos}, out);
+    return qos == 0 ? ReasonCode::kSuccess : ReasonCode::kGrantedQos1;
+}
+
+void Session::queues_subscribed(const PendingFilters& pending, std::size_t overtaken,
+                                std::string_view record, Effects& out) {
+    SessionQueues kept;
+    if (pending.queues.empty() || !decode(record, kept)) {
+        return;
+    }
+    consumer()->flight.reserve(kept.first, kept.last);
+    for (const SessionQueues::Queue& one : kept.queues) {
+        if (std::count(pending.queues.begin(), pending.queues.end(), one.name) == 0) {
+            continue;
+        }
+        add_queue({std::string(one.name), one.identifier, one.qos}, out);
+        for (std::size_t i = 0; i < overtaken; ++i) {
+            std::erase(extras().subscribes[i].queues, one.name);
+        }
+    }
+}
+
+std::optional<ReasonCode> Session::unsubscribe_queue(std::string_view filter, Effects& out) {
+    const std::string_view name = queue_of_filter(filter);
+    bool known = false;
+    if (Consumer* own = consumer()) {
+        known = std::erase_if(own->queues, is_named(name)) != 0;
+        std::erase_if(own->denied, is_named(name));
+        for (PendingFilters& pending : extras_->subscribes) {
+            std::erase(pending.queues, name);
+        }
+    }
+    out.queues_changed = out.queues_changed || known;
+    if (queue_use_ == QueueUse::kOfSession) {
+        return std::nullopt;
+    }
+    return known ? ReasonCode::kSuccess : ReasonCode::kNoSubscriptionExisted;
+}
+
+// --- messages ----------------------------------------------------------------------------------
+
+std::uint32_t Session::queue_room() const {
+    if (phase_ != Phase::kOnline || queues().empty() || extras_->held != nullptr) {
+        return 0;
+    }
+    return static_cast<std::uint32_t>(std::min(
+        {shared_window_left(), consumer()->flight.ids_left(oldest_outstanding()), kQueueRoomMax}));
+}
+
+bool Session::stands_back(std::string_view queue, MonoMs now) const {
+    return consumer() != nullptr && consumer()->flight.lapses(queue, now);
+}
+
+std::size_t Session::shared_window_left() const {
+    return window() - std::min<std::size_t>(window(), outstanding() + consumer()->flight.size());
+}
+
+void Session::on_queue_message(const LeasedMessage& leased, MonoMs now, Effects& out) {
+    const QueueSubscription* queue = find_queue(leased.queue);
+    if (queue == nullptr) {
+        out.queue_returned.push_back(leased.source());
+        return;
+    }
+    Held one{{}, {}, 0, now, std::make_unique<QueueDelivery>(leased.source())};
+    one.delivery.qos = queue->qos;
+    if (queue->identifier != 0) {
+        one.delivery.subscription_ids.push_back(queue->identifier);
+    }
+    const BodyView body = parse_body(leased.message.body);
+    std::string properties;
+    if (version_ == mqtt::Version::k5) {
+        constexpr std::size_t kHeadBytesMax = 32;  // without the queue's name
+        const std::size_t max = client_packet_bytes_max_ == 0 ? SIZE_MAX : client_packet_bytes_max_;
+        const std::size_t rest = kHeadBytesMax + leased.queue.size() + body.payload.size();
+        properties = properties_of(leased, body.properties);
+        add_trace_context(leased, max - std::min(max, rest), properties);
+    }
+    one.message.topic = SharedBytes::copy(std::string(kQueuePrefix).append(leased.queue));
+    one.message.body = SharedBytes::take(make_body(properties, body.payload));
+    const HeldBack* held = extras_->held.get();
+    if (held == nullptr && shared_window_left() != 0) {
+        send_queue_message(one, out);
+    } else if ((held == nullptr ? 0 : held->bytes) + one.bytes() <= limits_->waiting_bytes_max) {
+        hold(std::move(one));  // other deliveries took the room for which it was leased
+    } else {
+        out.queue_returned.push_back(std::move(*one.source));
+    }
+}
+
+void Session::send_queue_message(Held& one, Effects& out) {
+    QueueFlight& flight = consumer()->flight;
+    if (find_queue(one.source->queue) == nullptr || flight.ids_left(oldest_outstanding()) == 0) {
+        out.queue_returned.push_back(std::move(*one.source));
+        return;
+    }
+    const std::uint16_t packet_id = flight.next_id(oldest_outstanding());
+    if (!write_publish(one.delivery, packet_id, one.message, 0, out)) {
+        return;  // too large for the client: its lease runs out, or it would be here again at once
+    }
+    if (one.delivery.qos == 0) {
+        out.queue_done.push_back(std::move(*one.source));  // at most once
+    } else {
+        flight.add(packet_id, std::move(*one.source));
+    }
+}
+
+void Session::queue_message_answered(const mqtt::Puback& packet, Effects& out) {
+    auto source = consumer() != nullptr ? consumer()->flight.take(packet.packet_id) : std::nullopt;
+    if (!source) {
+        return;  // a late answer to an earlier connection's packet
+    }
+    if (!mqtt::is_error(packet.reason_code)) {  // else its lease runs out
+        out.queue_done.push_back(std::move(*source));
+    }
+    send_held(last_packet_at_, out);
+    out.queue_room = true;
+}
+
+void Session::return_queue_messages(Effects& out) {
+    if (consumer() == nullptr) {
+        return;
+    }
+    out.queues_changed = true;
+    consumer()->flight.take_all(out.queue_returned);
+    if (extras_->held != nullptr) {
+        for (Held& one : extras_->held->deliveries) {
+            if (one.source) {
+                out.queue_returned.push_back(std::move(*one.source));
+            }
+        }
+    }
+}
+
+}  // namespace causeway::session

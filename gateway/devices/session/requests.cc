@@ -1,0 +1,157 @@
+// A device's shadows and commands: its requests, the topics that are not its to publish to, and the
+// dialect of its product.
+#include "gateway/devices/dialect/requests.h"
+#include "core/base/seeded_bug.h"
+#include "core/message/body.h"
+#include "core/shadow/model.h"
+#include "gateway/devices/dialect/spoken.h"
+#include "gateway/devices/session/effects.h"
+
+namespace causeway::session {
+namespace {
+
+// Each may have a large answer, so a client with this many commands under way waits for a result.
+constexpr std::uint32_t kRequestsUnderWayMax = 10;
+
+std::optional<dialect::Speaker> speaker_of(const auth::Access* access, const Limits& limits) {
+    if (access == nullptr || !limits.features_of) {
+        return std::nullopt;
+    }
+    const std::string_view key = access->device_key();
+    const std::string_view product = key.substr(0, key.find('/'));
+    return dialect::Speaker{product, limits.features_of(product)};
+}
+
+}  // namespace
+
+void Session::translate_names(mqtt::Packet& packet, Effects& out) const {
+    const auto speaker = peer_.translated ? std::nullopt : speaker_of(access(), *limits_);
+    if (!speaker || speaker->features.dialect == shadow::Dialect::kNone) {
+        return;
+    }
+    out.own_names.clear();
+    const auto replace = [&out](std::string_view& name, std::optional<std::string> own) {
+        if (own) {
+            name = out.own_names.emplace_front(std::move(*own));
+        }
+    };
+    if (auto* publish = std::get_if<mqtt::Publish>(&packet)) {
+        replace(publish->topic, dialect::own_topic(*speaker, publish->topic));
+    } else if (auto* subscribe = std::get_if<mqtt::Subscribe>(&packet)) {
+        for (mqtt::Subscription& one : subscribe->subscriptions) {
+            replace(one.filter, dialect::own_filter(*speaker, one.filter));
+        }
+    } else if (auto* unsubscribe = std::get_if<mqtt::Unsubscribe>(&packet)) {
+        for (std::string_view& filter : unsubscribe->filters) {
+            replace(filter, dialect::own_filter(*speaker, filter));
+        }
+    }
+}
+
+std::optional<Message> Session::in_dialect(const Message& message) const {
+    const auto address = shadow::address_of(message.topic.view());
+    const auto speaker =
+        address && !peer_.translated ? speaker_of(access(), *limits_) : std::nullopt;
+    if (!address || !speaker) {
+        return std::nullopt;
+    }
+    const std::string_view whole = message.body.view();
+    const BodyView body = parse_body(whole);
+    auto spoken = dialect::spoken(*speaker, *address, body.payload);
+    if (!spoken) {
+        return std::nullopt;
+    }
+    std::string bytes(whole.substr(0, whole.size() - unmarked(whole).size()));
+    append_body(body.properties, spoken->payload, bytes);
+    return Message{SharedBytes::take(std::move(spoken->topic)), SharedBytes::take(std::move(bytes)),
+                   message.expires_at};
+}
+
+bool Session::take_request(const mqtt::Publish& packet, std::string_view topic,
+                           const std::optional<trace::Mark>& mark, Effects& out) {
+    const auto address = shadow::address_of(topic);
+    const shadow::Features features = address && limits_->features_of
+                                          ? limits_->features_of(address->product)
+                                          : shadow::Features();
+    if (!address || !features.has(address->area)) {
+        const bool only_reads =
+            peer_.translated && packet.properties.forward.response_topic == shadow::kAnswerTopic;
+        if (only_reads) {
+            refuse_topic(packet, mqtt::ReasonCode::kImplementationSpecificError, out);
+        }
+        return only_reads;
+    }
+    const bool is_request = dialect::is_request(*address, features.dialect);
+    if (!is_request && CAUSEWAY_BUG(kForgedAnswerDelivered)) {
+        pass_on(packet, topic, mark, out);
+    } else if (!is_request || access() == nullptr || access()->device_key() != address->device ||
+               !access()->may_publish(topic, packet.qos, false)) {
+        trace_denial(mark, topic, packet.qos, out);
+        deny_publish(packet, out);
+    } else {
+        std::string marked;
+        if (mark) {
+            trace::append_mark(*mark, marked);
+        }
+        pass_on(packet, topic, mark, out,
+                dialect::output_of({*address, packet.payload, marked, peer_.translated}, features));
+        out_of_turn_ = results_due_ >= kRequestsUnderWayMax;
+    }
+    return true;
+}
+
+bool Session::hold_place(const Delivery& delivery, const Message& message, const Arrival& arrival,
+                         Effects& out) {
+    const Offers::Use use =
+        Offers::use_of(message, access() == nullptr ? std::string_view() : access()->device_key(),
+                       limits_->features_of);
+    if (use != Offers::Use::kMessage && use != Offers::Use::kPlace && delivery.n != 0) {
+        acknowledge(delivery.n, out);
+    }
+    if (use == Offers::Use::kAll) {
+        admission_->offers.take_all();
+    } else if (use == Offers::Use::kPlace) {
+        admission_->offers.held(message);
+        hold(Held{delivery, message, arrival.set_now, arrival.now, nullptr, Held::Kind::kPlace});
+        extras_->held->qos0_count += delivery.qos == 0 ? 1 : 0;
+        send_held(arrival.now, out);
+    }
+    return use != Offers::Use::kMessage;
+}
+
+void Session::offered(std::string_view detail, MonoMs now, Effects& out) {
+    HeldBack& held = *extras_->held;
+    Held& place = held.deliveries.front();
+    const bool has_room = place.delivery.qos == 0 || may_send(place.delivery);
+    Offers::Answer answer = admission_->offers.answered(place.message, detail, now, has_room);
+    if (!answer.asks_again) {
+        held.bytes -= place.bytes();
+        place.kind = answer.request ? Held::Kind::kOffer : Held::Kind::kVoid;
+        place.delivery.dup = place.delivery.dup && answer.request &&
+                             answer.request->topic.view() == place.message.topic.view();
+        place.message = std::move(answer.request).value_or(Message{});
+        held.bytes += place.bytes();
+    }
+    send_held(std::max(now, place.since), out);
+}
+
+void Session::requested(std::uint64_t what, ResultCode code, std::string_view answer,
+                        Effects& out) {
+    if (what == kRequestAtQos0) {
+        return;
+    }
+    // A new leader may know only the result's code, which is the same for a rejected request.
+    std::string lost;
+    if (peer_.translated && answer.empty() &&
+        (code == ResultCode::kOk || code == ResultCode::kNoSubscribers)) {
+        encode(shadow::Answer{504, R"({"code":504,"message":"the answer was lost: ask again"})"},
+               lost);
+        answer = lost;
+    }
+    if (!answer.empty()) {
+        send(mqtt::Publish{.topic = shadow::kAnswerTopic, .payload = answer}, out);
+    }
+    published(what, code, out);
+}
+
+}  // namespace causeway::session

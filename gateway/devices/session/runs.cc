@@ -1,0 +1,89 @@
+// Publishes at QoS 1 that come in a row become one command, and are answered in ranges
+// (core/message/run.h, docs/decisions/0047).
+#include <algorithm>
+
+#include "core/message/run.h"
+#include "gateway/devices/session/effects.h"
+
+namespace causeway::session {
+
+bool Session::join_run(const mqtt::Publish& packet, std::string_view topic, Effects& out) {
+    Effects::Run& run = out.run;
+    if (run.core == nullptr) {
+        return false;
+    }
+    RunMessage message;
+    if (run.room == 0 || topic != run.topic) {
+        const GroupId set = run.core->home(topic);
+        if (run.room != 0 && set == out.submissions.back().set) {
+            message.topic = topic;
+        } else if (!begin_run(set, topic, out)) {
+            return false;
+        }
+        run.topic = topic;
+    }
+    message.body = out.body;
+    message.expiry_s = expiry_of(packet.properties.message_expiry_interval_s);
+    message.packet_id = packet.packet_id;
+    message.retain = run.retain = packet.retain;
+    message.resent = packet.duplicate;
+    append_run_message(message, out.commands);
+    Effects::Submission& submission = out.submissions.back();
+    submission.size = out.commands.size() - submission.begin;
+    // Behind another run it does not grow, since the windows know nothing of that one yet.
+    const bool ends = submission.size >= kRunBytesMax || out.submissions.size() > 1;
+    run.room = ends ? 0 : run.room - 1;
+    run.waits = run.room != 0;
+    ++receiving_;
+    ++unanswered_;
+    count_command();
+    return true;
+}
+
+bool Session::begin_run(GroupId set, std::string_view topic, Effects& out) {
+    out.run.room = out.run.core->run_messages_max(set);
+    if (out.run.room == 0) {
+        return false;
+    }
+    PublishRun command;
+    command.epoch = epoch_;
+    command.client_id = client_id_;
+    command.of_version_5 = version_ == mqtt::Version::k5;
+    command.topic = topic;
+    command.username = username_;
+    command.peer_host = peer_.host;
+    if (admission_) {
+        command.device = admission_->device;
+    }
+    out.submissions.push_back({make_token(Ticket::kPublish, 0), out.commands.size(), 0, {}, set});
+    encode(CommandHeader{}, command, out.commands);
+    return true;
+}
+
+// Behind a successful PUBACK the others of its range differ only in their packet id.
+void Session::run_published(std::string_view packet_ids, ResultCode code, Effects& out) {
+    ByteReader in(packet_ids);
+    const bool ok = code == ResultCode::kOk || code == ResultCode::kNoSubscribers;
+    const std::size_t first = out.bytes.size();
+    do {
+        published(in.u16(), code, out);
+    } while (!ok && online() && !in.at_end());
+    const std::size_t count = in.rest().size() / 2;
+    if (!online() || count == 0) {
+        return;
+    }
+    const std::size_t size = out.bytes.size() - first;
+    out.bytes.resize(out.bytes.size() + count * size);
+    char* puback = out.bytes.data() + first;
+    for (std::size_t i = 0; i < count; ++i) {
+        puback = std::copy_n(puback, size, puback + size) - size;
+        const std::uint16_t packet_id = in.u16();
+        puback[2] = static_cast<char>(packet_id >> 8U);
+        puback[3] = static_cast<char>(packet_id);
+    }
+    counters_->publishes_ok += count;
+    unanswered_ -= static_cast<std::uint32_t>(count);
+    receiving_ -= static_cast<std::uint32_t>(count);
+}
+
+}  // namespace causeway::session

@@ -1,0 +1,75 @@
+// Reads the members of a JSON object, or the parameters of a query, and says what is wrong with
+// them and where. Inside this module. Pure; any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <forward_list>
+#include <initializer_list>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "gateway/http/fast_json.h"
+
+namespace causeway::api {
+
+// The query as an object of texts, which point into `texts`. Digits are also a number. A value that
+// is wrongly encoded is neither.
+[[nodiscard]] JsonView view_query(std::string_view query, std::forward_list<std::string>& texts);
+
+struct PastTime {
+    std::uint64_t at_ms = 0;
+    std::uint64_t ago_ms = 0;  // unless 0, it was given in this way
+};
+
+// A member that is absent, null or wrong reads as nothing. The first that is wrong is described in
+// `problem`, which must outlive this, as must `object`.
+class JsonFields {
+public:
+    using Keys = std::initializer_list<std::string_view>;  // at most 64
+
+    // `place` is the object's own, such as "messages[3]"; empty: the body.
+    JsonFields(const JsonView& object, std::string place, std::string& problem);
+    // Effect: refuses other keys, and those that stand twice.
+    JsonFields& only(Keys keys) { return only_of({keys.begin(), keys.size()}); }
+    JsonFields& only_of(std::span<const std::string_view> keys);
+    void require(std::string_view key);
+    // Effect: notes the key's place and `what`, such as "must be a string".
+    void refuse(std::string_view key, std::string_view what);
+
+    [[nodiscard]] const JsonView* find(std::string_view key) const;
+    // Also if it is null.
+    [[nodiscard]] bool names(std::string_view key) const { return object_.find(key) != nullptr; }
+    [[nodiscard]] bool failed() const { return !problem_.empty(); }
+
+    std::string_view text(std::string_view key, std::size_t bytes_max = std::string_view::npos);
+    std::string_view queue_name(std::string_view key);  // or empty
+    std::optional<std::uint64_t> wide(std::string_view key, std::uint64_t min, std::uint64_t max);
+    std::optional<std::uint32_t> number(std::string_view key, std::uint32_t min, std::uint32_t max);
+    bool flag(std::string_view key);
+    bool switched_on(std::string_view key);  // a flag in a query
+    std::span<const JsonView> list(std::string_view key, std::size_t min, std::size_t max);
+    // Of 1 to `bytes_max` bytes each.
+    std::vector<std::string_view> texts(std::string_view key, std::size_t max,
+                                        std::size_t bytes_max);
+    // Of an object whose keys are the caller's choice, and have 1 to 256 bytes.
+    std::span<const JsonView> members(std::string_view key, std::size_t max);
+    JsonFields inner(std::string_view key);
+    // Milliseconds since 1970, RFC 3339, or a time before `now_ms` such as "1h30m".
+    PastTime time(std::string_view key, std::uint64_t now_ms);
+
+private:
+    [[nodiscard]] std::string place_of(std::string_view key) const;
+
+    const JsonView& object_;
+    std::string place_;
+    std::string& problem_;
+};
+
+// "messages[3]"
+[[nodiscard]] std::string item_place(std::string_view list, std::size_t index);
+
+}  // namespace causeway::api

@@ -1,0 +1,136 @@
+// The table of routes. Each module adds the rows that it answers. Dispatch, 404 and 405, who is let
+// in, which keys a request may have, and the OpenAPI file all come from it. A table is filled
+// before its loop runs, and is used on that loop.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <initializer_list>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "core/io/http_server.h"
+#include "gateway/access/tokens/permit.h"
+
+namespace causeway::api {
+
+using access::Area;
+
+struct Right {
+    access::Need need = access::Need::kAdmin;
+    std::optional<Area> area{};
+    bool change = false;    // the audit log has it before it is made; messages are no changes
+    bool own_page = false;  // no page of another origin may ask
+    bool secrets = false;   // not for tokens that any user of the machine could have made
+    // The bits of a right on the queue or topic, whose definition the handler has to look up.
+    std::uint8_t held = 0;
+};
+inline constexpr Right kAnybody{access::Need::kNothing};
+inline constexpr Right kReader{access::Need::kRead};
+constexpr Right changes(Area area) {
+    return {area == Area::kCluster ? access::Need::kAdmin : access::Need::kOperate, area, true};
+}
+
+struct Route;
+class Door;
+
+// A request on its way to its handler.
+struct Call {
+    io::Loop& loop;
+    io::HttpRequest request;
+    io::HttpResponder responder;
+    std::string peer{};
+    access::Principal who{};
+    const Route* route = nullptr;
+    std::vector<std::string> names{};  // what stands for each {name} of the path, not decoded
+};
+using Handler = std::function<void(Call& call)>;
+
+// For a method that takes the call, the request and the responder, or only the responder.
+template <typename Object, typename Method>
+Handler by(Object object, Method method) {
+    return [object, method](Call& call) {
+        if constexpr (std::is_invocable_v<Method, Object, Call&>) {
+            std::invoke(method, object, call);
+        } else if constexpr (std::is_invocable_v<Method, Object, io::HttpResponder>) {
+            std::invoke(method, object, std::move(call.responder));
+        } else {
+            std::invoke(method, object, call.request, std::move(call.responder));
+        }
+    };
+}
+
+// Its texts are literals. openapi.h explains how shapes and their limits are written.
+struct Row {
+    // Not inline: clang's analyzer misses the end of a list of rows, and would see handlers leak.
+    Row(std::string_view method_and_path, Right needed, Handler handles,
+        std::string_view summary_text = {}, std::string_view answer_shape = "{}",
+        std::string_view body_shape = {});
+
+    std::string_view request;  // "GET /v1/things/{id}?max:1..100 after"
+    Right right;
+    Handler handler;
+    std::string_view summary;  // empty: the OpenAPI file leaves it out
+    std::string_view answer;
+    std::string_view body;
+};
+
+// How long requests took until their answer.
+struct ApiLatencies {
+    LatencyCounts publish;  // and fan-out topics
+    LatencyCounts queues;   // and SQS; a long poll counts with its wait
+    LatencyCounts streams;
+    LatencyCounts other;
+};
+
+struct Route {
+    Row row;
+    std::string_view page;  // in docs
+    LatencyCounts ApiLatencies::*timed;
+    std::string_view method{};
+    std::string_view path{};
+    std::string_view query{};
+    std::vector<std::string_view> segments{};
+    std::vector<std::string_view> query_keys{};
+    std::optional<std::vector<std::string_view>> body_keys{};  // none: its reader knows them
+};
+
+class Routes {
+public:
+    void add(std::string_view page, std::initializer_list<Row> rows,
+             LatencyCounts ApiLatencies::*timed = &ApiLatencies::other);
+    // Effect: other shapes may name this one.
+    void define(std::string_view name, std::string_view shape) { shapes_[name] = shape; }
+
+    // Null: none. A word in a path goes before a {name}.
+    [[nodiscard]] const Route* find(const io::HttpRequest& request) const;
+    // Effect: the route's handler gets the call if the door lets it in. Without a route, the door
+    // is asked for the right of the nearest one, so that strangers learn nothing from 404 or 405.
+    void serve(Door& door, Call call);
+    // The same for a call that the program makes itself, in the name of `call.who`.
+    void handle(Call call) const;
+
+    [[nodiscard]] const std::vector<Route>& all() const { return routes_; }
+    [[nodiscard]] const std::map<std::string_view, std::string_view>& shapes() const {
+        return shapes_;
+    }
+    [[nodiscard]] const ApiLatencies& latencies() const { return latencies_; }
+
+private:
+    struct Found;
+    [[nodiscard]] Found look_up(const io::HttpRequest& request) const;
+    [[nodiscard]] const Route* nearest(const io::HttpRequest& request) const;
+    void answer(Call& call) const;
+    [[nodiscard]] io::HttpResponse refusal(const io::HttpRequest& request) const;
+
+    std::vector<Route> routes_;
+    std::map<std::string_view, std::string_view> shapes_;
+    ApiLatencies latencies_;
+};
+
+}  // namespace causeway::api

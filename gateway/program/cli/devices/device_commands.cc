@@ -1,0 +1,361 @@
+// `causeway device`: a client of the HTTP API.
+#include <unistd.h>
+
+#include <iostream>
+#include <memory>
+#include <sstream>
+#include <utility>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+
+#include "core/io/text_file.h"
+#include "gateway/access/auth/device.h"
+#include "gateway/program/cli/devices/device_import.h"
+#include "gateway/program/cli/devices/rotate.h"
+#include "gateway/program/cli/shared/api_json.h"
+#include "gateway/program/cli/shared/commands.h"
+#include "gateway/program/cli/shared/password.h"
+#include "gateway/program/cli/shared/standard_output.h"
+#include "gateway/program/cli/shared/table.h"
+
+namespace causeway::root {
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr std::size_t kPasswordsBytesMax = std::size_t{64} << 20;
+
+struct DeviceArguments {
+    std::string api = kDefaultApi;
+    std::string key;  // PRODUCT/DEVICE
+    std::string product;
+    std::string after;
+    std::string secret;
+    std::string fingerprint;
+    std::string subject;
+    std::string password_file;
+    std::string client_id;
+    std::vector<std::string> tags;
+    std::uint32_t max = 100;
+    std::uint32_t grace_s = 86'400;
+    std::uint32_t password_grace_s = 0;
+    std::uint64_t again = 0;  // a revision
+    bool disabled = false;
+    bool json = false;
+    bool all = false;
+    ImportArguments import;
+
+    [[nodiscard]] std::string url(const char* action = "") const {
+        const std::size_t slash = key.find('/');
+        const std::string name = slash == std::string::npos ? "" : key.substr(slash + 1);
+        return api + "/v1/devices/" + escape_url(key.substr(0, slash)) + "/" +
+               (auth::is_name(name) ? name : escape_url(name)) + action;
+    }
+};
+
+std::optional<Json> device_of(const DeviceArguments& arguments) {
+    const std::size_t slash = arguments.key.find('/');
+    if (slash == std::string::npos) {
+        std::cerr << "a device is named PRODUCT/DEVICE\n";
+        return std::nullopt;
+    }
+    if (!auth::is_device_name(arguments.key.substr(slash + 1))) {
+        std::cerr << "a device's name has 1 to 128 bytes of UTF-8, and no control characters\n";
+        return std::nullopt;
+    }
+    Json device{{"product", arguments.key.substr(0, slash)},
+                {"name", arguments.key.substr(slash + 1)}};
+    const auto credential = [](const std::string& value) {
+        return Json::array({Json{{"value", value}}});
+    };
+    if (!arguments.secret.empty()) {
+        device["secrets"] = credential(arguments.secret);
+    }
+    if (!arguments.fingerprint.empty()) {
+        device["certificates"] = credential(arguments.fingerprint);
+    }
+    if (!arguments.password_file.empty()) {
+        const auto password = read_password(arguments.password_file, arguments.key);
+        if (!password) {
+            return std::nullopt;
+        }
+        device["passwords"] = credential(hash_of(*password));
+    }
+    if (!arguments.subject.empty()) {
+        device["subject"] = arguments.subject;
+    }
+    if (!arguments.client_id.empty()) {
+        device["client_id"] = arguments.client_id;
+    }
+    if (arguments.disabled) {
+        device["enabled"] = false;
+    }
+    for (const std::string& tag : arguments.tags) {
+        const std::size_t equals = tag.find('=');
+        device["tags"][tag.substr(0, equals)] =
+            equals == std::string::npos ? "" : tag.substr(equals + 1);
+    }
+    return device;
+}
+
+int add(const DeviceArguments& arguments) {
+    const auto device = device_of(arguments);
+    if (!device) {
+        return 2;
+    }
+    const Json answer = ask_api(
+        "POST", arguments.api + "/v1/devices/import?mode=create" + import_options(arguments.import),
+        device->dump() + "\n");
+    if (answer.is_null()) {
+        return 2;
+    }
+    for (const Json& secret : answer.value("secrets", Json::array())) {
+        std::cout << secret.dump() << "\n";
+    }
+    if (answer.value("failed", 1) != 0) {
+        std::cerr << answer["failures"][0].value("error", "refused") << "\n";
+        return 1;
+    }
+    if (arguments.import.generates()) {
+        return end_output(
+            "the device is there, but nobody knows its secret: causeway device rotate " +
+            arguments.key + " makes another");
+    }
+    if (!arguments.json) {
+        std::cout << arguments.key << " is there\n";
+    }
+    return 0;
+}
+
+int set_password(const DeviceArguments& arguments) {
+    const auto password = read_password(arguments.password_file, arguments.key);
+    if (!password) {
+        return 2;
+    }
+    const Json answer = rotate_credential(
+        {arguments.url(), arguments.password_grace_s, arguments.again, hash_of(*password)});
+    if (answer.is_null() || arguments.json) {
+        return print_answer(answer);
+    }
+    std::cout << arguments.key << " has this password now\n";
+    if (answer.contains("warning")) {
+        std::cerr << "But " << answer["warning"].get<std::string>() << "\n";
+    }
+    return 0;
+}
+
+int hash_passwords(const std::string& path) {
+    if (path.empty() && ::isatty(STDIN_FILENO) == 1) {
+        const auto password = read_password(path, "a device");
+        if (password) {
+            std::cout << hash_of(*password) << "\n";
+        }
+        return password ? 0 : 2;
+    }
+    if (path.empty() || path == "-") {
+        return hash_lines(std::cin, std::cout) ? 0 : 2;
+    }
+    auto text = io::read_text(path, kPasswordsBytesMax);
+    if (!text) {
+        std::cerr << text.error().message << "\n";
+        return 2;
+    }
+    std::istringstream in(std::move(*text));
+    return hash_lines(in, std::cout) ? 0 : 2;
+}
+
+TableRow device_row(const Json& device) {
+    std::string proofs;
+    for (const char* kind : {"secrets", "passwords", "certificates"}) {
+        if (device.contains(kind)) {
+            proofs += (proofs.empty() ? "" : ",") + std::string(kind);
+        }
+    }
+    std::string tags;
+    const Json all = device.value("tags", Json::object());
+    for (const auto& [name, value] : all.items()) {
+        tags += (tags.empty() ? "" : ",") + name + "=" + value.get<std::string>();
+    }
+    return {device["key"], device.value("enabled", true) ? "enabled" : "disabled", proofs, tags};
+}
+
+int list(const DeviceArguments& arguments) {
+    std::string after = arguments.after;
+    for (bool first = true;; first = false) {
+        const Json answer = ask_api(
+            "GET", arguments.api + "/v1/devices?max=" + std::to_string(arguments.max) +
+                       "&product=" + escape_url(arguments.product) + "&after=" + escape_url(after));
+        if (answer.is_null()) {
+            return 2;
+        }
+        std::vector<TableRow> rows{{"DEVICE", "STATE", "HAS", "TAGS"}};
+        for (const Json& device : answer["devices"]) {
+            if (arguments.json) {
+                std::cout << device.dump() << "\n";
+            } else {
+                rows.push_back(device_row(device));
+            }
+        }
+        print_list(rows, {"%-48 %-9 %-24 %", first && !arguments.json});
+        if (!answer.contains("next") || std::cout.fail()) {
+            return 0;
+        }
+        after = answer["next"].get<std::string>();
+        if (!arguments.all) {
+            std::cerr << "There are more: --all, or --after " << after << "\n";
+            return 0;
+        }
+    }
+}
+
+CLI::App* command(CLI::App* of, const char* name, const char* help, DeviceArguments& arguments,
+                  bool named) {
+    CLI::App* made = of->add_subcommand(name, help);
+    add_api(made, arguments.api, arguments.json);
+    if (named) {
+        made->add_option("DEVICE", arguments.key, "PRODUCT/DEVICE")->required();
+    }
+    return made;
+}
+
+void add_adding(CLI::App* device, const std::shared_ptr<DeviceArguments>& arguments,
+                int& exit_code) {
+    CLI::App* adding = command(device, "add", "Add one device", *arguments, true);
+    CLI::Option* generating = adding->add_flag("--generate", arguments->import.generate,
+                                               "Make its secret; it is shown once");
+    CLI::Option* generating_password =
+        adding->add_flag("--generate-password", arguments->import.generate_password,
+                         "Make its password; it is shown once");
+    generating_password->excludes(generating);
+    adding->add_option("--secret", arguments->secret, "Its secret (16 to 256 characters)");
+    adding
+        ->add_option("--password-file", arguments->password_file,
+                     "File with its password in the first line, or -; only a hash is sent")
+        ->excludes(generating_password);
+    adding->add_option("--fingerprint", arguments->fingerprint,
+                       "SHA-256 of its certificate, in hexadecimal digits");
+    adding->add_option("--subject", arguments->subject, "Subject of its certificate (RFC 2253)");
+    adding->add_option("--client-id", arguments->client_id, "A client id it may use");
+    adding->add_option("--tag", arguments->tags, "NAME=VALUE; may be repeated");
+    adding->add_flag("--disabled", arguments->disabled, "Do not let it in yet");
+    adding->callback([arguments, &exit_code] { exit_code = add(*arguments); });
+}
+
+void add_importing(CLI::App* device, const std::shared_ptr<DeviceArguments>& arguments,
+                   int& exit_code) {
+    CLI::App* importing = command(
+        device, "import", "Add many: from JSON Lines, a JSON array or CSV", *arguments, false);
+    ImportArguments& import = arguments->import;
+    importing->add_option("FILE", import.file, "The list, or - for standard input")->required();
+    importing->add_option("--from-line", import.from_line, "Go on behind those before it")
+        ->check(CLI::PositiveNumber);
+    importing->add_option("--batch", import.batch, "Lines of a request")
+        ->check(CLI::Range(1, 2'000));
+    importing->add_option("--parallel", import.parallel, "Requests at once")
+        ->check(CLI::Range(1, 16));
+    importing->add_flag(
+        "--replace", import.replace,
+        "Replace devices that are there; credentials that a line does not name stay");
+    CLI::Option* generating = importing->add_flag(
+        "--generate", import.generate,
+        "Make secrets for devices without; each is printed once, a line of JSON");
+    importing
+        ->add_flag("--generate-password", import.generate_password,
+                   "Make passwords for devices without; each is printed once")
+        ->excludes(generating);
+    importing
+        ->add_option("--cost", import.cost,
+                     "Of hashing clear passwords: light is 16 times as fast, also for a thief of "
+                     "the hashes; none is for long, random ones [full]")
+        ->check(CLI::IsMember({"full", "light", "none"}));
+    importing->add_flag("--quiet", import.quiet, "No progress");
+    importing->callback([arguments, &exit_code] {
+        arguments->import.api = arguments->api;
+        arguments->import.json = arguments->json;
+        exit_code = import_devices(arguments->import);
+    });
+}
+
+void add_again(CLI::App* of, const std::shared_ptr<DeviceArguments>& arguments) {
+    of->add_option("--again", arguments->again,
+                   "The newest one never arrived: replace it, and keep the one before it; with the "
+                   "number that was printed beside it")
+        ->check(CLI::PositiveNumber);
+}
+
+void add_rotating(CLI::App* device, const std::shared_ptr<DeviceArguments>& arguments,
+                  int& exit_code) {
+    const CLI::Range grace(0, 30 * 86'400);
+    CLI::App* rotating = command(
+        device, "rotate", "A new secret, or password if it has that instead; it is shown once",
+        *arguments, true);
+    rotating->add_option("--grace", arguments->grace_s, "Seconds the old one is still taken")
+        ->check(grace);
+    add_again(rotating, arguments);
+    rotating->callback([arguments, &exit_code] {
+        exit_code = print_rotated(
+            rotate_credential({arguments->url(), arguments->grace_s, arguments->again, ""}));
+    });
+    CLI::App* setting = command(device, "password", "Give it a password, in place of those it has",
+                                *arguments, true);
+    setting->add_option("--password-file", arguments->password_file,
+                        "File with it in the first line, or - for standard input [the terminal]");
+    setting
+        ->add_option("--grace", arguments->password_grace_s,
+                     "Seconds the old one is still taken [0]")
+        ->check(grace);
+    add_again(setting, arguments);
+    setting->footer(
+        "Only a hash is sent. Example, from a script:\n"
+        "  pass show pump/p7 | causeway device password pump/p7");
+    setting->callback([arguments, &exit_code] { exit_code = set_password(*arguments); });
+    CLI::App* hashing = device->add_subcommand(
+        "hash-password", "Print the hash of a password, as an import and the HTTP API want it");
+    hashing->add_option("FILE", arguments->password_file,
+                        "One a line, or - for standard input [the terminal]");
+    hashing->callback(
+        [arguments, &exit_code] { exit_code = hash_passwords(arguments->password_file); });
+}
+
+}  // namespace
+
+void add_device_commands(CLI::App& app, int& exit_code) {
+    auto arguments = std::make_shared<DeviceArguments>();
+    CLI::App* device = app.add_subcommand("device", "Who may connect, and with what proof");
+    device->require_subcommand(1);
+    device->footer(
+        "Examples:\n"
+        "  causeway device add pump/p7 --generate\n"
+        "  causeway device import devices.jsonl\n"
+        "  causeway device disable pump/p7\n"
+        "  causeway device rotate pump/p7 --grace 3600\n"
+        "  causeway device password pump/p7\n"
+        "The form of a device: docs/devices.md. Passwords and hashes: docs/passwords.md.\n"
+        "Exit code: 0 done, 1 some devices were refused, 2 the request failed.");
+    add_adding(device, arguments, exit_code);
+    add_importing(device, arguments, exit_code);
+    CLI::App* listing =
+        command(device, "list", "Devices in order of their names", *arguments, false);
+    listing->add_option("--product", arguments->product, "Of this product only");
+    listing->add_option("--max", arguments->max, "So many a request")->check(CLI::Range(1, 1'000));
+    listing->add_option("--after", arguments->after, "Behind this PRODUCT/DEVICE");
+    listing->add_flag("--all", arguments->all, "All of them");
+    listing->callback([arguments, &exit_code] { exit_code = list(*arguments); });
+    CLI::App* showing = command(device, "show", "One device, without secrets", *arguments, true);
+    showing->callback(
+        [arguments, &exit_code] { exit_code = print_answer(ask_api("GET", arguments->url())); });
+    for (const auto& [name, help] :
+         {std::pair("enable", "Let it in again"), std::pair("disable", "Let it in no more")}) {
+        CLI::App* switching = command(device, name, help, *arguments, true);
+        switching->callback([arguments, &exit_code, action = "/" + std::string(name)] {
+            exit_code = print_answer(ask_api("POST", arguments->url(action.c_str()), "{}"));
+        });
+    }
+    add_rotating(device, arguments, exit_code);
+    CLI::App* deleting = command(device, "delete", "Forget it", *arguments, true);
+    deleting->callback(
+        [arguments, &exit_code] { exit_code = print_answer(ask_api("DELETE", arguments->url())); });
+}
+
+}  // namespace causeway::root

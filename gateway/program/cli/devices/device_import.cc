@@ -1,0 +1,275 @@
+#include "gateway/program/cli/devices/device_import.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <iostream>
+#include <mutex>
+#include <set>
+#include <thread>
+#include <vector>
+
+#include "gateway/program/cli/shared/api_json.h"
+#include "gateway/program/cli/shared/device_table.h"
+#include "gateway/program/cli/shared/harmless_output.h"
+#include "gateway/program/cli/shared/saved_lists.h"
+#include "gateway/program/cli/shared/standard_output.h"
+
+namespace causeway::root {
+namespace {
+
+using Json = nlohmann::json;
+using Clock = std::chrono::steady_clock;
+
+constexpr int kTries = 8;  // of a batch the hub has no room for, or no leader
+constexpr std::size_t kBatchBytes = 900U << 10;
+constexpr std::size_t kFailuresShown = 20;
+// Clear passwords in all requests at once, at full cost. One thread of the hub hashes them in a
+// tenth of the time that a request may take.
+constexpr std::size_t kPasswordsAtOnce = 128;
+constexpr std::uint64_t kPasswordsBeforeHint = 1'000;
+
+struct Batch {
+    std::uint64_t first = 0;  // line
+    std::uint64_t lines = 0;
+    std::string text;
+};
+
+// What all threads share.
+class Import {
+public:
+    Import(const ImportArguments& arguments, Lines& in)
+        : arguments_(arguments), in_(in), bytes_(in.bytes()) {}
+
+    int run();
+
+private:
+    bool next(Batch& batch);
+    void count_password();
+    void work();
+    bool send(HttpClient& client, const Batch& batch);
+    void take(const Batch& batch, const Json& answer);
+    void stop(const Batch& batch, const std::string& why);
+    void show(bool last);
+    [[nodiscard]] double seconds() const {
+        return std::chrono::duration<double>(Clock::now() - began_).count();
+    }
+
+    const ImportArguments& arguments_;
+    Lines& in_;
+    std::uint64_t bytes_;  // of the file; 0: not known
+    const Clock::time_point began_ = Clock::now();
+
+    std::mutex mutex_;  // Guards what follows.
+    std::uint64_t line_ = 1;
+    std::uint64_t read_bytes_ = 0;
+    std::set<std::uint64_t> under_way_;  // first lines
+    std::uint64_t done_ = 0;
+    std::uint64_t failed_ = 0;
+    std::uint64_t passwords_ = 0;  // clear ones that were read
+    std::uint64_t kept_ = 0;       // secrets that were there and are not told
+    std::uint64_t lost_from_ = 0;  // lines whose secrets did not arrive; 0: none
+    std::uint64_t lost_to_ = 0;
+    std::string stopped_;  // why; empty: it goes on
+    std::uint64_t resume_ = 0;
+    bool progress_ = ::isatty(STDERR_FILENO) == 1;
+    Clock::time_point shown_;
+};
+
+bool Import::next(Batch& batch) {
+    const std::lock_guard lock(mutex_);
+    batch = {};
+    std::string line;
+    const std::uint64_t passwords_end =
+        passwords_ + kPasswordsAtOnce * (arguments_.cost == "full" ? 1 : 16) / arguments_.parallel;
+    while (stopped_.empty() && batch.lines < arguments_.batch && batch.text.size() < kBatchBytes &&
+           passwords_ < passwords_end && in_.next(line)) {
+        read_bytes_ += line.size() + 1;
+        const std::uint64_t number = line_++;
+        if (number < arguments_.from_line) {
+            continue;
+        }
+        batch.first = batch.lines == 0 ? number : batch.first;
+        ++batch.lines;
+        if (line.find("\"password\"") != std::string::npos) {
+            count_password();
+        }
+        batch.text.append(with_tags_as_object(line)).append("\n");
+    }
+    if (!in_.fault().empty() && stopped_.empty()) {
+        stopped_ = in_.fault();
+        resume_ = line_;
+    }
+    if (batch.lines != 0) {
+        under_way_.insert(batch.first);
+    }
+    return batch.lines != 0;
+}
+
+void Import::count_password() {
+    if (++passwords_ == kPasswordsBeforeHint + 1 && arguments_.cost == "full" &&
+        !arguments_.quiet) {
+        std::cerr
+            << (progress_ ? unfiltered("\r\x1b[K") : "")
+            << "Each core of the hub hashes about 20 passwords a second. With --cost light it "
+               "is 16 times as many; you may stop this and repeat it with that.\n";
+    }
+}
+
+void Import::work() {
+    HttpClient client;
+    Batch batch;
+    while (next(batch) && send(client, batch)) {
+    }
+}
+
+bool Import::send(HttpClient& client, const Batch& batch) {
+    const std::string url =
+        arguments_.api + "/v1/devices/import?mode=" + (arguments_.replace ? "replace" : "create") +
+        import_options(arguments_);
+    std::string why;
+    for (int attempt = 0; attempt < kTries; ++attempt) {
+        const HttpAnswer answer = client.request("POST", url, batch.text);
+        const Json json = Json::parse(answer.body, nullptr, false);
+        const bool answered = answer.error.empty() && answer.status == 200 && json.is_object();
+        // Lines whose set was without a leader for a moment; a line that is there is no failure.
+        const bool again = answered && json.value("again", 0) != 0 && !arguments_.generates();
+        if (answered && (!again || attempt + 1 == kTries)) {
+            take(batch, json);
+            return true;
+        }
+        why = !answer.error.empty() ? answer.error
+                                    : "HTTP " + std::to_string(answer.status) + ": " +
+                                          (json.is_object() ? json.value("error", "") : "");
+        // Secrets that were made and whose answer was lost are not made twice.
+        if (arguments_.generates() || (answer.error.empty() && answer.status != 503 && !again)) {
+            break;
+        }
+        std::this_thread::sleep_for(std::chrono::milliseconds(100 << std::min(attempt, 5)));
+    }
+    stop(batch, why);
+    return false;
+}
+
+void Import::take(const Batch& batch, const Json& answer) {
+    const std::lock_guard lock(mutex_);
+    under_way_.erase(batch.first);
+    done_ += answer.value("done", std::uint64_t{0});
+    kept_ += answer.value("kept", std::uint64_t{0});
+    const std::uint64_t failed = answer.value("failed", std::uint64_t{0});
+    for (const Json& failure : answer.value("failures", Json::array())) {
+        if (failed_++ < kFailuresShown && !arguments_.json) {
+            const std::string error = failure.value("error", "");
+            std::cerr << (progress_ ? unfiltered("\r\x1b[K") : "") << "line "
+                      << batch.first + failure.value("line", std::uint64_t{1}) - 1 << ": "
+                      << failure.value("key", "") << " " << error
+                      << (error.starts_with("is there already") ? "; --replace changes it" : "")
+                      << "\n";
+        }
+    }
+    const std::uint64_t listed = answer.value("failures", Json::array()).size();
+    failed_ += failed > listed ? failed - listed : 0;
+    const Json secrets = answer.value("secrets", Json::array());
+    for (const Json& secret : secrets) {
+        std::cout << secret.dump() << "\n";
+    }
+    if (const std::string fault = secrets.empty() ? "" : output_fault(); !fault.empty()) {
+        const std::uint64_t last = batch.first + batch.lines - 1;
+        lost_from_ = lost_from_ == 0 ? batch.first : std::min(lost_from_, batch.first);
+        lost_to_ = std::max(lost_to_, last);
+        stopped_ = stopped_.empty() ? fault : stopped_;  // no more secrets that nobody learns
+    }
+    if (progress_ && !arguments_.quiet && Clock::now() - shown_ > std::chrono::milliseconds(100)) {
+        show(false);
+    }
+}
+
+void Import::stop(const Batch& batch, const std::string& why) {
+    const std::lock_guard lock(mutex_);
+    if (stopped_.empty()) {
+        stopped_ = why;
+    }
+    const std::uint64_t first = under_way_.empty() ? batch.first : *under_way_.begin();
+    resume_ = resume_ == 0 ? first : std::min(resume_, first);
+}
+
+void Import::show(bool last) {
+    shown_ = Clock::now();
+    constexpr int kWidth = 30;
+    const double part =
+        bytes_ == 0 ? 0.0
+                    : std::min(1.0, static_cast<double>(read_bytes_) / static_cast<double>(bytes_));
+    const int full = static_cast<int>(part * kWidth);
+    const std::string bar = std::string(static_cast<std::size_t>(full), '#') +
+                            std::string(static_cast<std::size_t>(kWidth - full), '.');
+    const double rate = static_cast<double>(done_ + failed_) / std::max(seconds(), 0.001);
+    std::fprintf(stderr, "\r\x1b[K%s%s%s %llu devices, %.0f/s, %llu refused%s",
+                 bytes_ == 0 ? "" : "[", bytes_ == 0 ? "" : bar.c_str(), bytes_ == 0 ? "" : "]",
+                 static_cast<unsigned long long>(done_), rate,
+                 static_cast<unsigned long long>(failed_), last ? "\n" : "");
+    std::fflush(stderr);
+}
+
+int Import::run() {
+    std::vector<std::thread> threads;
+    for (unsigned i = 0; i < arguments_.parallel; ++i) {
+        threads.emplace_back([this] { work(); });
+    }
+    for (std::thread& thread : threads) {
+        thread.join();
+    }
+    if (progress_ && !arguments_.quiet) {
+        show(true);
+    }
+    std::cout.flush();
+    resume_ = resume_ == 0 ? line_ : resume_;
+    if (arguments_.json) {
+        Json summary{{"done", done_}, {"failed", failed_}, {"seconds", seconds()}};
+        if (arguments_.generates()) {
+            summary["kept"] = kept_;
+        }
+        if (!stopped_.empty()) {
+            summary["error"] = stopped_;
+            summary["from_line"] = resume_;
+        }
+        std::cout << summary.dump() << "\n";
+    } else if (stopped_.empty()) {
+        std::cerr << done_ << " devices are there, " << failed_ << " were refused\n";
+    }
+    if (kept_ != 0) {
+        std::cerr << kept_
+                  << " devices had a secret and keep it. It is not told again: if an answer with "
+                     "secrets was lost, causeway device rotate PRODUCT/DEVICE\n";
+    }
+    if (lost_from_ != 0) {
+        std::cerr << "Nobody knows the secrets made for lines " << lost_from_ << " to " << lost_to_
+                  << ": causeway device rotate PRODUCT/DEVICE makes others\n";
+    }
+    if (!stopped_.empty()) {
+        std::cerr << stopped_ << "\nGo on with --from-line " << resume_ << "\n";
+        return 2;
+    }
+    return failed_ == 0 ? 0 : 1;
+}
+
+}  // namespace
+
+std::string import_options(const ImportArguments& arguments) {
+    const std::string generate = arguments.generate_password ? "&generate=password"
+                                 : arguments.generate        ? "&generate"
+                                                             : "";
+    return generate + (arguments.cost == "full" ? "" : "&cost=" + arguments.cost);
+}
+
+int import_devices(const ImportArguments& arguments) {
+    auto in = open_devices(arguments.file);
+    if (!in) {
+        std::cerr << in.error().message << "\n";
+        return 2;
+    }
+    return Import(arguments, *in).run();
+}
+
+}  // namespace causeway::root

@@ -1,0 +1,237 @@
+#include "gateway/program/cli/devices/fleet_call.h"
+
+#include <algorithm>
+#include <chrono>
+#include <iostream>
+#include <map>
+#include <thread>
+
+#include "gateway/program/cli/shared/table.h"
+
+namespace causeway::root::fleet_cli {
+namespace {
+
+using display::cell;
+
+constexpr std::uint64_t kPollMaxS = 30;
+
+std::string query_of(const Json& members) {
+    std::string query;
+    for (const auto& member : members.items()) {
+        const Json& value = member.value();
+        query += (query.empty() ? "?" : "&") + member.key() + "=" +
+                 escape_url(value.is_string() ? value.get<std::string>() : value.dump());
+    }
+    return query;
+}
+
+std::string url_of(const Call& call, const std::string& path) {
+    const std::size_t slash = call.name.find('/');
+    return call.kind == "job" ? call.url(path)
+                              : call.api + "/v1/devices/" + escape_url(call.name.substr(0, slash)) +
+                                    "/" + escape_url(call.name.substr(slash + 1)) + path;
+}
+
+Json ask_shadow(const Call& call, const std::string& method,
+                const std::optional<std::string>& body = std::nullopt) {
+    return ask_api(method, url_of(call, "/shadow" + query_of(call.filter)), body);
+}
+
+// Effect: prints the items of all pages.
+int print_list_of(const Call& call, const std::string& list,
+                  const std::vector<std::string>& names) {
+    Json items = Json::array();
+    for (Json query = call.filter;;) {
+        const Json page =
+            ask_api("GET", url_of(call, (call.name.empty() ? "" : "/" + list) + query_of(query)));
+        if (page.is_null()) {
+            return 2;
+        }
+        queue_cli::warn_of_missing_sets(page);
+        items.insert(items.end(), page.at(list).begin(), page.at(list).end());
+        if (!page.contains("next")) {
+            break;
+        }
+        query["after"] = page["next"];
+        query["max"] = 1'000;
+    }
+    if (call.json) {
+        display::print_json({{list, items}});
+        return 0;
+    }
+    for (Json& item : items) {
+        item.update(item.value("devices", Json::object()));
+        if (item.contains("result")) {
+            item["result"] = item["result"].dump();
+        }
+    }
+    display::print_table(items, names);
+    return 0;
+}
+
+// Effect: sets cell `column` of the row of each value, by its path.
+void add_values(const Json& value, const std::string& path, std::size_t column,
+                std::map<std::string, TableRow>& rows) {
+    if (!value.is_object() || (value.empty() && !path.empty())) {
+        rows.try_emplace(path, TableRow{path, "-", "-", ""}).first->second[column] =
+            column == 3 ? "differs" : value.dump();
+        return;
+    }
+    for (const auto& member : value.items()) {
+        add_values(member.value(), path + (path.empty() ? "" : ".") + member.key(), column, rows);
+    }
+}
+
+int print_job(const Call& call, const Json& job) {
+    if (job.is_null() || call.json) {
+        return call.report(job, "");
+    }
+    display::Rows rows = display::rows_of(job, {"name", "state", "reason", "product", "command"});
+    rows.push_back({"stage", cell(job, "stage") + " of " + job.at("stages").dump() + " %"});
+    for (const char* state : {"all", "queued", "pending", "silent", "succeeded", "failed",
+                              "expired", "timed_out", "cancelled"}) {
+        rows.push_back({state == std::string_view("all") ? "devices" : std::string("  ") + state,
+                        job.at("devices").value(state, Json(0)).dump()});
+    }
+    display::print_rows(rows);
+    return 0;
+}
+
+// Effect: with --follow, tells the progress until the job does not run any more.
+int follow_job(const Call& call, Json job) {
+    for (std::string told; call.follow && job.is_object() &&
+                           (job.at("state") == "running" || job.at("state") == "stopping");) {
+        const Json& devices = job.at("devices");
+        std::string line =
+            "stage " + cell(job, "stage") + ": " + devices.at("succeeded").dump() + " of " +
+            devices.at("all").dump() + " succeeded, " + devices.at("failed").dump() + " failed, " +
+            devices.at("pending").dump() + " pending, " + devices.value("silent", Json(0)).dump() +
+            " silent" + (job.contains("reason") ? "; " + cell(job, "reason") : "") + "\n";
+        std::cerr << (line == told ? "" : line);
+        told = std::move(line);
+        std::this_thread::sleep_for(std::chrono::seconds(1));
+        if (const HttpAnswer next = send_request("GET", call.url("")); next.status != 503) {
+            job = Json::parse(good(next).value_or("null"));
+        }
+    }
+    const int code = print_job(call, job);
+    return code == 0 && call.follow && job.at("state") != "finished" ? 1 : code;
+}
+
+}  // namespace
+
+int show_shadow(const Call& call) {
+    const Json shadow = ask_shadow(call, "GET");
+    if (shadow.is_null() || call.json) {
+        return call.report(shadow, "");
+    }
+    std::map<std::string, TableRow> values;
+    std::size_t column = 0;
+    for (const char* part : {"desired", "reported", "delta"}) {
+        add_values(shadow.at("state").value(part, Json::object()), "", ++column, values);
+    }
+    display::Rows rows{{"KEY", "DESIRED", "REPORTED", ""}};
+    for (auto& [path, row] : values) {
+        rows.push_back(std::move(row));
+    }
+    std::cout << "version " << shadow.at("version") << "\n" << table_text(rows, terminal_columns());
+    return 0;
+}
+
+int list_shadows(const Call& call) { return print_list_of(call, "shadows", {"name", "version"}); }
+
+int update_shadow(const Call& call) {
+    Json state = call.body;
+    Json update{{"version", state.value("version", Json())}};
+    state.erase("version");
+    if (state.empty()) {
+        std::cerr << "say what to change, as in: --desired '{\"on\": true}'\n";
+        return 2;
+    }
+    update["state"] = state;
+    const Json done = ask_shadow(call, "PATCH", update.dump());
+    return call.report(done, done.is_null() ? "" : "version " + cell(done, "version"));
+}
+
+int delete_shadow(const Call& call) {
+    return call.report(ask_shadow(call, "DELETE"), "the shadow is deleted");
+}
+
+int call_device(const Call& call) {
+    Json order = call.body;
+    std::uint64_t left_s = order.value("wait_s", kPollMaxS);
+    order.erase("wait_s");
+    Json command = ask_api("POST", url_of(call, "/commands"), order.dump());
+    const bool waits = left_s != 0;
+    for (std::uint64_t wait_s = 0;
+         command.is_object() && !command.contains("ended_ms") && left_s != 0; left_s -= wait_s) {
+        wait_s = std::min(left_s, kPollMaxS);
+        const HttpAnswer next =
+            send_request("GET", url_of(call, "/commands/" + escape_url(command.at("id")) +
+                                                 query_of({{"wait_s", wait_s}})));
+        if (next.status == 200) {
+            command = Json::parse(next.body);
+        } else {  // The command stands, so its id must be told in any case.
+            wait_s = 1;
+            std::this_thread::sleep_for(std::chrono::seconds(wait_s));
+        }
+    }
+    if (command.is_null()) {
+        return 2;
+    }
+    const std::string id = command.at("id");
+    const std::string state = command.at("state");
+    if (waits && !command.contains("ended_ms")) {
+        std::cerr << "no answer yet, and the command stays until " << cell(command, "expires_ms")
+                  << ": see causeway device commands " << fitted(call.name, 256) << "\n";
+    }
+    const std::string result = command.contains("result") ? " " + command["result"].dump() : "";
+    (void)call.report(command, waits ? id + " " + state + display::harmless_lines(result, "") : id);
+    return !waits || state == "succeeded" ? 0 : 1;
+}
+
+int list_commands(const Call& call) {
+    return print_list_of(call, "commands", {"id", "name", "state", "created_ms", "result"});
+}
+
+int cancel_command(const Call& call) {
+    return call.report(ask_api("DELETE", url_of(call, "/commands/" + escape_url(call.id))),
+                       "the command is cancelled");
+}
+
+int tag_device(const Call& call) {
+    Json device = ask_api("GET", url_of(call, ""));
+    if (device.is_null()) {
+        return 2;
+    }
+    device.erase("secrets");  // It keeps those that are not named.
+    device.erase("passwords");
+    device["tags"].merge_patch(call.body.at("tags"));
+    return call.report(ask_api("PUT", url_of(call, ""), device.dump()),
+                       device["tags"].dump(-1, ' ', true));
+}
+
+int list_jobs(const Call& call) {
+    return print_list_of(
+        call, "jobs",
+        {"name", "state", "product", "command", "all", "succeeded", "failed", "silent"});
+}
+
+int start_job(const Call& call) {
+    const Json plan = call.with_settings();
+    return plan.is_null() ? 2 : follow_job(call, call.ask("PUT", "", plan));
+}
+
+int show_job(const Call& call) { return follow_job(call, call.ask("GET", "")); }
+
+int list_job_devices(const Call& call) {
+    return print_list_of(call, "devices", {"device", "state", "result"});
+}
+
+int steer_job(const Call& call) {
+    return call.verb == "delete"
+               ? call.report(call.ask("DELETE", ""), "the job is deleted")
+               : print_job(call, call.ask("POST", "/" + call.verb, Json::object()));
+}
+
+}  // namespace causeway::root::fleet_cli

@@ -1,0 +1,177 @@
+// The command lines of `causeway shadow`, `causeway job` and the commands to a device. fleet_call.h
+// does what they say.
+#include <memory>
+
+#include <CLI/CLI.hpp>
+
+#include "core/io/text_file.h"
+#include "gateway/access/auth/device.h"
+#include "gateway/program/cli/devices/fleet_call.h"
+#include "gateway/program/cli/shared/commands.h"
+#include "gateway/program/cli/shared/verb.h"
+#include "gateway/program/config/written_json.h"
+
+namespace causeway::root::fleet_cli {
+namespace {
+
+using queue_cli::Form;
+using queue_cli::kNumber;
+using queue_cli::kWord;
+using queue_cli::Verb;
+
+bool put_json(const std::string& text, Json& member) {
+    constexpr std::size_t kFileBytesMax = std::size_t{1} << 20;
+    const bool is_file = text.starts_with('@');
+    const Result<std::string> json =
+        is_file ? io::read_text(text.substr(1), kFileBytesMax) : Result<std::string>(text);
+    const auto read = json ? parse_written_json(is_file ? text.substr(1) : "the JSON", *json)
+                           : fail(json.error().message);
+    if (!read) {
+        throw CLI::ValidationError(read.error().message +
+                                   (is_file ? "" : "; a file is named as @FILE"));
+    }
+    member = read->value;
+    return true;
+}
+
+bool put_tag(const std::string& text, Json& member) {
+    const std::size_t at = text.find('=');
+    member[text.substr(0, at)] = text.substr(at + 1);
+    return at != std::string::npos;
+}
+
+bool put_tag_change(const std::string& text, Json& member) {
+    const bool read = put_tag(text, member);
+    if (read && text.find('=') == text.size() - 1) {
+        member[text.substr(0, text.size() - 1)] = nullptr;
+    }
+    return read;
+}
+
+bool put_stages(const std::string& text, Json& member) {
+    member = Json::parse("[" + text + "]", nullptr, false);
+    return member.is_array();
+}
+
+constexpr Form kJson{"JSON", "JSON, or @FILE", put_json};
+constexpr Form kSeconds{"DURATION", "a duration such as 90s, 1h30m or 7d", queue_cli::put_duration};
+constexpr Form kTags{"NAME=VALUE", "NAME=VALUE", put_tag, true};
+constexpr Form kTagChanges{"NAME=VALUE", "NAME=VALUE", put_tag_change, true};
+constexpr Form kStages{"LIST", "percentages such as 1,10,100", put_stages};
+
+struct Family {
+    CLI::App* app = nullptr;
+    int* exit_code = nullptr;
+
+    Verb add(const std::string& verb, const std::string& help, int (*run)(const Call&)) const {
+        auto call = std::make_shared<Call>();
+        call->kind = app->get_name();
+        call->verb = verb;
+        CLI::App* command = app->add_subcommand(verb, help);
+        add_api(command, call->api, call->json);
+        if (call->kind != "job") {
+            command->add_option("DEVICE", call->name, "PRODUCT/DEVICE")
+                ->required()
+                ->check([](const std::string& key) -> std::string {
+                    return auth::parse_device_key(key) ? "" : "a device is named PRODUCT/DEVICE";
+                });
+        } else if (verb != "list") {
+            command->add_option("JOB", call->name, "Name of the job")
+                ->required()
+                ->check([](const std::string& name) -> std::string {
+                    return auth::is_name(name) ? "" : "must be 1 to 64 of A-Z a-z 0-9 _ . : -";
+                });
+        }
+        command->callback([call, run, code = exit_code] { *code = run(*call); });
+        return {command, call.get()};
+    }
+};
+
+void add_shadow_verbs(const Family& shadow) {
+    shadow.app->require_subcommand(1)->footer(
+        "Examples:\n"
+        "  causeway shadow show thermo/d1\n"
+        "  causeway shadow update thermo/d1 --desired '{\"target\": 21}'\n"
+        "More: docs/shadows.md. Exit code: 0 done, 2 the request failed.");
+    const Verb showing = shadow.add("show", "Print desired beside reported", show_shadow);
+    const Verb updating = shadow.add("update", "Change values; null removes one", update_shadow);
+    updating.option("--desired", "desired", kJson, "What the device is to be, or @FILE");
+    updating.option("--reported", "reported", kJson, "What it is, or @FILE");
+    updating.option("--if-version", "version", kNumber, "Only if the shadow has this version");
+    const Verb deleting = shadow.add("delete", "Delete a shadow", delete_shadow);
+    deleting.into(deleting.call->filter, "--if-version", "version", kNumber,
+                  "Only if the shadow has this version");
+    for (const Verb& verb : {showing, updating, deleting}) {
+        verb.into(verb.call->filter, "--name", "name", kWord, "Of a named shadow");
+    }
+    shadow.add("list", "The shadows of a device", list_shadows);
+}
+
+void add_call_verbs(const Family& device) {
+    const Verb calling = device.add("call", "Send a command, and wait for its answer", call_device);
+    calling.app->footer(
+        "Example:\n"
+        "  causeway device call thermo/d1 reboot '{\"delay_s\": 5}'\n"
+        "More: docs/commands.md.\n"
+        "Exit code: 0 it succeeded, 1 it did not or has no answer yet, 2 the request failed.");
+    calling.option("COMMAND", "name", kWord, "What the device is to do")->required();
+    calling.option("PAYLOAD", "payload", kJson, "Its JSON, or @FILE");
+    calling.option("--wait", "wait_s", kSeconds, "For the answer [30s]; 0 only prints the id");
+    calling.option("--expiry", "expiry_s", kSeconds, "How long it waits for the device [1h]");
+    calling.option("--id", "id", kWord, "A repeated call with this id is the same command");
+    const Verb listing = device.add("commands", "Its open and recent commands", list_commands);
+    listing.into(listing.call->filter, "--state", "state", kWord, "Only those, such as pending");
+    device.add("tag", "Change the tags by which jobs and rules know it", tag_device)
+        .option("TAGS", "tags", kTagChanges, "NAME= removes one")
+        ->required();
+    device.add("cancel", "Cancel a command", cancel_command).id("ID", "Of the command")->required();
+}
+
+void add_job_verbs(const Family& job) {
+    job.app->require_subcommand(1)->footer(
+        "Examples:\n"
+        "  causeway job start fw-2.1 --product thermo --firmware @fw.json --stages 1,10,100\n"
+        "  causeway job devices fw-2.1 --state failed\n"
+        "More: docs/commands.md.\n"
+        "Exit code: 0 done, 1 a job that was followed did not finish, 2 the request failed.");
+    const Verb starting = job.add("start", "Send a command to many devices", start_job);
+    starting.option("--product", "product", kWord, "Whose devices");
+    starting.option("--tag", "tags", kTags, "Only devices that have it");
+    starting.option("--command", "command", kWord, "What they are to do");
+    starting.option("--payload", "payload", kJson, "Its JSON, or @FILE");
+    starting.option("--firmware", "firmware", kJson, "In their place: url, sha256 and signature");
+    starting.option("--expiry", "expiry_s", kSeconds, "How long each command waits [7d]");
+    starting.option("--rate", "rate", kNumber, "Commands a second [100]");
+    starting.option("--stages", "stages", kStages, "Percent of the devices [100]");
+    starting.option("--stage-wait", "stage_wait_s", kSeconds, "For a stage's last answers [5m]");
+    starting.option("--failures-max", "failures_percent_max", kNumber,
+                    "It stops when more than this percentage fail [10]");
+    starting.option("--answers-min", "answers_min", kNumber, "Before that counts in a stage [10]");
+    starting.app->add_option("--settings", starting.call->settings,
+                             "The same in the JSON of the API, or @FILE with it");
+    for (const Verb& verb : {starting, job.add("show", "Its progress", show_job)}) {
+        verb.app->add_flag("-f,--follow", verb.call->follow, "Wait until it ends or stops");
+    }
+    job.add("list", "All jobs", list_jobs);
+    const Verb listing = job.add("devices", "The outcome of each device", list_job_devices);
+    listing.into(listing.call->filter, "--state", "state", kWord, "Only those, such as failed");
+    job.add("pause", "Send no more, and hold back what no device has got", steer_job);
+    job.add("resume", "Go on after a pause or a stop", steer_job);
+    job.add("cancel", "End it, and cancel its open commands", steer_job);
+    job.add("delete", "Forget one that has ended", steer_job);
+}
+
+}  // namespace
+}  // namespace causeway::root::fleet_cli
+
+namespace causeway::root {
+
+void add_fleet_commands(CLI::App& app, int& exit_code) {
+    fleet_cli::add_call_verbs({app.get_subcommand("device"), &exit_code});
+    fleet_cli::add_shadow_verbs(
+        {app.add_subcommand("shadow", "The desired and reported state of devices"), &exit_code});
+    fleet_cli::add_job_verbs(
+        {app.add_subcommand("job", "Commands and firmware for many devices"), &exit_code});
+}
+
+}  // namespace causeway::root

@@ -1,0 +1,166 @@
+// `causeway product`: a client of the HTTP API.
+#include <iostream>
+#include <memory>
+
+#include <CLI/CLI.hpp>
+
+#include "gateway/program/cli/devices/rotate.h"
+#include "gateway/program/cli/shared/api_json.h"
+#include "gateway/program/cli/shared/commands.h"
+#include "gateway/program/cli/shared/saved_lists.h"
+#include "gateway/program/cli/shared/table.h"
+#include "gateway/program/config/written_json.h"
+
+namespace causeway::root {
+namespace {
+
+using Json = nlohmann::json;
+
+struct ProductArguments {
+    std::string api = kDefaultApi;
+    std::string name;
+    std::string file;
+    std::uint32_t grace_s = 86'400;
+    std::uint64_t again = 0;  // a revision
+    bool force = false;
+    bool json = false;
+
+    [[nodiscard]] std::string url() const {
+        return api + "/v1/products" + (name.empty() ? "" : "/" + escape_url(name));
+    }
+};
+
+constexpr std::size_t kFileBytesMax = std::size_t{1} << 20;
+
+Result<Json> read_product(const std::string& path) {
+    auto product = read_input(path, kFileBytesMax).and_then([&path](const std::string& text) {
+        return parse_written_json(path, text);
+    });
+    if (!product) {
+        return tl::unexpected(product.error());
+    }
+    if (!product->value.is_object()) {
+        return fail(path + ": is not a JSON object");
+    }
+    if (!product->repeated_key.empty()) {
+        return fail(path + ": " + product->repeated_key + ": is given twice");
+    }
+    return std::move(product->value);
+}
+
+// `over`: only the revision that the file was read from is replaced, if it says one.
+int store(ProductArguments& arguments, bool over) {
+    auto read = read_product(arguments.file);
+    if (!read) {
+        std::cerr << read.error().message << "\n";
+        return 2;
+    }
+    Json& product = *read;
+    if (arguments.name.empty() && product.contains("name") && product["name"].is_string()) {
+        arguments.name = product["name"].get<std::string>();
+    }
+    if (arguments.name.empty()) {
+        std::cerr << "the product's name is in the file (\"name\") or --name\n";
+        return 2;
+    }
+    if (!over || arguments.force) {
+        product.erase("revision");
+    }
+    const Json done = ask_api("PUT", arguments.url(), product.dump());
+    if (done.is_null()) {
+        return 2;
+    }
+    std::cout << (arguments.json ? done.dump(2) : "product " + arguments.name + " is stored")
+              << "\n";
+    return 0;
+}
+
+int list(const ProductArguments& arguments) {
+    const Json answer = ask_api("GET", arguments.url());
+    if (answer.is_null()) {
+        return 2;
+    }
+    if (arguments.json) {
+        std::cout << answer.dump(2) << "\n";
+        return 0;
+    }
+    std::vector<TableRow> rows{{"PRODUCT", "ENABLED", "REGISTERS", "SCHEMES"}};
+    for (const Json& product : answer["products"]) {
+        std::string schemes;
+        for (const Json& scheme : product.value("auth", Json::array())) {
+            schemes += (schemes.empty() ? "" : ",") + scheme.get<std::string>();
+        }
+        const bool registers =
+            product.contains("registration") && product["registration"].value("enabled", false);
+        rows.push_back({product["name"], product.value("enabled", true) ? "yes" : "no",
+                        registers ? "yes" : "no", product.value("problem", schemes)});
+    }
+    print_list(rows, {"%-32 %-8 %-10 %"});
+    return 0;
+}
+
+CLI::App* command(CLI::App* of, const char* name, const char* help, ProductArguments& arguments,
+                  bool named) {
+    CLI::App* made = of->add_subcommand(name, help);
+    add_api(made, arguments.api, arguments.json);
+    if (named) {
+        made->add_option("NAME", arguments.name, "The product")->required();
+    }
+    return made;
+}
+
+}  // namespace
+
+void add_product_commands(CLI::App& app, int& exit_code) {
+    auto arguments = std::make_shared<ProductArguments>();
+    CLI::App* product = app.add_subcommand("product", "What is common to many devices");
+    product->require_subcommand(1);
+    product->footer(
+        "Examples:\n"
+        "  causeway product add pump.json\n"
+        "  causeway product show pump > pump.json       change it, and then\n"
+        "  causeway product put pump.json               refused if somebody else did, too\n"
+        "  causeway product rotate pump --grace 3600    a new secret for registration\n"
+        "The form of a product: docs/devices.md. Exit code: 0 done, 2 the request failed.");
+    CLI::App* adding = command(product, "add", "Store a product, or replace it", *arguments, false);
+    adding->add_option("FILE", arguments->file, "Its JSON, or - for standard input")->required();
+    adding->add_option("--name", arguments->name, "Its name, if the file does not say it");
+    adding->callback([arguments, &exit_code] { exit_code = store(*arguments, false); });
+    CLI::App* putting =
+        command(product, "put", "Store what show has printed, with changes", *arguments, false);
+    putting->add_option("FILE", arguments->file, "Its JSON, or - for standard input")->required();
+    putting->add_flag("--force", arguments->force, "Also over what others have changed since");
+    putting->callback([arguments, &exit_code] { exit_code = store(*arguments, true); });
+    for (const auto& [name, help] : {std::pair("enable", "Let its devices in again"),
+                                     std::pair("disable", "Let none of its devices in")}) {
+        CLI::App* switching = command(product, name, help, *arguments, true);
+        switching->callback([arguments, &exit_code, action = "/" + std::string(name)] {
+            exit_code = print_answer(ask_api("POST", arguments->url() + action, "{}"));
+        });
+    }
+    CLI::App* listing = command(product, "list", "Every product", *arguments, false);
+    listing->callback([arguments, &exit_code] { exit_code = list(*arguments); });
+    CLI::App* showing =
+        command(product, "show", "One product, without its secrets", *arguments, true);
+    showing->callback(
+        [arguments, &exit_code] { exit_code = print_answer(ask_api("GET", arguments->url())); });
+    CLI::App* rotating = command(
+        product, "rotate", "A new secret for registration; it is shown once", *arguments, true);
+    rotating->add_option("--grace", arguments->grace_s, "Seconds the old one is still taken")
+        ->check(CLI::Range(0, 30 * 86'400));
+    rotating
+        ->add_option("--again", arguments->again,
+                     "The newest secret never arrived: replace it, and keep the one before it; "
+                     "with the number that was printed beside it")
+        ->check(CLI::PositiveNumber);
+    rotating->callback([arguments, &exit_code] {
+        exit_code = print_rotated(
+            rotate_credential({arguments->url(), arguments->grace_s, arguments->again, ""}));
+    });
+    CLI::App* deleting =
+        command(product, "delete", "Delete a product that has no devices", *arguments, true);
+    deleting->callback(
+        [arguments, &exit_code] { exit_code = print_answer(ask_api("DELETE", arguments->url())); });
+}
+
+}  // namespace causeway::root

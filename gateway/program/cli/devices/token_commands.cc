@@ -1,0 +1,234 @@
+// `causeway token` and `causeway ban`: clients of the HTTP API.
+#include <chrono>
+#include <iostream>
+#include <memory>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+
+#include "gateway/admin/api/time_text.h"
+#include "gateway/program/cli/shared/api_json.h"
+#include "gateway/program/cli/shared/commands.h"
+#include "gateway/program/cli/shared/standard_output.h"
+#include "gateway/program/cli/shared/table.h"
+
+namespace causeway::root {
+namespace {
+
+using Json = nlohmann::json;
+
+struct TokenArguments {
+    std::string api = kDefaultApi;
+    std::string role;
+    std::string description;
+    std::string id;
+    std::vector<std::string> queues;
+    std::vector<std::string> topics;
+    std::vector<std::string> subscribe;
+    std::vector<std::string> read_streams;
+    std::vector<std::string> write_streams;
+    std::vector<std::string> groups;
+    std::vector<std::string> read_shadows;
+    std::vector<std::string> write_shadows;
+    std::vector<std::string> call_devices;
+    std::vector<std::string> areas;
+    std::uint64_t expires_in_s = 0;
+    bool sqs = false;
+    bool json = false;
+};
+
+struct BanArguments {
+    std::string api = kDefaultApi;
+    std::string kind;
+    std::string value;
+    std::string reason;
+    std::uint64_t for_s = 0;
+    bool json = false;
+};
+
+int create(const TokenArguments& arguments) {
+    Json body{{"role", arguments.role}};
+    if (!arguments.description.empty()) {
+        body["description"] = arguments.description;
+    }
+    if (arguments.expires_in_s != 0) {
+        body["expires_in_s"] = arguments.expires_in_s;
+    }
+    for (const auto& [key, list] :
+         {std::pair("queues", &arguments.queues), std::pair("topics", &arguments.topics),
+          std::pair("subscribe", &arguments.subscribe),
+          std::pair("read_streams", &arguments.read_streams),
+          std::pair("write_streams", &arguments.write_streams),
+          std::pair("groups", &arguments.groups),
+          std::pair("read_shadows", &arguments.read_shadows),
+          std::pair("write_shadows", &arguments.write_shadows),
+          std::pair("call_devices", &arguments.call_devices),
+          std::pair("areas", &arguments.areas)}) {
+        if (!list->empty()) {
+            body[key] = *list;
+        }
+    }
+    if (arguments.sqs) {
+        body["sqs"] = true;
+    }
+    const Json made = ask_api("POST", arguments.api + "/v1/tokens", body.dump());
+    if (made.is_null()) {
+        return 2;
+    }
+    if (arguments.sqs && !arguments.json) {
+        std::cout << "AWS_ACCESS_KEY_ID=" << made.value("access_key_id", "")
+                  << "\nAWS_SECRET_ACCESS_KEY=" << made.value("secret_access_key", "")
+                  << "\nCAUSEWAY_TOKEN=";
+    }
+    std::cout << (arguments.json ? made.dump(2) : made["token"].get<std::string>()) << "\n";
+    return end_output("nobody knows the token: make another, and causeway token revoke " +
+                      made.value("id", "ID"));
+}
+
+int list_tokens(const TokenArguments& arguments) {
+    const Json answer = ask_api("GET", arguments.api + "/v1/tokens");
+    if (answer.is_null()) {
+        return 2;
+    }
+    if (arguments.json) {
+        std::cout << answer.dump(2) << "\n";
+        return 0;
+    }
+    std::vector<TableRow> rows{{"ID", "ROLE", "EXPIRES", "DESCRIPTION (AREAS)"}};
+    for (const Json& token : answer["tokens"]) {
+        const bool expires = token.contains("expires_s");
+        const std::string until =
+            !expires ? "never"
+                     : api::time_text(token["expires_s"].get<std::uint64_t>() * 1000) +
+                           (token.value("expired", false) ? " (over)" : "");
+        std::string text = token.value("description", "");
+        for (const Json& area : token.value("areas", Json::array())) {
+            text += " (" + area.get<std::string>() + ")";
+        }
+        text += token.value("sqs", false) ? " [has keys for SQS]" : "";
+        rows.push_back({token["id"], token["role"], until, text});
+    }
+    print_list(rows, {"%-13 %-10 %-28 %"});
+    return 0;
+}
+
+// A pipe gets JSON also without --json.
+int list_bans(const BanArguments& arguments) {
+    const Json answer = ask_api("GET", arguments.api + "/v1/bans");
+    if (answer.is_null() || arguments.json || terminal_columns() == 0) {
+        return print_answer(answer);
+    }
+    std::vector<TableRow> rows{{"KIND", "VALUE", "UNTIL", "REASON"}};
+    for (const Json& ban : answer["bans"]) {
+        const auto until_s = ban.value("until_s", std::uint64_t{0});
+        rows.push_back({ban.value("kind", ""), ban.value("value", ""),
+                        until_s == 0 ? "forever" : api::time_text(until_s * 1000),
+                        ban.value("reason", "")});
+    }
+    std::cout << table_text(rows, terminal_columns());
+    return 0;
+}
+
+int change_ban(const BanArguments& arguments, const std::string& method) {
+    Json body{{"kind", arguments.kind}, {"value", arguments.value}};
+    if (arguments.for_s != 0) {
+        const auto now = std::chrono::duration_cast<std::chrono::seconds>(
+            std::chrono::system_clock::now().time_since_epoch());
+        body["until_s"] = static_cast<std::uint64_t>(now.count()) + arguments.for_s;
+    }
+    if (!arguments.reason.empty()) {
+        body["reason"] = arguments.reason;
+    }
+    return print_answer(ask_api(method, arguments.api + "/v1/bans", body.dump()));
+}
+
+void add_bans(CLI::App& app, int& exit_code) {
+    auto arguments = std::make_shared<BanArguments>();
+    CLI::App* ban = app.add_subcommand("ban", "Who is not let in, whatever they show");
+    ban->require_subcommand(1);
+    ban->footer(
+        "Examples:\n"
+        "  causeway ban add address 192.0.2.7 --for 3600 --reason scanning\n"
+        "  causeway ban remove device pump/p7\n"
+        "Exit code: 0 done, 2 the request failed.");
+    CLI::App* listing = ban->add_subcommand("list", "Every ban");
+    add_api(listing, arguments->api, arguments->json);
+    listing->callback([arguments, &exit_code] { exit_code = list_bans(*arguments); });
+    for (const auto& [name, method, help] : {std::tuple("add", "POST", "Ban, or change a ban"),
+                                             std::tuple("remove", "DELETE", "Let in again")}) {
+        CLI::App* changing = ban->add_subcommand(name, help);
+        add_api(changing, arguments->api, arguments->json);
+        changing->add_option("KIND", arguments->kind, "address, device, product or client_id")
+            ->required()
+            ->check(CLI::IsMember({"address", "device", "product", "client_id"}));
+        changing->add_option("VALUE", arguments->value, "Which")->required();
+        changing->add_option("--for", arguments->for_s, "Seconds [until it is removed]");
+        changing->add_option("--reason", arguments->reason, "For whoever reads the list");
+        changing->callback([arguments, &exit_code, method = std::string(method)] {
+            exit_code = change_ban(*arguments, method);
+        });
+    }
+}
+
+}  // namespace
+
+void add_token_commands(CLI::App& app, int& exit_code) {
+    auto arguments = std::make_shared<TokenArguments>();
+    CLI::App* token = app.add_subcommand("token", "Who may use the HTTP API");
+    token->require_subcommand(1);
+    token->footer(
+        "Examples:\n"
+        "  causeway token create operator --description \"night shift\" --expires-in 86400\n"
+        "  causeway token create app --queue alarms --topic 'plant/+/cmd'\n"
+        "  causeway token create app --queue 'orders*' --sqs > orders.env\n"
+        "  causeway token create app --read-stream plant --group 'billing*'\n"
+        "  causeway token create operator --area rules --area queues\n"
+        "  causeway token revoke 0a1b2c3d4e5f\n"
+        "A token is shown once, when it is made. Exit code: 0 done, 2 the request failed.");
+    CLI::App* creating = token->add_subcommand("create", "Make a token; it is shown once");
+    add_api(creating, arguments->api, arguments->json);
+    creating->add_option("ROLE", arguments->role, "read-only, app, operator or admin")
+        ->required()
+        ->check(CLI::IsMember({"read-only", "app", "operator", "admin"}));
+    creating->add_option("--description", arguments->description, "Whose, what for");
+    creating->add_option("--expires-in", arguments->expires_in_s, "Seconds [never]");
+    creating->add_option("--queue", arguments->queues,
+                         "Of an app: a queue's name, or the beginning of one and *");
+    creating->add_option("--topic", arguments->topics,
+                         "Of an app: a topic filter it may publish to");
+    creating->add_option("--subscribe", arguments->subscribe,
+                         "Of an app: a topic filter it may subscribe to");
+    creating->add_option("--read-stream", arguments->read_streams,
+                         "Of an app: a stream it may read, or the beginning of a name and *");
+    creating->add_option("--write-stream", arguments->write_streams,
+                         "Of an app: a stream it may create and write to, in the same form");
+    creating->add_option("--group", arguments->groups,
+                         "Of an app: a consumer group it may use, in the same form");
+    creating->add_option("--read-shadow", arguments->read_shadows,
+                         "Of an app: a device whose shadows it may read, or PRODUCT/*");
+    creating->add_option("--write-shadow", arguments->write_shadows,
+                         "Of an app: a device whose shadows it may change, in the same form");
+    creating->add_option("--call-device", arguments->call_devices,
+                         "Of an app: a device that it may send commands, in the same form");
+    creating
+        ->add_option("--area", arguments->areas,
+                     "Of an operator or admin: what it may change [all its role may]")
+        ->check(CLI::IsMember(
+            {"rules", "products", "devices", "bans", "queues", "streams", "publish", "cluster"}));
+    creating->add_flag("--sqs", arguments->sqs,
+                       "Also make keys for clients of SQS, and print all as NAME=VALUE lines");
+    creating->callback([arguments, &exit_code] { exit_code = create(*arguments); });
+    CLI::App* listing = token->add_subcommand("list", "Every token, without what it is");
+    add_api(listing, arguments->api, arguments->json);
+    listing->callback([arguments, &exit_code] { exit_code = list_tokens(*arguments); });
+    CLI::App* revoking = token->add_subcommand("revoke", "Take a token back, now");
+    add_api(revoking, arguments->api, arguments->json);
+    revoking->add_option("ID", arguments->id, "As list shows it")->required();
+    revoking->callback([arguments, &exit_code] {
+        exit_code = print_answer(
+            ask_api("DELETE", arguments->api + "/v1/tokens/" + escape_url(arguments->id)));
+    });
+    add_bans(app, exit_code);
+}
+
+}  // namespace causeway::root

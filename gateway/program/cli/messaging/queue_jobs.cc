@@ -1,0 +1,125 @@
+// Work on many messages of a queue at once: rewind, redrive and purge.
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <iostream>
+#include <thread>
+#include <utility>
+
+#include "gateway/program/cli/shared/harmless_output.h"
+#include "gateway/program/cli/shared/queue_call.h"
+
+namespace causeway::root::queue_cli {
+namespace {
+
+bool is_running(const Json& job) {
+    return job.at("state") != "done" && job.at("state") != "cancelled";
+}
+
+std::string progress_of(const Json& job) {
+    const bool redrive = job.at("kind") == "redrive";
+    std::string text = (redrive ? "moved " : "brought back ") + counted(job.at("done"), "message") +
+                       ", looked at " + cell(job, "seen") + " of " + cell(job, "total");
+    if (job.at("skipped") != 0) {
+        text += ", skipped " + cell(job, "skipped") +
+                (redrive ? " (leased, or in need of --to)" : " (older than the retention)");
+    }
+    if (job.at("state") == "target_full") {
+        text += "; the target is full";
+    }
+    return job.at("state") == "cancelled" ? "cancelled: " + text : text;
+}
+
+// The job at its end. Null: the hub has not answered for longer than an election takes.
+Json follow(const Call& call, Json job) {
+    constexpr int kFailuresMax = 15;
+    const std::string url = call.url("/jobs/" + cell(job, "id"));
+    const bool terminal = ::isatty(STDERR_FILENO) == 1;
+    std::cerr << "The job goes on if you leave. To stop it: causeway queue jobs " << call.name
+              << " --cancel " << cell(job, "id") << "\n";
+    HttpClient client;
+    HttpAnswer answer;
+    std::string shown;
+    int failures = 0;
+    for (int pause_ms = 100; is_running(job) && failures < kFailuresMax;
+         pause_ms = std::min(2 * pause_ms, 1'000)) {
+        if (std::string line = progress_of(job); line != shown) {
+            std::cerr << (terminal ? unfiltered("\r\x1b[K") + line : line + "\n");
+            shown = std::move(line);
+        }
+        std::this_thread::sleep_for(std::chrono::milliseconds(pause_ms));
+        answer = client.request("GET", url);
+        failures = answer.status == 200 ? 0 : failures + 1;
+        if (failures == 0) {
+            job = Json::parse(answer.body);
+        }
+    }
+    std::cerr << (terminal ? unfiltered("\r\x1b[K") : "");
+    return good(answer) ? job : Json();
+}
+
+}  // namespace
+
+int start_job(const Call& call) {
+    Json order = call.body;
+    if (!call.filter.empty()) {
+        order["filter"] = call.filter;
+    }
+    const bool one = order.contains("id");
+    if (call.verb == "redrive" && call.all == (one || !call.filter.empty())) {
+        std::cerr
+            << "say which messages to move: either --all, or --id or a filter such as --reason\n";
+        return 2;
+    }
+    Json job = call.ask("POST", "/" + call.verb, order);
+    if (!job.is_null() && !call.detach && is_running(job)) {
+        job = follow(call, job);
+    }
+    if (job.is_null()) {
+        return 2;
+    }
+    if (call.detach) {
+        return call.report(job, cell(job, "id"));
+    }
+    const int code = call.report(job, progress_of(job));
+    return job.at("state") == "cancelled" || (one && job.at("done") == 0) ? 1 : code;
+}
+
+int jobs(const Call& call) {
+    if (!call.id.empty()) {
+        const Json job = call.ask("DELETE", "/jobs/" + escape_url(call.id));
+        return job.is_null() ? 2 : call.report(job, progress_of(job));
+    }
+    const Json answer = call.ask("GET", "/jobs");
+    if (answer.is_null() || call.json) {
+        return call.report(answer, "");
+    }
+    print_table(answer.at("jobs"), {"id", "kind", "state", "started_at_ms", "total", "seen", "done",
+                                    "skipped", "to", "consumer"});
+    warn_of_missing_sets(answer);
+    return 0;
+}
+
+int purge(const Call& call) {
+    if (!call.yes) {
+        const Json count = call.ask("POST", "/purge", Json::object());
+        if (count.is_null()) {
+            return 2;
+        }
+        warn_of_missing_sets(count);
+        const std::string kept =
+            count.at("kept") == 0 ? "" : " and " + cell(count, "kept") + " kept for a rewind";
+        const int refused = call.confirm("remove " + counted(count.at("messages"), "message") +
+                                         kept + " from queue " + call.name);
+        if (refused != 0) {
+            return refused;
+        }
+    }
+    const Json answer = call.ask("POST", "/purge", {{"confirm", true}});
+    return answer.is_null()
+               ? 2
+               : call.report(answer, "purged " + counted(answer.at("messages"), "message"));
+}
+
+}  // namespace causeway::root::queue_cli

@@ -1,0 +1,192 @@
+// Showing, changing and deleting streams and consumer groups.
+#include "gateway/program/cli/messaging/stream_call.h"
+
+#include <iostream>
+
+#include "core/base/one_line.h"
+
+namespace causeway::root::stream_cli {
+namespace {
+
+using display::cell;
+using display::counted;
+using display::print_table;
+
+void print_facts(const std::string& title, const Json& object,
+                 const std::vector<std::string>& names) {
+    std::cout << title << "\n";
+    display::print_rows(display::rows_of(object, names), "  ");
+}
+
+void print_any(const Json& rows, const std::vector<std::string>& names) {
+    if (!rows.empty()) {
+        std::cout << "\n";
+        print_table(rows, names);
+    }
+}
+
+Json with_counts(Json rows) {
+    for (Json& row : rows) {
+        row.update(Json(row.at("counts")));
+    }
+    return rows;
+}
+
+std::string span_text(const Json& span) {
+    if (span.is_null()) {
+        return "unlimited";
+    }
+    const auto ms = span.get<std::uint64_t>();
+    return ms % 1000 == 0 ? display::duration_text(ms / 1000) : span.dump() + "ms";
+}
+
+void print_settings(Json stream) {
+    for (const char* span : {"retention_ms", "compaction_lag_ms", "tombstone_retention_ms"}) {
+        stream[span] = span_text(stream.at(span));
+    }
+    std::vector<std::string> names{"partitions", "partition_by", "delete", "compact"};
+    if (stream.value("delete", false)) {
+        names.insert(names.end(), {"retention_ms", "retention_bytes"});
+    }
+    if (stream.value("compact", false)) {
+        names.insert(names.end(), {"compaction_lag_ms", "tombstone_retention_ms"});
+    }
+    names.insert(names.end(), {"max_batch_bytes", "captures"});
+    if (!stream.value("publish_topic", "").empty()) {
+        names.insert(names.end(), {"publish_topic", "publish_qos"});
+    }
+    print_facts(stream.value("declared", false) ? "Settings, from a rule file" : "Settings", stream,
+                names);
+}
+
+// Effect: GETs, and prints the answer as JSON or by `print`.
+template <typename Print>
+int show(const Call& call, const Print& print) {
+    const Json answer = call.ask("GET", "");
+    if (answer.is_null() || call.json) {
+        return call.report(answer, "");
+    }
+    print(answer);
+    queue_cli::warn_of_missing_sets(answer);
+    return 0;
+}
+
+// Effect: shows the `column` that each partition would get, asks, and POSTs again to do it.
+int move_offsets(const Call& call, const std::string& column, const std::string& what,
+                 const std::string& done) {
+    Json body = call.body;
+    if (!call.yes) {
+        const Json plan = call.ask("POST", "/" + call.verb, body);
+        if (plan.is_null()) {
+            return 2;
+        }
+        if (!call.json) {
+            print_table(plan.at("offsets"), {"partition", column});
+        }
+        if (const int refused = call.confirm(what); refused != 0) {
+            return refused;
+        }
+    }
+    body["confirm"] = true;
+    return call.report(call.ask("POST", "/" + call.verb, body), done);
+}
+
+}  // namespace
+
+int list_streams(const Call& call) {
+    return show(call, [](const Json& answer) {
+        print_table(with_counts(answer.at("streams")),
+                    {"name", "partitions", "retained", "bytes", "appended"});
+    });
+}
+
+int change_stream(const Call& call) {
+    const Json change = call.with_settings();
+    if (change.is_object() && change.empty()) {
+        std::cerr << "name something to change; --help lists the settings\n";
+    }
+    return change.empty()
+               ? 2
+               : call.report(call.ask("PATCH", "", change), "changed stream " + call.name);
+}
+
+int show_stream(const Call& call) {
+    return show(call, [&call](const Json& stream) {
+        print_facts("Stream " + call.name, stream, {"created_at_ms"});
+        print_facts("Records", stream.at("counts"),
+                    {"retained", "bytes", "appended", "expired", "compacted", "deleted"});
+        print_settings(stream);
+        if (!stream.value("publish_topic", "").empty()) {
+            // Apps may not ask for this.
+            if (const auto told = send_request("GET", call.url("/publishing"));
+                told.status == 200) {
+                print_facts("To MQTT", Json::parse(told.body),
+                            {"published", "behind", "waiting", "unfit", "missed"});
+            }
+        }
+        print_any(with_counts(stream.at("offsets")),
+                  {"partition", "set", "start", "end", "retained", "bytes", "oldest_at_ms"});
+        Json groups = stream.at("groups");
+        for (Json& group : groups) {
+            group["group"] = group.at("name");
+        }
+        print_any(groups, {"group", "state", "members", "lag"});
+    });
+}
+
+int truncate_stream(const Call& call) {
+    const std::string which = call.body.contains("before")
+                                  ? "the records before offset " + cell(call.body, "before")
+                                  : "all records";
+    return move_offsets(call, "start", "remove " + which + " in these partitions of " + call.name,
+                        "truncated stream " + call.name);
+}
+
+int erase_stream(const Call& call) {
+    const std::string what = "stream " + call.name;
+    if (!call.yes) {
+        const Json found = call.ask("GET", "");
+        if (found.is_null()) {
+            return 2;
+        }
+        queue_cli::warn_of_missing_sets(found);
+        const std::string records = counted(found.at("counts").at("retained"), "record");
+        if (const int refused = call.confirm("delete " + what + " with " + records); refused != 0) {
+            return refused;
+        }
+    }
+    return call.report(call.ask("DELETE", ""), "deleted " + what);
+}
+
+int list_groups(const Call& call) {
+    return show(call, [](const Json& answer) {
+        print_table(answer.at("groups"), {"name", "state", "members", "lag"});
+    });
+}
+
+int show_group(const Call& call) {
+    return show(call, [](const Json& group) {
+        print_facts("Consumer group " + cell(group, "name"), group,
+                    {"state", "lag", "generation", "protocol"});
+        print_any(group.at("offsets"),
+                  {"stream", "partition", "offset", "end", "lag", "committed_at_ms"});
+        print_any(group.at("members"), {"client_id", "host", "instance", "id"});
+    });
+}
+
+int reset_group(const Call& call) {
+    if (!call.body.contains("to") && !call.body.contains("since")) {
+        std::cerr << "say where the group goes on, with either --to or --since\n";
+        return 2;
+    }
+    const std::string what = "group " + one_line(call.name);
+    return move_offsets(call, "offset", "move " + what + " to these offsets", "reset " + what);
+}
+
+int erase_group(const Call& call) {
+    const std::string what = "group " + one_line(call.name);
+    const int refused = call.confirm("delete " + what + " with its offsets");
+    return refused != 0 ? refused : call.report(call.ask("DELETE", ""), "deleted " + what);
+}
+
+}  // namespace causeway::root::stream_cli

@@ -1,0 +1,88 @@
+// `causeway init`.
+#include <iostream>
+#include <memory>
+
+#include <CLI/CLI.hpp>
+
+#include "core/base/one_line.h"
+#include "core/io/processors.h"
+#include "gateway/program/cli/setup/init_folder.h"
+#include "gateway/program/cli/shared/commands.h"
+#include "gateway/program/cli/shared/standard_output.h"
+
+namespace causeway::root {
+namespace {
+
+struct InitArguments {
+    InitOptions options;
+    bool if_missing = false;
+};
+
+int run_init(const InitArguments& arguments) {
+    const std::string& dir = arguments.options.dir;
+    if (arguments.if_missing && is_initialized(dir)) {
+        std::cout << dir << " has a configuration already, and stays as it is.\n";
+        return 0;
+    }
+    const auto plan = initialize_folder(arguments.options);
+    if (!plan) {
+        std::cerr << "causeway init: " << one_line(plan.error().message) << "\n";
+        return 2;
+    }
+    std::cout << init_credentials_text(*plan) << "\n" << init_next_steps_text(*plan);
+    return end_output(
+        "the files are there, but nobody knows the passwords: delete them, and repeat");
+}
+
+}  // namespace
+
+void add_init_command(CLI::App& app, int& exit_code) {
+    auto arguments = std::make_shared<InitArguments>();
+    InitOptions& options = arguments->options;
+    CLI::App* command = app.add_subcommand(
+        "init", "Write a working configuration, with its certificates and first logins");
+    const auto add_list = [command](const char* name, std::vector<std::string>& list,
+                                    const char* help) {
+        return command->add_option(name, list, help)->delimiter(',')->allow_extra_args(false);
+    };
+    command->add_option("DIR", options.dir, "The folder to write [.]");
+    command->add_flag("--passwords", options.passwords,
+                      "Clients log in with a password; the default");
+    command->add_flag("--certificates", options.certificates,
+                      "Clients log in with a certificate; with --passwords, with either");
+    add_list("--host", options.hosts,
+             "Names and addresses by which clients reach the hub [those of this machine]");
+    CLI::Option* nodes = add_list("--nodes", options.nodes,
+                                  "Make a cluster: HOST or HOST:PORT of 3 to 7 nodes, with commas");
+    command
+        ->add_option("--sets", options.sets,
+                     "The sets that the hub begins with [as many as fit this machine]")
+        ->check(CLI::Range(1, 64));
+    options.processors = io::usable_processors();
+    command->add_option("--product", options.product,
+                        "The devices' product, and the first level of their topics [devices]");
+    add_list("--device", options.devices, "The first devices [dev1]");
+    add_list("--app", options.apps, "The first apps [app1]");
+    command->add_option("--bind", options.bind, "The address to listen on [0.0.0.0]")
+        ->excludes(nodes);
+    command->add_option("--port", options.port, "Of MQTT over TLS [8883]");
+    command->add_option("--api-port", options.api_port, "Of the HTTP API and the console [8080]");
+    command->add_option("--websocket-port", options.websocket_port,
+                        "Also take MQTT over WebSocket with TLS, usually on 8084");
+    command->add_option("--plaintext-port", options.plaintext_port,
+                        "Also take passwords without TLS, usually on 1883");
+    command->add_option("--kafka-port", options.kafka_port,
+                        "Also take Kafka's clients with TLS and tokens, usually on 9093");
+    command->add_flag("--if-missing", arguments->if_missing,
+                      "Do nothing, and succeed, if DIR has a configuration");
+    command->footer(
+        "Examples:\n"
+        "  causeway init hub\n"
+        "  causeway init hub --certificates --host hub.example.com --device pump1,pump2\n"
+        "  causeway init plant --nodes 10.0.0.1,10.0.0.2,10.0.0.3\n"
+        "It prints the first credentials and the next commands, and never overwrites a file.\n"
+        "What it writes: docs/init.md. Exit code: 0 done, 2 refused.");
+    command->callback([arguments, &exit_code] { exit_code = run_init(*arguments); });
+}
+
+}  // namespace causeway::root

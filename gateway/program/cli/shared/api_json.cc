@@ -1,0 +1,24 @@
+#include "gateway/program/cli/shared/api_json.h"
+
+#include <iostream>
+
+#include <CLI/CLI.hpp>
+
+#include "gateway/program/cli/shared/api_url.h"
+
+namespace causeway::root {
+
+int print_answer(const nlohmann::json& answer) {
+    if (answer.is_null()) {
+        return 2;
+    }
+    std::cout << answer.dump(2) << "\n";
+    return 0;
+}
+
+void add_api(CLI::App* command, std::string& api, bool& json) {
+    add_api_option(*command, api);
+    command->add_flag("--json", json, "Print JSON");
+}
+
+}  // namespace causeway::root

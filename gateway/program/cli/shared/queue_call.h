@@ -1,0 +1,86 @@
+// One run of `causeway queue …` or `causeway topic …`: what its command line said
+// (queue_commands.cc), and the functions that do it by the HTTP API. Each returns the exit code.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "gateway/program/cli/shared/api_json.h"
+#include "gateway/program/cli/shared/display.h"
+
+namespace causeway::root::queue_cli {
+
+using display::cell;
+using display::counted;
+using display::duration_text;
+using display::harmless_lines;
+using display::Json;
+using display::print_json;
+using display::print_rows;
+using display::print_table;
+using display::Rows;
+using display::rows_of;
+using display::seconds_of;
+
+struct Call {
+    std::string api = kDefaultApi;
+    std::string kind;  // "queue" or "topic"; for stream_call.h, "stream" or "consumer-group"
+    std::string verb;  // the subcommand
+    std::string name;
+    std::string id;  // of a job, transaction or subscription
+    std::string payload;
+    std::string settings;  // JSON, or @FILE
+    // Most options go into these, under the names that the API has for them.
+    Json body = Json::object();
+    Json filter = Json::object();
+    bool json = false;
+    bool yes = false;
+    bool all = false;
+    bool keep = false;
+    bool receipts = false;
+    bool detach = false;
+    bool follow = false;
+    bool allow_similar = false;
+
+    // `path` is below the queue or topic.
+    [[nodiscard]] std::string url(const std::string& path) const;
+    // Null when it failed, and stderr says why.
+    [[nodiscard]] Json ask(const std::string& method, const std::string& path,
+                           const Json& content = {}) const;
+    // The members named `list` of all pages of a GET; null as above.
+    [[nodiscard]] Json ask_pages(const std::string& path, const std::string& list) const;
+    // `body` over `settings`; null as above.
+    [[nodiscard]] Json with_settings() const;
+    // Effect: prints the answer, or for people the sentence. 2 for null.
+    [[nodiscard]] int report(const Json& answer, const std::string& sentence) const;
+    // Effect: asks at the terminal whether to do `what`, unless --yes was given. 0: go on.
+    [[nodiscard]] int confirm(const std::string& what) const;
+};
+
+void warn_of_missing_sets(const Json& answer);
+
+// queue_definitions.cc; the first four are for topics too.
+int create(const Call& call);
+int update(const Call& call);
+int describe(const Call& call);
+int erase(const Call& call);
+int list_queues(const Call& call);
+int list_topics(const Call& call);
+int subscribe(const Call& call);
+int unsubscribe(const Call& call);
+
+// queue_messages.cc
+int send_message(const Call& call);
+int publish(const Call& call);
+int receive(const Call& call);
+int settle(const Call& call);  // ack, extend, release, retry, reject
+int look(const Call& call);    // peek, browse
+int list_transactions(const Call& call);
+int decide(const Call& call);  // commit, rollback
+
+// queue_jobs.cc
+int start_job(const Call& call);  // rewind, redrive
+int jobs(const Call& call);
+int purge(const Call& call);
+
+}  // namespace causeway::root::queue_cli

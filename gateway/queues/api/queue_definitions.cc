@@ -1,0 +1,257 @@
+// Queues as objects: describe, create, change and delete.
+#include <array>
+#include <optional>
+#include <utility>
+
+#include "core/message/command.h"
+#include "gateway/http/json_body.h"
+#include "gateway/queues/api/queue_request.h"
+#include "gateway/queues/api/queue_settings.h"
+
+namespace causeway::api::queue_operations {
+namespace {
+
+constexpr std::array kDeclaredSettings = {"visibility_timeout_s", "retention_s",
+                                          "max_messages",         "max_bytes",
+                                          "dead_letter",          "max_receive_count"};
+
+// Effect: if an active rule file declares the queue, `settings` get what it says.
+bool take_declared(const QueueRequest& request, mq::Settings& settings) {
+    const auto active = request.api.active_rules();
+    const rules::QueueConfig* declared = active ? active->find_queue(request.queue) : nullptr;
+    if (declared != nullptr) {
+        settings.visibility_timeout_s = declared->visibility_timeout_s;
+        settings.retention_s = declared->retention_s;
+        settings.messages_max = declared->max_messages;
+        settings.bytes_max = declared->max_bytes;
+        settings.dead_letter = declared->dead_letter;
+        settings.receive_count_max = declared->max_receive_count;
+    }
+    return declared != nullptr;
+}
+
+bool is_declared(const QueueRequest& request) {
+    mq::Settings unused;
+    return take_declared(request, unused);
+}
+
+Json definition_json(const QueueRequest& request, const queues::Definition& definition) {
+    Json json = settings_json(definition);
+    json["name"] = request.queue;
+    json["revision"] = definition.revision.number;
+    json["declared"] = is_declared(request) ? Json(kDeclaredSettings) : Json::array();
+    if (!definition.document.topic.empty()) {
+        json["topic"] = definition.document.topic;
+    }
+    return json;
+}
+
+Json counts_json(const mq::Counts& c) {
+    return {{"messages", c.messages},
+            {"ready", c.ready()},
+            {"leased", c.leased},
+            {"delayed", c.delayed},
+            {"behind", c.behind},
+            {"bytes", c.bytes},
+            {"kept", c.kept},
+            {"kept_bytes", c.kept_bytes},
+            {"transactions", c.transactions},
+            {"prepared", c.prepared},
+            {"sent", c.sent},
+            {"duplicates", c.duplicates},
+            {"acknowledged", c.acknowledged},
+            {"expired", c.expired},
+            {"dead_lettered", c.dead_lettered},
+            {"redriven", c.redriven},
+            {"rewound", c.rewound},
+            {"purged", c.purged}};
+}
+
+// One PUT or PATCH. The edit is repeated when somebody else comes between.
+struct QueueChange {
+    QueueRequestPtr request;
+    std::uint64_t expected = kAnyRevision;
+    std::string similar{};  // a name that stands in the way of a new queue
+    queues::Definition held{};
+    std::optional<QueueError> refusal{};
+
+    [[nodiscard]] bool creates() const { return held.fault == mq::Fault::kNotFound; }
+    [[nodiscard]] bool by_app() const { return request->who.role == access::Role::kApp; }
+    [[nodiscard]] queues::Definition unless_named() const;
+    [[nodiscard]] std::optional<QueueError> check_held() const;
+    [[nodiscard]] std::optional<QueueError> check_wanted(const queues::Definition& wanted) const;
+    bool edit(queues::Definition& definition);
+    void answer(const queues::Definition& stored) const;
+};
+
+queues::Definition QueueChange::unless_named() const {
+    queues::Definition base = request->http.method == "PUT" ? queues::Definition{} : held;
+    base.document.owner = creates() && by_app() ? request->who.id : held.document.owner;
+    base.document.topic = held.document.topic;
+    base.document.sqs = held.document.sqs;
+    if (by_app()) {
+        base.document.push = held.document.push;
+        base.document.check = held.document.check;
+    }
+    take_declared(*request, base.settings);
+    return base;
+}
+
+// The rights again, for another may have made the queue since this request was let in.
+std::optional<QueueError> QueueChange::check_held() const {
+    const std::string& queue = request->queue;
+    if (creates() && request->http.method != "PUT") {
+        return QueueError::of(mq::Fault::kNotFound, queue);
+    }
+    if (!has_queue_right(request->who, queue, held.document,
+                         creates() ? queues::kMaySend : queues::kMayManage)) {
+        return request->lacks(queue, queues::kMayManage);
+    }
+    if (expected != kAnyRevision && expected != held.revision.number) {
+        return QueueError::of(mq::Fault::kConflict, queue);
+    }
+    if (creates() && !similar.empty()) {
+        return QueueError{409, "similar_name",
+                          sentence({queue, " differs only in case from the queue ", similar,
+                                    ": use that one, or add ?allow_similar to have both"})};
+    }
+    return std::nullopt;
+}
+
+std::optional<QueueError> QueueChange::check_wanted(const queues::Definition& wanted) const {
+    if (!request->problem.empty()) {
+        return QueueError::invalid(request->problem);
+    }
+    if (queues::Definition declared = wanted; take_declared(*request, declared.settings)) {
+        const Json is = settings_json(declared);
+        const Json asked = settings_json(wanted);
+        for (const char* key : kDeclaredSettings) {
+            if (is.at(key) != asked.at(key)) {
+                return QueueError{409, "declared",
+                                  sentence({key, " is ", is.at(key).dump(),
+                                            " by an active rule file that declares ",
+                                            request->queue, ": change it there"})};
+            }
+        }
+    }
+    const std::string& dead_letter = wanted.settings.dead_letter;
+    if (dead_letter == request->queue) {
+        return QueueError::invalid("dead_letter must be another queue than this one");
+    }
+    if (dead_letter.empty() && wanted.settings.receive_count_max != 0) {
+        return QueueError::invalid("max_receive_count needs a dead_letter queue");
+    }
+    if (!dead_letter.empty() && dead_letter != held.settings.dead_letter &&
+        !request->may(dead_letter, queues::kMaySend)) {
+        return request->lacks(dead_letter, queues::kMaySend);
+    }
+    if (by_app() && (wanted.document.push != held.document.push ||
+                     wanted.document.check != held.document.check)) {
+        return request->forbidden(
+            "push and check make the hub call out: ask an operator to set them");
+    }
+    return std::nullopt;
+}
+
+bool QueueChange::edit(queues::Definition& definition) {
+    held = definition;
+    refusal = check_held();
+    if (!refusal) {
+        definition = unless_named();
+        JsonFields body = request->body();
+        read_settings(body, held.document, definition);
+        refusal = check_wanted(definition);
+    }
+    return !refusal;
+}
+
+void QueueChange::answer(const queues::Definition& stored) const {
+    if (refusal && refusal->status == 404) {
+        request->refuse_fault(mq::Fault::kNotFound);
+    } else if (refusal) {
+        request->refuse(*refusal);
+    } else if (stored.fault == mq::Fault::kTooLarge) {
+        request->refuse(
+            {413, "too_large",
+             "labels, rights, description, push and check must fit into 32 KiB together"});
+    } else if (!request->refuse_fault(stored.fault)) {
+        io::HttpResponse response = ok(definition_json(*request, stored), creates() ? 201 : 200);
+        Json after = settings_json(stored);
+        for (const auto& [key, member] : {std::pair("push", &queues::Document::push),
+                                          std::pair("check", &queues::Document::check)}) {
+            if (stored.document.*member != held.document.*member) {
+                after[key] = "changed";  // perhaps only in what is hidden
+            }
+        }
+        response.notes = {{"revision", std::to_string(stored.revision.number)},
+                          {"changed", changes_of(creates() ? Json() : settings_json(held), after)}};
+        request->responder.respond(std::move(response));
+    }
+}
+
+}  // namespace
+
+void describe(const QueueRequestPtr& request) {
+    request->client.catalog.describe(request->queue, [request](const queues::Description& found) {
+        // What only rules or dead letters have filled may be in just the set that is missing.
+        const bool unsure = found.fault == mq::Fault::kNotFound && !found.missing.empty();
+        if (request->refuse_fault(unsure ? mq::Fault::kUnavailable : found.fault)) {
+            return;
+        }
+        Json json = definition_json(*request, found);
+        json["created_at_ms"] = found.revision.created_at;
+        json["changed_at_ms"] = found.revision.changed_at;
+        json["oldest_sent_at_ms"] = found.oldest_sent_at;
+        json["counts"] = counts_json(found.counts);
+        json["missing_sets"] = Json::array();
+        for (const GroupId set : found.missing) {
+            json["missing_sets"].push_back(set.value());
+        }
+        request->responder.respond(ok(json));
+    });
+}
+
+void define(const QueueRequestPtr& request) {
+    JsonFields body = request->body();
+    JsonFields query = request->query();
+    const bool any_name = query.switched_on("allow_similar");
+    const std::uint64_t read = body.wide("revision", 0, kAnyRevision).value_or(kAnyRevision);
+    const auto change = std::make_shared<QueueChange>(
+        QueueChange{request, query.wide("revision", 0, kAnyRevision).value_or(read)});
+    const std::string_view dead_letter = body.queue_name("dead_letter");
+    if (request->refuse_problem() || (change->by_app() && !request->knows({dead_letter}, define))) {
+        return;
+    }
+    const auto begin = [change](const std::string& similar) {
+        change->similar = similar;
+        change->request->client.catalog.change(
+            change->request->queue,
+            [change](queues::Definition& definition) { return change->edit(definition); },
+            [change](const queues::Definition& stored) { change->answer(stored); });
+    };
+    if (request->http.method == "PUT" && !any_name) {
+        request->find_similar(begin);
+    } else {
+        begin({});
+    }
+}
+
+void erase(const QueueRequestPtr& request) {
+    request->query();
+    if (request->refuse_problem()) {
+        return;
+    }
+    if (is_declared(*request)) {
+        request->refuse({409, "declared",
+                         sentence({"an active rule file declares ", request->queue,
+                                   ": take it out there first, or purge the queue"})});
+        return;
+    }
+    request->client.catalog.erase(request->queue, [request](mq::Fault fault) {
+        if (!request->refuse_fault(fault)) {
+            request->responder.respond(ok(Json{{"deleted", request->queue}}));
+        }
+    });
+}
+
+}  // namespace causeway::api::queue_operations

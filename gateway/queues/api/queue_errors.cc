@@ -1,0 +1,107 @@
+#include "gateway/queues/api/queue_errors.h"
+
+#include <utility>
+
+#include "gateway/http/fast_json.h"
+
+namespace causeway::api {
+namespace {
+
+// An @ stands for the queue.
+QueueError pattern_of(mq::Fault fault) {
+    using F = mq::Fault;
+    switch (fault) {
+        case F::kInvalid:
+            return {400, "invalid", "the request contradicts itself, as with one message twice"};
+        case F::kNotFound:
+            return {404, "not_found", "no such queue: @; a PUT or its first message makes it"};
+        case F::kConflict:
+            return {409, "conflict", "@ has another revision by now: read it again"};
+        case F::kTooMany:
+            return {507, "too_many", "there are too many queues or topics for @: delete some"};
+        case F::kFull:
+            return {507, "full",
+                    "quota exceeded: the queue @ is full; consume from it, or raise its "
+                    "max_messages or max_bytes"};
+        case F::kTooLarge:
+            return {413, "too_large",
+                    "the payload exceeds max_message_bytes of @: send less, or raise that"};
+        case F::kBadReceipt:
+            return {
+                409, "bad_receipt",
+                "the receipt holds no message of @: it was used already or is of another queue, or "
+                "the message was received again or is gone; use the receipt of the latest receive"};
+        case F::kLeaseOver:
+            return {409, "lease_over",
+                    "the lease has ended, and @ will hand the message out again: extend it in "
+                    "time, or raise visibility_timeout_s"};
+        case F::kNoTransaction:
+            return {404, "no_transaction",
+                    "@ has no such transaction: it was never prepared, or ended over a day ago"};
+        case F::kCommitted:
+            return {409, "committed", "the transaction is committed for good: take a new id"};
+        case F::kRolledBack:
+            return {409, "rolled_back",
+                    "the transaction was rolled back or has timed out: take a new id"};
+        case F::kBusy:
+            return {409, "busy", "a job runs on @ already: wait for its end, or cancel it"};
+        case F::kNoJob:
+            return {404, "no_job", "@ has no such job among its last ten: list its jobs"};
+        case F::kNoRewind:
+            return {409, "no_rewind", "@ keeps nothing that was acknowledged: give it a rewind_s"};
+        case F::kDiskFull:
+            return {507, "disk_full", "quota exceeded: the hub's disk is full; make room there"};
+        case F::kUpgrading:
+            return {503, "upgrading",
+                    "nothing was done: this needs level 3, spread level 9 and standby level 10; "
+                    "try again when the upgrade is finished"};
+        case F::kUnavailable:
+            return {503, "unavailable", "nothing was done: the set has no leader; try again"};
+        case F::kMoved:
+            return {409, "moved",
+                    "its message has moved to another set as the hub grew, and those of other "
+                    "receipts have not: with send, acknowledge each receive apart"};
+        case F::kNone:
+        case F::kUnknown:
+            break;
+    }
+    return {503, "unknown", "the outcome is not known: the core was lost; try again"};
+}
+
+}  // namespace
+
+QueueError QueueError::invalid(std::string why) { return {400, "invalid", std::move(why)}; }
+
+QueueError QueueError::of(mq::Fault fault, std::string_view queue) {
+    QueueError told = pattern_of(fault);
+    if (const std::size_t at = told.text.find('@'); at != std::string::npos) {
+        told.text.replace(at, 1, queue);
+    }
+    return told;
+}
+
+void QueueError::put(std::string_view before, std::string& out) const {
+    put_text(R"("error":)", text, out.append(before));
+    put_utf8(R"(,"code":)", code, out);
+    out.push_back('}');
+}
+
+io::HttpResponse QueueError::response() const {
+    std::string body;
+    put("{", body);
+    io::HttpResponse answer = json_answer(std::move(body), status);
+    if (status == 503) {
+        answer.headers.emplace_back("Retry-After", "1");
+    }
+    return answer;
+}
+
+io::HttpResponse json_answer(std::string body, int status) {
+    io::HttpResponse response;
+    response.status = status;
+    response.body = std::move(body);
+    response.body.push_back('\n');
+    return response;
+}
+
+}  // namespace causeway::api

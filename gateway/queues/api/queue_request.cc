@@ -1,0 +1,202 @@
+#include "gateway/queues/api/queue_request.h"
+
+#include <set>
+#include <utility>
+
+#include "gateway/queues/api/queue_settings.h"
+
+namespace causeway::api {
+namespace {
+
+// A command waits for the next leader, but a read is lost with the last. So it is repeated.
+constexpr MonoMs kLookUpMs = 8'000;
+constexpr MonoMs kLookUpAgainMs = 50;
+
+}  // namespace
+
+bool has_queue_right(const access::Principal& who, std::string_view queue,
+                     const queues::Document& document, std::uint8_t right) {
+    const bool by_token = access::may(who, {access::Need::kQueue, queue, access::Area::kQueues});
+    if (who.role != access::Role::kApp) {
+        return by_token;
+    }
+    return (by_token && right != queues::kMayManage) || document.allows(who.id, right);
+}
+
+QueueRequest::QueueRequest(const QueuesApi& of, Call& from, QueueOperation asked)
+    : api(of),
+      client(of.client),
+      http(std::move(from.request)),
+      responder(std::move(from.responder)),
+      who(std::move(from.who)),
+      peer(std::move(from.peer)),
+      route(*from.route),
+      operation(asked),
+      queue(from.names.empty() ? "" : from.names.front()) {}
+
+JsonFields QueueRequest::body() {
+    auto view = view_json(http.body);
+    if (!view) {
+        problem = view.error();
+    }
+    body_ = std::move(view).value_or(JsonView{});
+    JsonFields fields(body_, {}, problem);
+    return route.body_keys ? fields.only_of(*route.body_keys) : fields;
+}
+
+JsonFields QueueRequest::query() {
+    query_ = view_query(http.query, query_texts_);
+    return JsonFields(query_, {}, problem).only_of(route.query_keys);
+}
+
+bool QueueRequest::refuse_problem() {
+    if (!problem.empty()) {
+        refuse(QueueError::invalid(problem));
+    }
+    return !problem.empty();
+}
+
+bool QueueRequest::knows(const std::vector<std::string_view>& names, QueueOperation again) {
+    std::set<std::string> missing;
+    for (const std::string_view name : names) {
+        if (name.empty() || definitions_.contains(name)) {
+            continue;
+        }
+        if (auto cached = client.catalog.cached(name)) {
+            definitions_.emplace(name, std::move(cached));
+        } else {
+            missing.emplace(name);
+        }
+    }
+    lookups_ = missing.size();
+    for (const std::string& name : missing) {
+        look_up(name, again, client.calls.now() + kLookUpMs);
+    }
+    return missing.empty();
+}
+
+bool QueueRequest::knows_all_sets() {
+    if (std::exchange(knows_all_sets_, true)) {
+        return true;
+    }
+    client.calls.learn_sets([self = shared_from_this()](mq::Fault fault) {
+        if (!self->refuse_fault(fault)) {
+            self->problem.clear();
+            self->operation(self);
+        }
+    });
+    return false;
+}
+
+void QueueRequest::look_up(const std::string& name, QueueOperation again, MonoMs until) {
+    client.catalog.find(name, [this, self = shared_from_this(), name, again,
+                               until](const queues::Definition& found) {
+        if (found.fault != mq::Fault::kUnavailable) {
+            definitions_.emplace(name, std::make_shared<const queues::Definition>(found));
+            if (--lookups_ == 0) {
+                again(self);
+            }
+        } else if (client.calls.now() < until && !responder.gone() &&
+                   api.submitter.available(client.calls.home(name))) {
+            client.calls.after(kLookUpAgainMs,
+                               [self, name, again, until] { self->look_up(name, again, until); });
+        } else {
+            refuse_fault(found.fault);
+        }
+    });
+}
+
+const queues::Definition& QueueRequest::definition(std::string_view name) const {
+    static const queues::Definition defaults;
+    const auto found = definitions_.find(name);
+    return found == definitions_.end() ? defaults : *found->second;
+}
+
+bool QueueRequest::may(std::string_view name, std::uint8_t right) const {
+    return has_queue_right(who, name, definition(name).document, right);
+}
+
+QueueError QueueRequest::forbidden(std::string why) {
+    api.door.note_forbidden(http, who, peer, why);
+    return {403, "forbidden", std::move(why)};
+}
+
+QueueError QueueRequest::lacks(std::string_view name, std::uint8_t right) {
+    return forbidden(sentence({"the role ", access::name(who.role), " may not do this: ", who.id,
+                               " lacks the right ", right_name(right), " on the queue ", name,
+                               who.role == access::Role::kApp
+                                   ? "; its owner or an operator can add that to its rights"
+                                   : "; use a token that covers queues"}));
+}
+
+void QueueRequest::answer(std::string json, int status) {
+    responder.respond(json_answer(std::move(json), status));
+}
+
+void QueueRequest::refuse(const QueueError& error) { responder.respond(error.response()); }
+
+bool QueueRequest::refuse_fault(mq::Fault fault) {
+    if (fault == mq::Fault::kNotFound) {
+        find_similar([self = shared_from_this()](const std::string& similar) {
+            QueueError told = QueueError::of(mq::Fault::kNotFound, self->queue);
+            if (!similar.empty()) {
+                told.text = sentence({"no such queue: ", self->queue,
+                                      "; case matters, did you mean ", similar, "?"});
+            }
+            self->refuse(told);
+        });
+    } else if (fault != mq::Fault::kNone) {
+        refuse(QueueError::of(fault, queue));
+    }
+    return fault != mq::Fault::kNone;
+}
+
+void QueueRequest::find_similar(absl::AnyInvocable<void(const std::string&)> take) {
+    client.catalog.list(query_of(mq::Query::Kind::kAlikeQueues),
+                        [take = std::move(take)](const mq::View& view) mutable {
+                            take(view.queues.empty() ? std::string() : view.queues.front().name);
+                        });
+}
+
+mq::Query QueueRequest::query_of(mq::Query::Kind kind) const {
+    mq::Query asked;
+    asked.kind = kind;
+    asked.name = queue;
+    return asked;
+}
+
+void QueueRequest::call(GroupId set, mq::Action action, queues::Calls::Done done) {
+    const std::uint64_t number = api.marking.call(client.calls, set, {queue, std::move(action)},
+                                                  trace_context_of(http), std::move(done));
+    if (responder.gone()) {
+        client.calls.withdraw(number);
+    }
+    responder.on_gone([&calls = client.calls, number] { calls.withdraw(number); });
+    shrink();
+}
+
+void QueueRequest::change() {
+    api.door.change({api.loop, std::move(http), std::move(responder), peer, who},
+                    [self = shared_from_this()](Call& recorded) {
+                        self->http = std::move(recorded.request);
+                        self->responder = std::move(recorded.responder);
+                        self->operation(self);
+                    });
+}
+
+void QueueRequest::await(std::uint64_t poll) {
+    if (responder.gone()) {
+        client.polls.cancel(poll);
+    }
+    responder.on_gone([&polls = client.polls, poll] { polls.cancel(poll); });
+    shrink();
+}
+
+void QueueRequest::shrink() {
+    const io::HttpRequest over = std::exchange(http, {});  // assigning alone keeps the buffers
+    who = {};
+    body_ = {};
+    definitions_.clear();
+}
+
+}  // namespace causeway::api

@@ -1,0 +1,127 @@
+// A request for one queue on its way to the answer, and the operations that serve it. Inside this
+// module; its loop.
+#pragma once
+
+#include <cstdint>
+#include <forward_list>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "gateway/http/json_fields.h"
+#include "gateway/queues/api/queue_errors.h"
+#include "gateway/queues/api/queues_api.h"
+
+namespace causeway::api {
+
+// By role, token and document together. `right`: any of these bits, such as queues::kMaySend.
+[[nodiscard]] bool has_queue_right(const access::Principal& who, std::string_view queue,
+                                   const queues::Document& document, std::uint8_t right);
+
+class QueueRequest;
+using QueueRequestPtr = std::shared_ptr<QueueRequest>;
+using QueueOperation = void (*)(const QueueRequestPtr& request);
+
+class QueueRequest : public std::enable_shared_from_this<QueueRequest> {
+public:
+    QueueRequest(const QueuesApi& of, Call& from, QueueOperation asked);
+
+    // Both refuse keys that the route lacks. The texts of the body live only until this or another
+    // request is read or answered.
+    JsonFields body();
+    JsonFields query();
+    // Effect: answers 400 if something that was read is wrong, and says whether.
+    bool refuse_problem();
+
+    // True: definition() has these queues. False: they are looked up, and then `again` is called,
+    // or the request is answered.
+    bool knows(const std::vector<std::string_view>& names, QueueOperation again);
+    // For a set that this loop does not know. True: there is none such. False: the sets are asked,
+    // and then `operation` is called, or the request is answered.
+    bool knows_all_sets();
+    // The defaults, if it was not looked up or there is no such queue.
+    [[nodiscard]] const queues::Definition& definition(std::string_view name) const;
+    [[nodiscard]] bool may(std::string_view name, std::uint8_t right) const;
+
+    // Effect: counts and records that the caller was refused, and returns what to answer.
+    QueueError forbidden(std::string why);
+    QueueError lacks(std::string_view name, std::uint8_t right);
+
+    void answer(std::string json, int status = 200);
+    void refuse(const QueueError& error);
+    // Effect: answers unless it is kNone, and says whether. kNotFound hints at a similar name.
+    bool refuse_fault(mq::Fault fault);
+    // `take` gets a queue whose name differs only in case; empty: none is known.
+    void find_similar(absl::AnyInvocable<void(const std::string&)> take);
+    [[nodiscard]] mq::Query query_of(mq::Query::Kind kind) const;
+
+    // Effect: the set performs it, unless the caller leaves while it waits for room. Both of these
+    // let go of the HTTP request, for thousands may wait.
+    void call(GroupId set, mq::Action action, queues::Calls::Done done);
+    // Effect: calls `operation` when the audit log has the request.
+    void change();
+    // Effect: the poll ends when the caller leaves.
+    void await(std::uint64_t poll);
+
+    const QueuesApi& api;
+    queues::Client& client;
+    io::HttpRequest http;
+    io::HttpResponder responder;
+    access::Principal who;
+    std::string peer;
+    const Route& route;
+    QueueOperation operation;
+    std::string queue;
+    std::string id;       // of a job or transaction in the path
+    std::string problem;  // the first in body() and query()
+
+private:
+    void look_up(const std::string& name, QueueOperation again, MonoMs until);
+    void shrink();
+
+    JsonView body_;
+    JsonView query_;
+    std::forward_list<std::string> query_texts_;
+    std::map<std::string, std::shared_ptr<const queues::Definition>, std::less<>> definitions_;
+    std::size_t lookups_ = 0;  // that have not succeeded
+    bool knows_all_sets_ = false;
+};
+
+// Each is called for somebody who has the right of its route in queues_api.cc.
+namespace queue_operations {
+
+// queue_traffic.cc
+void send(const QueueRequestPtr& request);
+void receive(const QueueRequestPtr& request);
+void acknowledge(const QueueRequestPtr& request);
+void extend(const QueueRequestPtr& request);
+void release(const QueueRequestPtr& request);
+void retry(const QueueRequestPtr& request);
+void reject(const QueueRequestPtr& request);
+// queue_definitions.cc
+void describe(const QueueRequestPtr& request);
+void define(const QueueRequestPtr& request);
+void erase(const QueueRequestPtr& request);
+// queue_backlog.cc
+void browse(const QueueRequestPtr& request);
+void purge(const QueueRequestPtr& request);
+void rewind(const QueueRequestPtr& request);
+void redrive(const QueueRequestPtr& request);
+void show_jobs(const QueueRequestPtr& request);
+void cancel_job(const QueueRequestPtr& request);
+// queue_transactions.cc
+void prepare(const QueueRequestPtr& request);
+void commit(const QueueRequestPtr& request);
+void roll_back(const QueueRequestPtr& request);
+void show_transaction(const QueueRequestPtr& request);
+void list_transactions(const QueueRequestPtr& request);
+void take_checks(const QueueRequestPtr& request);
+
+// Effect: the order gets an id and one set's share of its rate. `views` are those of the queue in
+// all sets. Returns what stands in its way.
+[[nodiscard]] mq::Fault plan_job(const std::vector<mq::View>& views, mq::JobOrder& order);
+
+}  // namespace queue_operations
+}  // namespace causeway::api

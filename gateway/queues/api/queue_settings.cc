@@ -1,0 +1,296 @@
+#include "gateway/queues/api/queue_settings.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <type_traits>
+#include <vector>
+
+#include <absl/strings/ascii.h>
+
+#include "gateway/queues/api/queue_json.h"
+
+namespace causeway::api {
+namespace {
+
+constexpr std::string_view kHiddenSecret = "(hidden)";
+constexpr std::array kQueueRights = {queues::kMaySend, queues::kMayReceive, queues::kMayManage};
+constexpr std::size_t kSettingBytesMax = 4'096;
+constexpr std::size_t kSettingEntriesMax = 256;
+
+struct SettingRange {
+    std::uint64_t min = 0;
+    std::uint64_t max = 0;
+    std::uint64_t usual = 0;  // is allowed outside the range, too
+};
+
+void each_number(auto& definition, auto visit) {
+    constexpr std::uint64_t kYearS = 31'536'000;
+    const mq::Settings usual;
+    auto& s = definition.settings;
+    visit("visibility_timeout_s", s.visibility_timeout_s,
+          SettingRange{0, kQueueVisibilityMaxS, usual.visibility_timeout_s});
+    visit("retention_s", s.retention_s, SettingRange{60, kYearS});
+    visit("max_messages", s.messages_max, SettingRange{0, 1'000'000'000});
+    visit("max_bytes", s.bytes_max, SettingRange{1'024, std::uint64_t{1} << 40});
+    visit("max_message_bytes", s.message_bytes_max, SettingRange{0, 1U << 28});
+    visit("max_receive_count", s.receive_count_max, SettingRange{0, 1'000'000});
+    visit("delay_s", s.delay_s, SettingRange{0, kQueueDelayMaxS});
+    visit("wait_s", definition.document.wait_s, SettingRange{0, kQueueWaitMaxS});
+    visit("rewind_s", s.rewind_s, SettingRange{0, kYearS});
+    visit("check_after_s", s.check_after_s, SettingRange{1, 86'400, usual.check_after_s});
+    visit("max_checks", s.checks_max, SettingRange{0, 1'000'000});
+    visit("transaction_timeout_s", s.transaction_timeout_s, SettingRange{0, kYearS});
+}
+
+// A query often holds a key.
+std::string shown_url(const std::string& url) {
+    const std::size_t mark = url.find('?');
+    return mark == std::string::npos ? url : url.substr(0, mark + 1).append(kHiddenSecret);
+}
+
+bool has_control(std::string_view text) {
+    return std::any_of(text.begin(), text.end(), absl::ascii_iscntrl);
+}
+
+bool is_endpoint_url(std::string_view url) {
+    if (!url.starts_with("http://") && !url.starts_with("https://")) {
+        return false;
+    }
+    url.remove_prefix(url.find('/') + 2);
+    const std::string_view host = url.substr(0, url.find_first_of("/?#"));
+    return !host.empty() && host.find('@') == std::string_view::npos && !has_control(url) &&
+           url.find(' ') == std::string_view::npos;
+}
+
+bool is_free_header(const std::string& name) {
+    const std::string lower = absl::AsciiStrToLower(name);
+    return lower.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") == std::string::npos &&
+           !lower.starts_with("causeway-") && lower != "host" && lower != "content-length" &&
+           lower != "transfer-encoding";
+}
+
+queues::Texts read_texts(JsonFields& fields, std::string_view key) {
+    queues::Texts texts;
+    for (const JsonView& member : fields.members(key, kSettingEntriesMax)) {
+        texts.emplace(member.key, fields.inner(key).text(member.key, kSettingBytesMax));
+    }
+    return texts;
+}
+
+bool is_principal(std::string_view id) {
+    return id.starts_with("token:") || id.starts_with("cert:") || id == "local" || id == "loopback";
+}
+
+std::uint8_t read_rights(JsonFields rights, std::string_view principal) {
+    if (principal != "*" && !is_principal(principal)) {
+        rights.refuse(principal, "must be named as token:ID, or as * for every app");
+    }
+    std::uint8_t bits = 0;
+    for (const JsonView& word : rights.list(principal, 0, kQueueRights.size())) {
+        const auto* right =
+            std::find_if(kQueueRights.begin(), kQueueRights.end(),
+                         [&](std::uint8_t one) { return right_name(one) == word.text; });
+        if (right == kQueueRights.end()) {
+            rights.refuse(principal, "must list send, receive or manage");
+        } else {
+            bits |= *right;
+        }
+    }
+    return bits;
+}
+
+std::vector<std::uint32_t> read_retries(JsonFields& body) {
+    std::vector<std::uint32_t> delays;
+    for (const JsonView& delay : body.list("retry_s", 0, mq::kRetriesMax)) {
+        if (!delay.number || *delay.number > kQueueDelayMaxS) {
+            body.refuse(item_place("retry_s", delays.size()),
+                        "must be a whole number from 0 to 604800");
+        }
+        delays.push_back(static_cast<std::uint32_t>(delay.number.value_or(0)));
+    }
+    return delays;
+}
+
+std::optional<queues::Endpoint> read_called(JsonFields& body, std::string_view key,
+                                            const std::optional<queues::Endpoint>& held) {
+    if (body.find(key) == nullptr) {
+        return std::nullopt;
+    }
+    JsonFields fields = body.inner(key);
+    if (key == "check") {
+        return read_endpoint(fields.only({"url", "secret", "headers", "timeout_s"}), held);
+    }
+    return read_endpoint(
+        fields.only({"url", "secret", "headers", "timeout_s", "format", "max_in_flight"}), held);
+}
+
+}  // namespace
+
+std::string_view right_name(std::uint8_t right) {
+    if (right == queues::kMayManage) {
+        return "manage";
+    }
+    return right == queues::kMaySend ? "send" : "receive";
+}
+
+// A secret stays only with its URL. Otherwise it could be read by pointing the URL elsewhere.
+queues::Endpoint read_endpoint(JsonFields& fields, const std::optional<queues::Endpoint>& held) {
+    constexpr std::string_view kSayIt = "must be given in full: none is stored for this url";
+    queues::Endpoint endpoint;
+    endpoint.url = fields.text("url", kSettingBytesMax);
+    queues::Endpoint known;
+    if (held && (endpoint.url == held->url || endpoint.url == shown_url(held->url))) {
+        known = *held;
+        endpoint.url = known.url;
+    } else if (!is_endpoint_url(endpoint.url) || endpoint.url.ends_with(kHiddenSecret)) {
+        fields.refuse("url",
+                      "must be a whole http:// or https:// address without a user; credentials go "
+                      "into headers");
+    }
+    const auto reveal = [](std::string& value, const std::string& stored) {
+        return value != kHiddenSecret || !value.assign(stored).empty();
+    };
+    endpoint.secret = fields.text("secret", kSettingBytesMax);
+    if (!reveal(endpoint.secret, known.secret)) {
+        fields.refuse("secret", kSayIt);
+    }
+    endpoint.headers = read_texts(fields, "headers");
+    for (auto& [name, value] : endpoint.headers) {
+        if (!is_free_header(name) || value.empty() || has_control(value)) {
+            fields.inner("headers").refuse(
+                name, "must be a header that the hub does not set, with a value of one line");
+        } else if (!reveal(value, known.headers[name])) {
+            fields.inner("headers").refuse(name, kSayIt);
+        }
+    }
+    if (fields.find("format") != nullptr) {
+        endpoint.format = fields.text("format");
+    }
+    if (endpoint.format != "raw" && endpoint.format != "json") {
+        fields.refuse("format", "must be raw or json");
+    }
+    endpoint.timeout_s = fields.number("timeout_s", 1, 300).value_or(endpoint.timeout_s);
+    endpoint.max_in_flight = fields.number("max_in_flight", 1, 64).value_or(endpoint.max_in_flight);
+    return endpoint;
+}
+
+Json endpoint_json(const queues::Endpoint& endpoint) {
+    Json json{{"url", shown_url(endpoint.url)},
+              {"format", endpoint.format},
+              {"timeout_s", endpoint.timeout_s},
+              {"max_in_flight", endpoint.max_in_flight}};
+    if (!endpoint.secret.empty()) {
+        json["secret"] = kHiddenSecret;
+    }
+    for (const auto& [name, value] : endpoint.headers) {
+        json["headers"][name] = kHiddenSecret;
+    }
+    return json;
+}
+
+void read_ownership(JsonFields& body, queues::Document& document) {
+    if (body.names("owner")) {
+        document.owner = body.text("owner", mq::kIdBytesMax);
+        if (!document.owner.empty() && !is_principal(document.owner)) {
+            body.refuse("owner", "must be named as token:ID, or be empty");
+        }
+    }
+    if (body.names("rights")) {
+        document.rights.clear();
+    }
+    for (const JsonView& member : body.members("rights", kSettingEntriesMax)) {
+        if (const std::uint8_t bits = read_rights(body.inner("rights"), member.key)) {
+            document.rights.emplace(member.key, bits);
+        }
+    }
+    if (body.names("description")) {
+        document.description = body.text("description", kSettingBytesMax);
+    }
+    if (body.names("labels")) {
+        document.labels = read_texts(body, "labels");
+    }
+}
+
+Json ownership_json(const queues::Document& document) {
+    Json json{{"owner", document.owner},
+              {"rights", Json::object()},
+              {"description", document.description},
+              {"labels", document.labels}};
+    for (const auto& [principal, bits] : document.rights) {
+        for (const std::uint8_t right : kQueueRights) {
+            if ((bits & right) != 0) {
+                json["rights"][principal].push_back(right_name(right));
+            }
+        }
+    }
+    return json;
+}
+
+void read_settings(JsonFields& body, const queues::Document& held, queues::Definition& wanted) {
+    std::vector<std::string_view> keys;
+    const auto named = [&](std::string_view key) { return body.names(keys.emplace_back(key)); };
+    each_number(wanted, [&](std::string_view key, auto& member, SettingRange range) {
+        if (named(key)) {
+            const bool usual = body.find(key) == nullptr || body.find(key)->number == range.usual;
+            member = static_cast<std::remove_reference_t<decltype(member)>>(
+                usual ? range.usual : body.wide(key, range.min, range.max).value_or(0));
+        }
+    });
+    if (named("dead_letter")) {
+        wanted.settings.dead_letter = body.queue_name("dead_letter");
+    }
+    if (named("retry_s")) {
+        wanted.settings.retry_s = read_retries(body);
+    }
+    if (named("ordered")) {
+        wanted.settings.ordered = body.flag("ordered");
+    }
+    if (named("spread")) {
+        wanted.settings.spread = body.flag("spread");
+    }
+    if (named("standby")) {
+        wanted.settings.standby = body.flag("standby");
+    }
+    if (named("deduplicate_by_content")) {
+        wanted.document.deduplicate_by_content = body.flag("deduplicate_by_content");
+    }
+    if (named("push")) {
+        wanted.document.push = read_called(body, "push", held.push);
+    }
+    if (named("check")) {
+        wanted.document.check = read_called(body, "check", held.check);
+    }
+    read_ownership(body, wanted.document);
+    keys.insert(keys.end(), {"owner", "rights", "description", "labels", "revision"});
+    for (const std::string_view described :
+         {"name", "created_at_ms", "changed_at_ms", "declared", "topic", "counts",
+          "oldest_sent_at_ms", "missing_sets"}) {
+        if (body.names(described)) {
+            keys.push_back(described);
+        }
+    }
+    body.only_of(keys);
+}
+
+Json settings_json(const queues::Definition& definition) {
+    const queues::Document& document = definition.document;
+    Json json = ownership_json(document);
+    each_number(definition,
+                [&](const char* key, std::uint64_t value, SettingRange) { json[key] = value; });
+    json["dead_letter"] = definition.settings.dead_letter;
+    json["retry_s"] = definition.settings.retry_s;
+    json["ordered"] = definition.settings.ordered;
+    json["spread"] = definition.settings.spread;
+    json["standby"] = definition.settings.standby;
+    json["deduplicate_by_content"] = document.deduplicate_by_content;
+    json["push"] = document.push ? endpoint_json(*document.push) : Json();
+    json["check"] = document.check ? endpoint_json(*document.check) : Json();
+    if (document.check) {
+        json["check"].erase("format");
+        json["check"].erase("max_in_flight");
+    }
+    return json;
+}
+
+}  // namespace causeway::api

@@ -1,0 +1,32 @@
+// The settings of a queue from JSON and to JSON (docs/queue-api.md, "Create, change and delete").
+// Inside this module. Pure; any thread.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "gateway/http/json_body.h"
+#include "gateway/http/json_fields.h"
+#include "gateway/queues/client/catalog.h"
+
+namespace causeway::api {
+
+// Effect: `wanted` gets the settings that `body` names. Hidden secrets are taken from `held`. What
+// else a description has is passed over.
+void read_settings(JsonFields& body, const queues::Document& held, queues::Definition& wanted);
+// Without secrets.
+[[nodiscard]] Json settings_json(const queues::Definition& definition);
+
+// The keys of an endpoint in `fields`, which may have others. Hidden secrets are taken from `held`.
+[[nodiscard]] queues::Endpoint read_endpoint(JsonFields& fields,
+                                             const std::optional<queues::Endpoint>& held);
+// Without secrets.
+[[nodiscard]] Json endpoint_json(const queues::Endpoint& endpoint);
+
+// Effect: `document` gets the "owner", "rights", "description" and "labels" that `body` names.
+void read_ownership(JsonFields& body, queues::Document& document);
+[[nodiscard]] Json ownership_json(const queues::Document& document);
+// Of one of queues::kMaySend, kMayReceive and kMayManage.
+[[nodiscard]] std::string_view right_name(std::uint8_t right);
+
+}  // namespace causeway::api

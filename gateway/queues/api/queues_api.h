@@ -1,0 +1,29 @@
+// The routes of queues (docs/queue-api.md), fan-out topics (docs/topics.md) and SQS (docs/sqs.md).
+// Rights stand in the definitions, so these ask the Door only who is there. One loop.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "gateway/http/door.h"
+#include "gateway/queues/api/marking.h"
+#include "gateway/queues/client/client.h"
+#include "rules/engine/rule_set.h"
+
+namespace causeway::api {
+
+// It and its parts must live while the client has requests under way.
+struct QueuesApi {
+    io::Loop& loop;
+    queues::Client& client;
+    const Submitter& submitter;
+    Door& door;
+    std::function<std::shared_ptr<const rules::RuleSet>()> active_rules;  // null: none
+    Marking& marking;
+};
+
+void add_queue_routes(const QueuesApi& api, Routes& routes);
+void add_topic_routes(const QueuesApi& api, Routes& routes);
+void add_sqs_routes(const QueuesApi& api, Routes& routes);
+
+}  // namespace causeway::api

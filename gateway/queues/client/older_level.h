@@ -1,0 +1,19 @@
+// While a set is below level 3, plain sends, receives and acknowledgements go by the commands that
+// every level has. Below kLevelOfEarlierReceipts, receipts ask for their own lease only. Pure; any
+// thread.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "core/queue/command.h"
+
+namespace causeway::queues {
+
+// Both are whole commands. Empty: older levels cannot do it.
+[[nodiscard]] std::string older_command(std::string_view command);
+// Of an older command whose result is kOk. The answer's messages point into `messages`.
+[[nodiscard]] mq::Answer answer_of_older(CommandKind kind, std::string_view detail,
+                                         std::string& messages);
+
+}  // namespace causeway::queues

@@ -1,0 +1,34 @@
+// Chooses the set for an app's send to a queue. Deterministic; the loop's thread only.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "core/message/submitter.h"
+#include "core/queue/command.h"
+
+namespace causeway::queues {
+
+[[nodiscard]] inline bool spreads(const mq::Settings& settings) {
+    return settings.spread && !settings.ordered;
+}
+
+// Sets other than its home may have what apps have sent.
+[[nodiscard]] inline bool delivers_without_home(const mq::Settings& settings) {
+    return (settings.spread || settings.standby) && !settings.ordered;
+}
+
+class Spreader {
+public:
+    explicit Spreader(const Submitter& submitter) : submitter_(submitter) {}
+
+    // The home, unless the queue spreads and no message has a deduplication id. Then it is any set
+    // with a leader, and if possible one with room. Effect: the send has the queue's standby.
+    GroupId set_for(std::string_view queue, const mq::Settings& settings, mq::Send& send);
+
+private:
+    const Submitter& submitter_;
+    std::uint64_t sends_ = 0;
+};
+
+}  // namespace causeway::queues

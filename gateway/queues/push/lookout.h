@@ -1,0 +1,48 @@
+// Finds the queues of one set that have an endpoint, and sees when they have work. It only reads,
+// so that idle queues cost the log nothing. News can be lost, so it also lists them all now and
+// then. Deterministic; the loop's thread only.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <set>
+#include <string>
+
+#include "gateway/queues/client/calls.h"
+
+namespace causeway::push {
+
+class Lookout {
+public:
+    // Also once for a queue that was deleted or has lost its endpoints, without Settings::called.
+    using Seen = std::function<void(GroupId set, const mq::QueueView& part)>;
+
+    // It must live while `calls` has events.
+    Lookout(queues::Calls& calls, GroupId set, Seen seen);
+    Lookout(const Lookout&) = delete;
+    Lookout& operator=(const Lookout&) = delete;
+
+    void look_at(const std::string& queue);
+    void list_soon();
+
+private:
+    void look();
+    void list_in(MonoMs delay_ms);
+    void list(const std::string& after);
+    void on_page(const std::string& after, const mq::View& page);
+    void report(const mq::QueueView& part);
+    void report_gone(const std::string& queue);
+
+    queues::Calls& calls_;
+    GroupId set_;
+    Seen seen_;
+    std::set<std::string> called_;
+    std::set<std::string> wanted_;  // to be looked at
+    std::string last_;              // that was, so that all have their turn
+    std::size_t reads_ = 0;
+    bool looking_ = false;  // or resting after it
+    bool listing_ = false;
+    queues::Calls::Alarm next_list_;
+};
+
+}  // namespace causeway::push

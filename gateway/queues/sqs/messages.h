@@ -1,0 +1,31 @@
+// SQS's actions on messages as commands for a queue, and the answers to these as its results.
+// Pure; any thread.
+#pragma once
+
+#include <deque>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "gateway/http/aws/forms.h"
+#include "gateway/queues/client/catalog.h"
+#include "gateway/queues/sqs/request.h"
+
+namespace causeway::sqs {
+
+// Both have one item for each entry without a problem, and give one to those that do not suit the
+// queue. The messages point into their arguments.
+[[nodiscard]] mq::Send send_of(Request& request, const queues::Definition& queue,
+                               std::string_view sender, std::deque<std::string>& storage);
+[[nodiscard]] std::vector<queues::SetReceipt> receipts_of(Request& request, bool fifo);
+// `outcomes` are those of these items.
+[[nodiscard]] Or<Json> entries_result(const Request& request, bool fifo,
+                                      const std::vector<mq::Outcome>& outcomes);
+
+// `messages` are those of an answer of `set`. Whoever sent them, they come out as SQS's text.
+[[nodiscard]] Json receive_result(const Request& request, const Site& site, bool fifo, GroupId set,
+                                  std::string_view messages);
+
+[[nodiscard]] Problem problem_of(mq::Fault fault, std::string_view queue);
+
+}  // namespace causeway::sqs

@@ -1,0 +1,561 @@
+#include "gateway/routing/router/lane_router.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <random>
+#include <utility>
+
+#include "core/base/hash.h"
+#include "core/message/body.h"
+#include "core/message/device_facts.h"
+#include "core/shadow/model.h"
+#include "core/shadow/reading.h"
+#include "core/streaming/command.h"
+#include "gateway/devices/mqtt/property.h"
+#include "rules/engine/codecs/births.h"
+#include "rules/engine/fingerprint.h"
+#include "rules/engine/memory/kept_message.h"
+#include "rules/sink/http_request.h"
+
+namespace causeway::router {
+namespace {
+
+// A published body's forwarded properties, as rules see them. Views into the body.
+struct Properties {
+    mqtt::ForwardProperties forward;
+    std::vector<rules::UserProperty> user;
+};
+
+void parse(std::string_view wire, Properties& out) {
+    if (wire.empty() || !mqtt::parse_forward_properties(wire, out.forward)) {
+        return;
+    }
+    for (const mqtt::UserProperty& property : out.forward.user_properties) {
+        out.user.push_back(rules::UserProperty{property.name, property.value});
+    }
+}
+
+std::array<char, 32> hex_id(std::uint64_t a, std::uint64_t b) {
+    constexpr std::string_view kDigits = "0123456789abcdef";
+    std::array<char, 32> id{};
+    for (std::size_t i = 0; i < 16; ++i) {
+        id[i] = kDigits[(a >> (60 - 4 * i)) & 15U];
+        id[16 + i] = kDigits[(b >> (60 - 4 * i)) & 15U];
+    }
+    return id;
+}
+
+// Not of the router's seed, which another router may have too.
+std::uint64_t new_incarnation() {
+    std::random_device system;
+    return std::uint64_t{system()} << 32U | system();
+}
+
+void append_parked(const rules::RuleSet& set, const rules::Evaluation& evaluation,
+                   std::string_view mark, std::string& outputs) {
+    for (const rules::Parked& one : evaluation.parked) {
+        std::string body;
+        if (one.payload) {
+            append_body({}, *one.payload, body = mark);
+        }
+        append_route_output({RouteKind::kParked, set.rules()[one.rule].id, one.cause, body,
+                             one.republish, 0, false, one.original},
+                            outputs);
+    }
+    if (evaluation.unparked != 0) {
+        append_route_output({RouteKind::kParked,
+                             set.rules()[evaluation.unparked_rule].id,
+                             {},
+                             {},
+                             evaluation.unparked,
+                             0,
+                             false,
+                             {}},
+                            outputs);
+    }
+}
+
+// `counters`: empty until the first message under a new set.
+std::vector<rules::RuleStatistics> statistics_of(const rules::RuleSet* set,
+                                                 std::span<const rules::RuleCounters> counters) {
+    std::vector<rules::RuleStatistics> all;
+    for (std::size_t i = 0; set != nullptr && i < set->rules().size(); ++i) {
+        const rules::RuleInfo& rule = set->rules()[i];
+        rules::RuleStatistics& one = all.emplace_back();
+        one.id = rule.id;
+        one.enabled = rule.enabled;
+        for (const rules::ActionInfo& action : rule.actions) {
+            one.actions.push_back(action.kind);
+        }
+        for (const rules::ActionInfo& action : rule.error_actions) {
+            one.error_actions.push_back(action.kind);
+        }
+        if (!counters.empty()) {
+            one.counters = counters[i];
+        }
+    }
+    return all;
+}
+
+}  // namespace
+
+LaneRouter::InUse::InUse(Set rules) : set(std::move(rules)) {
+    sampler.reset(set);
+    if (set) {
+        counters = set->make_counters();
+    }
+}
+
+LaneRouter::LaneRouter(std::string node_id, std::uint64_t seed, const rules::EvalLimits& limits)
+    : node_id_(std::move(node_id)), random_(seed), ids_(new_incarnation()), evaluator_(limits) {}
+
+void LaneRouter::activate(Set rules) {
+    const std::lock_guard lock(mutex_);
+    active_ = std::move(rules);
+    canary_ = nullptr;
+    activated_ = true;
+    changed_.store(true, std::memory_order_release);
+}
+
+void LaneRouter::try_canary(Set rules, std::uint32_t share) {
+    const std::lock_guard lock(mutex_);
+    canary_ = std::move(rules);
+    share_ = share;
+    changed_.store(true, std::memory_order_release);
+}
+
+std::uint64_t LaneRouter::version() const {
+    const std::lock_guard lock(mutex_);
+    return active_ ? active_->version() : 0;
+}
+
+std::vector<rules::RuleStatistics> LaneRouter::statistics() const {
+    const std::lock_guard lock(mutex_);
+    return statistics_of(active_.get(),
+                         std::span(using_.counters).first(activated_ ? 0 : using_.counters.size()));
+}
+
+CanaryCounts LaneRouter::canary_counts() const {
+    const std::lock_guard lock(mutex_);
+    if (trying_.set != canary_) {
+        return {0, statistics_of(canary_.get(), {}), statistics_of(active_.get(), {})};
+    }
+    return {tried_, statistics_of(canary_.get(), trying_.counters),
+            statistics_of(compared_.set.get(), compared_.counters)};
+}
+
+// Without the lock, since only this thread writes the counters. The sets' times may be far apart.
+void LaneRouter::tell_failures(InUse& rules, const rules::MessageView& message) {
+    const auto now = static_cast<MonoMs>(std::chrono::steady_clock::now().time_since_epoch() /
+                                         std::chrono::milliseconds(1));
+    for (FailedRule& one : rules.sampler.pick(evaluation_.failures, rules.counters, message, now)) {
+        tell_(std::move(one));
+    }
+}
+
+void LaneRouter::adopt() const {
+    if (!changed_.load(std::memory_order_acquire)) {
+        return;
+    }
+    const std::lock_guard lock(mutex_);
+    if (trying_.set != canary_) {
+        if (trying_.set && trying_.set->has_memory()) {
+            former_ = std::move(trying_);
+        }
+        trying_ = InUse(canary_);
+        compared_ = InUse(canary_ ? active_ : nullptr);
+        tried_ = 0;
+    }
+    if (std::exchange(activated_, false)) {
+        if (using_.set && using_.set->has_memory()) {
+            former_ = std::move(using_);
+        }
+        using_ = InUse(active_);
+    }
+    trying_share_ = share_;
+    ++generation_;
+    has_streams_ =
+        has_streams_ || (active_ && active_->has_streams()) || (canary_ && canary_->has_streams());
+    changed_.store(false, std::memory_order_release);
+}
+
+bool LaneRouter::interested(std::string_view topic) const {
+    adopt();
+    return (using_.set && using_.set->interested(topic)) ||
+           (trying_.set && trying_.set->interested(topic)) || rules::is_birth_topic(topic);
+}
+
+std::uint64_t LaneRouter::generation() const {
+    adopt();
+    return generation_;
+}
+
+bool LaneRouter::has_streams() const {
+    adopt();
+    return has_streams_;
+}
+
+// A canary adds streams, but changes none of the active set.
+std::vector<std::string> LaneRouter::declarations() const {
+    adopt();
+    std::vector<std::string> commands;
+    for (const InUse* one : {&using_, &trying_}) {
+        if (!one->set) {
+            break;
+        }
+        for (const rules::StreamConfig& stream : one->set->streams()) {
+            if (one == &using_ || using_.set->find_stream(stream.name) == nullptr) {
+                streaming::encode({}, streaming::Declare{stream.name, stream.settings},
+                                  commands.emplace_back());
+            }
+        }
+    }
+    return commands;
+}
+
+EventMask LaneRouter::events() const {
+    const std::lock_guard lock(mutex_);
+    return (active_ ? active_->events() : 0) | (canary_ ? canary_->events() : 0);
+}
+
+bool LaneRouter::reads_messages() const {
+    const std::lock_guard lock(mutex_);
+    return (active_ && active_->reads_messages()) || (canary_ && canary_->reads_messages());
+}
+
+// The version is the seed, so that it is not always the same clients who try new rules.
+LaneRouter::InUse& LaneRouter::in_charge_of(const rules::MessageView& message) {
+    const bool tried =
+        trying_.set && hash64(message.clientid.empty() ? message.topic : message.clientid,
+                              trying_.set->version()) %
+                               kWholeShare <
+                           trying_share_;
+    return tried ? trying_ : using_;
+}
+
+bool LaneRouter::route_alone(const Set& set, std::uint32_t rule, const Publish& publish, SetMs at,
+                             std::string& outputs) {
+    if (using_.set != set) {
+        using_ = InUse(set);
+    }
+    only_rule_ = rule;
+    using_.counters[rule].over_budget_in_row = 0;
+    route(publish, at, outputs);
+    return evaluation_.failures.empty();
+}
+
+std::uint64_t LaneRouter::route(const Publish& publish, SetMs now, std::string& outputs) {
+    adopt();
+    if (!using_.set) {
+        return 0;
+    }
+    rules::MessageView message;
+    message.clientid = publish.client_id;
+    if (!publish.username.empty()) {
+        message.username = publish.username;
+    }
+    message.topic = publish.topic;
+    message.qos = publish.qos;
+    message.retain = publish.retain;
+    message.timestamp_ms = now;
+    if (!publish.peer_host.empty()) {
+        message.peerhost = publish.peer_host;
+    }
+    if (!publish.device.empty()) {
+        const DeviceFacts device = decode_device_facts(publish.device);
+        message.product = device.product;
+        message.device = device.name;
+        message.device_tags = device.tags;
+    }
+    if (publish.expiry_s != 0) {
+        message.message_expiry_s = publish.expiry_s;
+    }
+    message.session_epoch = publish.epoch;
+    return evaluate(message, publish.body, now, outputs);
+}
+
+namespace {
+
+std::optional<std::string_view> given(std::string_view text) {
+    return text.empty() ? std::nullopt : std::optional(text);
+}
+
+rules::EventView view_of(const Event& event) {
+    rules::EventView view;
+    view.kind = event.kind;
+    view.reason = given(event.reason);
+    view.from_clientid = given(event.from_client_id);
+    view.key = given(event.key);
+    switch (event.kind) {
+        case EventKind::kClientConnected:
+        case EventKind::kClientConnack:
+            view.session_present = event.session_present;
+            view.clean_start = event.clean_start;
+            view.session_expiry_s = event.session_expiry_interval_s;
+            break;
+        case EventKind::kClientDisconnected:
+            view.session_expiry_s = event.session_expiry_interval_s;
+            break;
+        case EventKind::kQueueDeadLetter:
+            (event.is_sink ? view.sink : view.queue) = event.queue;
+            view.dead_letter = given(event.dead_letter);
+            view.has_message = true;
+            break;
+        case EventKind::kMessageDelivered:
+        case EventKind::kMessageAcked:
+        case EventKind::kMessageDropped:
+        case EventKind::kAlarmRaised:
+        case EventKind::kAlarmCleared:
+        case EventKind::kShadowUpdated:
+        case EventKind::kCommandEnded:
+        case EventKind::kJobStopped:
+            view.has_message = true;
+            break;
+        default:
+            break;
+    }
+    return view;
+}
+
+}  // namespace
+
+std::uint64_t LaneRouter::route_event(const Event& event, SetMs now, std::string& outputs) {
+    adopt();
+    const auto wants = [&](const InUse& one) {
+        return one.set && (one.set->events() & mask_of(event.kind)) != 0;
+    };
+    if (!wants(using_) && !wants(trying_)) {
+        return 0;
+    }
+    const rules::EventView view = view_of(event);
+    rules::MessageView message;
+    message.event = &view;
+    message.clientid = event.client_id;
+    message.username = given(event.username);
+    message.peerhost = given(event.peer_host);
+    message.topic = event.topic;
+    message.qos = event.qos;
+    message.retain = event.retain;
+    message.timestamp_ms = event.at;
+    message.session_epoch = event.session_epoch;
+    return evaluate(message, event.body, now, outputs);
+}
+
+std::uint64_t LaneRouter::evaluate(rules::MessageView& message, std::string_view wire_body,
+                                   SetMs now, std::string& outputs) {
+    const BodyView body = parse_body(wire_body);
+    Properties properties;
+    parse(body.properties, properties);
+    const std::uint64_t first = random_.next();
+    const std::array<char, 32> id = hex_id(first, random_.next());
+    message.id = std::string_view(id.data(), id.size());
+    message.trace_id = message.id;
+    message.payload = body.payload;
+    message.received_at_ms = now;
+    message.node = node_id_;
+    message.user_properties = properties.user;
+    message.content_type = properties.forward.content_type;
+    message.response_topic = properties.forward.response_topic;
+    message.correlation_data = properties.forward.correlation_data;
+    message.payload_is_utf8 = properties.forward.payload_is_utf8;
+    message.mark = wire_body.substr(0, wire_body.size() - unmarked(wire_body).size());
+    return run(in_charge_of(message), message, nullptr, {now, random_}, outputs);
+}
+
+// A message is seen through by the rules that have observed it. A timer is for those of today.
+std::uint64_t LaneRouter::route_recall(std::string_view bytes, SetMs /*now*/,
+                                       std::string& outputs) {
+    adopt();
+    keyed::Recall recall;
+    rules::KeptMessage message;
+    if (!decode(bytes, recall) || !rules::read_kept_message(recall.message, message)) {
+        return 0;
+    }
+    const bool timer = recall.occasion == keyed::Occasion::kTimer;
+    message.view.mark = timer ? std::string_view() : message.view.mark;
+    const auto takes_it = [&](const InUse* one) { return one->set && one->set->rule_for(recall); };
+    InUse* chosen = &in_charge_of(message.view);
+    if (!takes_it(chosen)) {
+        chosen = takes_it(&using_) ? &using_ : !timer && takes_it(&former_) ? &former_ : nullptr;
+    }
+    if (chosen == nullptr) {
+        untaken_.fetch_add(1, std::memory_order_relaxed);
+        return 0;
+    }
+    return run(*chosen, message.view, &recall, {recall.at, random_}, outputs);
+}
+
+std::uint64_t LaneRouter::route_again(std::string_view bytes, std::string_view body, SetMs now,
+                                      std::string& outputs) {
+    adopt();
+    rules::Original original;
+    rules::KeptMessage message;
+    keyed::Recall recall;
+    if (!decode(bytes, original) || !rules::read_kept_message(original.message, message) ||
+        (!original.recall.empty() && !decode(original.recall, recall))) {
+        return 0;
+    }
+    if (!original.has_payload) {
+        message.view.payload = parse_body(body).payload;
+    }
+    InUse& rules = in_charge_of(message.view);
+    const auto found = rules::find_enabled(rules.set.get(), original.rule);
+    // A rule that asks for no birth any more simply runs.
+    const bool recalled = found && !original.recall.empty() && rules.set->rule_for(recall);
+    if (!found || (!recalled && !original.recall.empty() && recall.name.rule != rules::kBirthsId)) {
+        append_route_output(
+            {.kind = RouteKind::kParked,
+             .target = original.rule,
+             .key = found ? "the rule has another key or other functions with memory by now"
+                          : "the active rules have no such rule, or it is disabled",
+             .body = {},
+             .tags = bytes},
+            outputs);
+        return 0;
+    }
+    if (recalled) {
+        recall.message = rules::keep_message(message.view, true);
+    }
+    const rules::RunAgain again{found->index, recalled ? &recall : nullptr, message.view,
+                                original.owed};
+    return run(rules, message.view, again.recall, {now, random_}, outputs, &again);
+}
+
+void LaneRouter::count(InUse& rules, const rules::MessageView& message, const keyed::Recall* recall,
+                       const rules::EvalContext& context) {
+    if (recall == nullptr) {
+        evaluator_.evaluate(*rules.set, message, context, rules.counters, evaluation_);
+    } else if (const auto rule = rules.set->rule_for(*recall)) {
+        evaluator_.recall(*rules.set, {*rule, *recall, message}, context, rules.counters,
+                          evaluation_);
+    }
+}
+
+std::uint64_t LaneRouter::run(InUse& rules, const rules::MessageView& message,
+                              const keyed::Recall* recall, rules::EvalContext context,
+                              std::string& outputs, const rules::RunAgain* again) {
+    context.only_rule = only_rule_;
+    context.features_of = &features_of_;
+    // A birth of the past must not replace today's.
+    context.knows_births = only_rule_ == rules::EvalContext::kAllRules;
+    context.level = recall == nullptr ? level_ : std::max(level_, kLevelOfRuleState);
+    // A backfill leaves its records where they are.
+    context.parks = level_ >= kLevelOfParking && only_rule_ == rules::EvalContext::kAllRules;
+    {
+        const std::lock_guard lock(mutex_);
+        if (&rules == &trying_ && again == nullptr) {
+            Random same = random_;
+            tried_ += recall == nullptr ? 1 : 0;
+            count(compared_, message, recall,
+                  {.now_ms = context.now_ms, .random = same, .level = context.level});
+        }
+        steps_.begin(*rules.set, message, context, recall != nullptr || again != nullptr);
+        if (again != nullptr) {
+            evaluator_.run_again(*rules.set, *again, context, rules.counters, evaluation_);
+        } else {
+            count(rules, message, recall, context);
+        }
+    }
+    // A redrive keeps the first run's time, so that its row does not pass for the newest.
+    const SetMs made_at = again == nullptr    ? context.now_ms
+                          : recall != nullptr ? recall->at
+                                              : message.timestamp_ms;
+    for (const rules::Output& output : evaluation_.outputs) {
+        append(output, made_at, outputs);
+    }
+    for (const rules::Remembered& one : evaluation_.remembered) {
+        RouteOutput route;
+        route.kind = RouteKind::kObservation;
+        route.target = one.key;
+        route.body = one.observation;
+        append_route_output(route, outputs);
+    }
+    append_parked(*rules.set, evaluation_, steps_.mark(), outputs);
+    steps_.end();
+    if (!evaluation_.failures.empty() && tell_) {
+        tell_failures(rules, message);
+    }
+    return rules.set->version();
+}
+
+void LaneRouter::append_request(const rules::Output& output, SetMs now) {
+    rules::HttpRequestView request;
+    request.method = output.method;
+    request.path = output.path;
+    request.body = output.body;
+    std::string made_at;
+    if (output.kind >= rules::ActionKind::kPostgres) {
+        made_at = std::to_string(now);
+        request.headers = {{rules::kIdProperty, ids_.next()}, {rules::kMadeAtProperty, made_at}};
+    }
+    for (const rules::Property& header : output.properties) {
+        request.headers.push_back(rules::HttpHeaderView{header.name, header.value});
+    }
+    rules::append_http_request(request, body_, steps_.carried());
+}
+
+void LaneRouter::append(const rules::Output& output, SetMs now, std::string& outputs) {
+    RouteOutput route;
+    route.target = output.target;
+    route.key = output.key;
+    route.delay_s = output.delay_s;
+    route.qos = output.qos;
+    route.retain = output.retain;
+    body_ = steps_.mark();
+    tags_.clear();
+    switch (output.kind) {
+        case rules::ActionKind::kQueue:
+            route.kind = RouteKind::kQueue;
+            append_body(steps_.carried(), output.body, body_);
+            for (const std::string& tag : output.tags) {
+                ByteWriter(tags_).string(tag);
+            }
+            route.tags = tags_;
+            break;
+        case rules::ActionKind::kStream:
+            route.kind = RouteKind::kStream;
+            append_body(output.forwarded, output.body, body_);
+            break;
+        case rules::ActionKind::kShadow: {
+            route.kind = RouteKind::kShadow;
+            route.key = {};
+            const std::string change = shadow::read_update(output.body).change.value_or("");
+            encode(shadow::Request{shadow::Sender::kRule,
+                                   output.target,
+                                   output.key,
+                                   shadow::UpdateShadow{{}, change},
+                                   {},
+                                   true},
+                   body_);
+            break;
+        }
+        case rules::ActionKind::kRepublish: {
+            route.kind = RouteKind::kRepublish;
+            mqtt::ForwardProperties forward;
+            for (const rules::Property& property : output.properties) {
+                forward.user_properties.push_back(
+                    mqtt::UserProperty{property.name, property.value});
+            }
+            properties_.clear();
+            // The engine has bounded names and values; one that does not fit is left out whole.
+            if (!mqtt::append_forward_properties(forward, properties_)) {
+                properties_.clear();
+            }
+            append_body(properties_, output.body, body_);
+            break;
+        }
+        default:
+            route.kind = RouteKind::kSink;
+            route.tags = output.original;
+            route.delay_s = evaluator_.limits().parks && level_ >= kLevelOfParking
+                                ? output.gives_way_after_s
+                                : 0;
+            append_request(output, now);
+            break;
+    }
+    route.body = body_;
+    append_route_output(route, outputs);
+}
+
+}  // namespace causeway::router

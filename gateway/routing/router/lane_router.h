@@ -1,0 +1,145 @@
+// The Router of one lane: evaluates the active rule set for a publish and encodes what it made as
+// RouteOutputs. The functions of Router are called on the lane's loop; the others on any thread. A
+// set is switched between two messages: each message is evaluated by exactly one version. A canary
+// takes the place of the active set for a share of the clients.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/base/random.h"
+#include "core/message/router.h"
+#include "gateway/routing/router/failure_sampler.h"
+#include "gateway/routing/router/rule_steps.h"
+#include "rules/engine/evaluator.h"
+#include "rules/engine/rule_set.h"
+#include "rules/sink/delivery_ids.h"
+
+namespace causeway::router {
+
+// Of a canary's share of the clients: all of them.
+inline constexpr std::uint32_t kWholeShare = 10'000;
+
+// What a canary has made of its messages, and what the active set would have made of the same.
+struct CanaryCounts {
+    std::uint64_t messages = 0;
+    std::vector<rules::RuleStatistics> canary;
+    std::vector<rules::RuleStatistics> active;
+};
+
+// Large because it keeps the scratch memory of an evaluation, so that a message allocates nothing.
+class LaneRouter final : public Router {
+public:
+    using Set = std::shared_ptr<const rules::RuleSet>;
+
+    LaneRouter(std::string node_id, std::uint64_t seed, const rules::EvalLimits& limits = {});
+    // Before the first message. It outlives the last one.
+    void set_recorder(trace::Recorder* recorder) { steps_.set_recorder(recorder); }
+    // Likewise. It is called on the lane's loop.
+    void set_features(shadow::FeaturesOf features_of) { features_of_ = std::move(features_of); }
+
+    // Effect: the next message is evaluated by `rules`; null: by none. Counters start at zero, and
+    // a canary ends.
+    void activate(Set rules);
+    // Effect: `rules` evaluates the messages of that share of the clients, chosen by a hash of
+    // their ids. Null: the canary ends. Precondition otherwise: a set is active.
+    void try_canary(Set rules, std::uint32_t share);
+    [[nodiscard]] std::uint64_t version() const;
+    [[nodiscard]] std::vector<rules::RuleStatistics> statistics() const;
+    [[nodiscard]] CanaryCounts canary_counts() const;
+    // Timers and messages whose rule was removed or changed, or is not known here yet.
+    [[nodiscard]] std::uint64_t untaken_recalls() const {
+        return untaken_.load(std::memory_order_relaxed);
+    }
+    // Effect: `tell` gets some failures, on the lane's loop, and must not wait. Before the node
+    // runs.
+    void on_failure(std::function<void(FailedRule)> tell) { tell_ = std::move(tell); }
+
+    // Effect: one rule without memory runs for a message of the past, and is never suspended.
+    // False: it has failed. A router that is used for this serves no lane.
+    bool route_alone(const Set& set, std::uint32_t rule, const Publish& publish, SetMs at,
+                     std::string& outputs);
+
+    std::uint64_t route(const Publish& publish, SetMs now, std::string& outputs) override;
+    std::uint64_t route_event(const Event& event, SetMs now, std::string& outputs) override;
+    std::uint64_t route_recall(std::string_view recall, SetMs now, std::string& outputs) override;
+    std::uint64_t route_again(std::string_view bytes, std::string_view body, SetMs now,
+                              std::string& outputs) override;
+    void keep_to_level(std::uint32_t level) override { level_ = level; }
+    [[nodiscard]] std::vector<std::string> declarations() const override;
+    [[nodiscard]] std::uint64_t generation() const override;
+    [[nodiscard]] bool has_streams() const override;
+    [[nodiscard]] EventMask events() const override;
+    [[nodiscard]] bool reads_messages() const override;
+    [[nodiscard]] bool interested(std::string_view topic) const override;
+
+private:
+    // A set as the lane uses it.
+    struct InUse {
+        InUse() = default;
+        explicit InUse(Set rules);
+
+        Set set;
+        std::vector<rules::RuleCounters> counters;
+        FailureSampler sampler;
+    };
+
+    void adopt() const;
+    InUse& in_charge_of(const rules::MessageView& message);
+    // Effect: fills in what the body and the surroundings say, and evaluates.
+    std::uint64_t evaluate(rules::MessageView& message, std::string_view wire_body, SetMs now,
+                           std::string& outputs);
+    // `recall`: null for a message or an event. `again`: null unless it is for a redrive.
+    std::uint64_t run(InUse& rules, const rules::MessageView& message, const keyed::Recall* recall,
+                      rules::EvalContext context, std::string& outputs,
+                      const rules::RunAgain* again = nullptr);
+    void count(InUse& rules, const rules::MessageView& message, const keyed::Recall* recall,
+               const rules::EvalContext& context);
+    void tell_failures(InUse& rules, const rules::MessageView& message);
+    void append(const rules::Output& output, SetMs now, std::string& outputs);
+    // Effect: appends what the output owes to its sink to body_.
+    void append_request(const rules::Output& output, SetMs now);
+
+    std::string node_id_;
+    Random random_;
+    rules::DeliveryIds ids_;
+    std::uint32_t level_ = kLevel;
+    std::uint32_t only_rule_ = rules::EvalContext::kAllRules;
+    rules::Evaluator evaluator_;
+    rules::Evaluation evaluation_;
+    std::function<void(FailedRule)> tell_;
+    shadow::FeaturesOf features_of_;
+    std::string body_;
+    std::string properties_;
+    std::string tags_;
+    RuleSteps steps_;
+    std::atomic<std::uint64_t> untaken_{0};
+    mutable std::atomic<bool> changed_{false};
+
+    // Guards the rest. On the lane's loop it is taken once per message that some rule wants: 20 ns
+    // without contention beside an evaluation of a microsecond.
+    mutable std::mutex mutex_;
+    Set active_;
+    Set canary_;
+    std::uint32_t share_ = 0;
+    mutable bool activated_ = false;  // since adopt()
+    // Only the lane's loop writes these, when changed_ says so, and reads them without the lock.
+    mutable InUse using_;
+    mutable InUse trying_;
+    mutable InUse compared_;  // the active set on the canary's messages; its outputs are dropped
+    mutable InUse former_;    // for the recalls of messages that it has observed
+    mutable std::uint32_t trying_share_ = 0;
+    mutable std::uint64_t tried_ = 0;
+    mutable std::uint64_t generation_ = 0;
+    mutable bool has_streams_ = false;
+};
+
+}  // namespace causeway::router

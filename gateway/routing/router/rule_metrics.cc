@@ -1,0 +1,117 @@
+#include "gateway/routing/router/rule_metrics.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+namespace causeway::router {
+namespace {
+
+class Text {
+public:
+    void family(std::string_view name, std::string_view type, std::string_view help) {
+        name_ = name;
+        out_.append("# HELP ").append(name).append(" ").append(help).append("\n");
+        out_.append("# TYPE ").append(name).append(" ").append(type).append("\n");
+    }
+    // Ids of rules and the other values need no escapes: letters, digits, '_', '.', '-'.
+    void line(std::string_view labels, std::uint64_t value) {
+        out_.append(name_).append("{").append(labels).append("} ");
+        out_.append(std::to_string(value)).append("\n");
+    }
+    std::string take() { return std::move(out_); }
+
+private:
+    std::string name_;
+    std::string out_;
+};
+
+std::string rule_label(const rules::RuleStatistics& rule) { return "rule=\"" + rule.id + "\""; }
+
+void results(std::span<const rules::RuleStatistics> rules, Text& text) {
+    text.family("causeway_rule_matched_total", "counter", "Messages on a rule's sources");
+    for (const rules::RuleStatistics& rule : rules) {
+        text.line(rule_label(rule), rule.counters.matched);
+    }
+    text.family("causeway_rule_results_total", "counter", "What the rule decided");
+    for (const rules::RuleStatistics& rule : rules) {
+        const rules::RuleCounters& count = rule.counters;
+        const auto outcome = [&](std::string_view name, std::uint64_t value) {
+            text.line(rule_label(rule) + ",outcome=\"" + std::string(name) + "\"", value);
+        };
+        outcome("passed", count.passed);
+        outcome("no_result", count.no_result);
+        outcome("failed", count.failed);
+        outcome("cut", count.cut);
+        outcome("suspended", count.suspended);
+        outcome("remembered", count.remembered);
+    }
+    text.family("causeway_rule_recalled_total", "counter", "Runs that a rule's state asked for");
+    for (const rules::RuleStatistics& rule : rules) {
+        text.line(rule_label(rule), rule.counters.recalled);
+    }
+    text.family("causeway_rule_failures_total", "counter", "Failures of a rule's SQL by reason");
+    for (const rules::RuleStatistics& rule : rules) {
+        for (std::size_t i = 0; i < rules::kFailReasons; ++i) {
+            const auto reason = name(static_cast<rules::FailReason>(i));
+            text.line(rule_label(rule) + ",reason=\"" + std::string(reason) + "\"",
+                      rule.counters.failed_by_reason[i]);
+        }
+    }
+    text.family("causeway_rule_outputs_total", "counter",
+                "Outputs of a rule: each runs its actions");
+    for (const rules::RuleStatistics& rule : rules) {
+        text.line(rule_label(rule), rule.counters.outputs);
+    }
+    text.family("causeway_rule_payload_not_json_total", "counter",
+                "Payloads a rule looked into that are not JSON");
+    for (const rules::RuleStatistics& rule : rules) {
+        text.line(rule_label(rule), rule.counters.not_json);
+    }
+    text.family("causeway_rule_number_as_text_total", "counter",
+                "Messages in which a rule compared a number with one sent as text");
+    for (const rules::RuleStatistics& rule : rules) {
+        text.line(rule_label(rule), rule.counters.number_as_text);
+    }
+    text.family("causeway_rule_birth_missing_total", "counter",
+                "Sparkplug messages with a metric whose name or type no known birth has");
+    for (const rules::RuleStatistics& rule : rules) {
+        text.line(rule_label(rule), rule.counters.unborn);
+    }
+}
+
+void actions_of(const rules::RuleStatistics& rule, bool error, Text& text) {
+    const auto& kinds = error ? rule.error_actions : rule.actions;
+    const auto& counts = error ? rule.counters.error_actions : rule.counters.actions;
+    for (std::size_t i = 0; i < std::min(kinds.size(), counts.size()); ++i) {
+        const std::string labels = rule_label(rule) + ",action=\"" + (error ? "error_" : "") +
+                                   std::to_string(i + 1) + "\",kind=\"" +
+                                   std::string(name(kinds[i])) + "\",outcome=\"";
+        text.line(labels + "sent\"", counts[i].sent);
+        text.line(labels + "failed\"", counts[i].failed);
+        text.line(labels + "cut\"", counts[i].cut);
+    }
+}
+
+}  // namespace
+
+std::string untaken_metric(std::uint64_t recalls) {
+    Text text;
+    text.family("causeway_rule_recalls_untaken_total", "counter",
+                "Runs that a state asked for, and whose rule was not there");
+    return text.take() + "causeway_rule_recalls_untaken_total " + std::to_string(recalls) + "\n";
+}
+
+std::string rule_metrics(std::span<const rules::RuleStatistics> rules) {
+    Text text;
+    results(rules, text);
+    text.family("causeway_rule_actions_total", "counter", "What became of a rule's actions");
+    for (const rules::RuleStatistics& rule : rules) {
+        actions_of(rule, false, text);
+        actions_of(rule, true, text);
+    }
+    return text.take();
+}
+
+}  // namespace causeway::router

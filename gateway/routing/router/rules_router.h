@@ -1,0 +1,56 @@
+// The rules of this node: it gives every lane's router the same rule set and canary, and adds up
+// what they have counted. Any thread.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "gateway/routing/router/lane_router.h"
+
+namespace causeway::router {
+
+class RulesRouter {
+public:
+    using Set = LaneRouter::Set;
+
+    RulesRouter(std::string node_id, std::uint64_t seed, const rules::EvalLimits& limits = {})
+        : node_id_(std::move(node_id)), limits_(limits), seeds_(seed) {}
+    // These before the first lane is added. Their functions are called on the lanes' loops.
+    void set_recorder(trace::Recorder* recorder) { recorder_ = recorder; }
+    void on_failure(std::function<void(FailedRule)> tell) { tell_ = std::move(tell); }
+    void set_features(shadow::FeaturesOf features_of) { features_of_ = std::move(features_of); }
+    [[nodiscard]] const shadow::FeaturesOf& features_of() const { return features_of_; }
+    // Returns the router of one more lane, with the active rule set. Before any canary.
+    Router& add_lane();
+
+    // Each is as in LaneRouter, for all lanes.
+    void activate(const Set& rules);
+    void try_canary(const Set& rules, std::uint32_t share);
+    [[nodiscard]] Set active() const;
+    [[nodiscard]] std::vector<rules::RuleStatistics> statistics() const;
+    [[nodiscard]] CanaryCounts canary_counts() const;
+    [[nodiscard]] std::uint64_t untaken_recalls() const;
+    // The ids of the rules that some lane does not run any more.
+    [[nodiscard]] std::vector<std::string> suspended() const;
+    // The rules that fail for a share of their messages, with the percent in the worst lane.
+    [[nodiscard]] std::map<std::string, std::uint32_t> failing(std::uint64_t wall_ms) const;
+
+private:
+    std::string node_id_;
+    rules::EvalLimits limits_;
+    trace::Recorder* recorder_ = nullptr;
+    std::function<void(FailedRule)> tell_;
+    shadow::FeaturesOf features_of_;
+    mutable std::mutex mutex_;  // Guards the rest, so that sums are of one rule set.
+    Random seeds_;
+    Set active_;
+    std::deque<LaneRouter> lanes_;
+};
+
+}  // namespace causeway::router

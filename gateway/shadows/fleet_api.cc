@@ -1,0 +1,134 @@
+#include "gateway/shadows/fleet_api.h"
+
+#include <utility>
+
+#include <absl/strings/str_join.h>
+
+#include "gateway/shadows/fleet_request.h"
+
+namespace causeway::api {
+namespace {
+
+// What a route asks of the caller for the device in its path.
+struct DeviceRight {
+    bool (*holds)(const access::Principal& who, std::string_view device) = nullptr;
+    std::string_view to;
+    shadow::Area area{};
+};
+constexpr DeviceRight kReadShadow{access::may_read_shadows, "read the shadows of"};
+constexpr DeviceRight kWriteShadow{access::may_write_shadows, "change the shadows of"};
+constexpr DeviceRight kCallDevice{access::may_call, "call", shadow::Area::kCommands};
+
+void admit_to_device(const FleetRequestPtr& request, const DeviceRight& right,
+                     FleetOperation operation) {
+    Call& call = request->call;
+    request->subject = io::percent_decode(absl::StrJoin({call.names[0], call.names[1]}, "/"))
+                           .value_or(std::string());
+    const std::string_view device = request->subject;
+    const std::string_view product = device.substr(0, device.find('/'));
+    if (!shadow::is_addressable(device)) {
+        request->refuse(QueueError::invalid(
+            "only a device whose name is one topic level, without + and # and not beginning "
+            "with $, has shadows and commands"));
+    } else if (!right.holds(call.who, device)) {
+        const std::string why = sentence({call.who.id, " lacks the right to ", right.to, " ",
+                                          device, "; use a token that has it"});
+        request->api.door.note_forbidden(call.request, call.who, call.peer, why);
+        request->refuse({403, "forbidden", why});
+    } else if (request->refuse_product(product, right.area)) {
+        return;
+    } else if (call.route->method == "GET") {
+        operation(request);
+    } else {
+        request->api.door.change(
+            {call.loop, std::move(call.request), std::move(call.responder), call.peer, call.who},
+            [request, operation](Call& recorded) {
+                request->call.request = std::move(recorded.request);
+                request->call.responder = std::move(recorded.responder);
+                operation(request);
+            });
+    }
+}
+
+void admit_to_job(const FleetRequestPtr& request, FleetOperation operation) {
+    const std::vector<std::string>& names = request->call.names;
+    const std::string name = names.empty() ? "" : io::percent_decode(names.front()).value_or("");
+    request->subject = shadow::subject_of(name);
+    if (names.empty() || shadow::is_name(name)) {
+        operation(request);
+    } else {
+        request->refuse(QueueError::invalid(sentence({"a job's name ", kNameForm})));
+    }
+}
+
+void add_job_routes(FleetApi& api, Routes& routes) {
+    namespace does = fleet_operations;
+    const auto with = [&api](FleetOperation operation) -> Handler {
+        return [&api, operation](Call& call) {
+            admit_to_job(std::make_shared<FleetRequest>(api, std::move(call)), operation);
+        };
+    };
+    constexpr Right kSteer = changes(Area::kDevices);
+    // clang-format off
+    routes.define("FleetJob", "{name! state! reason product! command! stage!:int devices!:{}}");
+    routes.add("commands.md", {
+        {"GET /v1/jobs", kReader, with(does::list_jobs), "List jobs for devices",
+         "{jobs!:[FleetJob] missing_sets!:[int]}"},
+        {"PUT /v1/jobs/{job}", kSteer, with(does::start_job), "Start a job for devices", "FleetJob",
+         "{product! tags:{...} command payload:any firmware:{url! sha256! signature! version "
+         "size:int} expiry_s:1..2592000 rate:1..100000 stages:[1..100] stage_wait_s:0..2592000 "
+         "failures_percent_max:0..100 answers_min:1..1000000}"},
+        {"GET /v1/jobs/{job}", kReader, with(does::show_job), "Show a job for devices", "FleetJob"},
+        {"GET /v1/jobs/{job}/devices?state after max:1..1000", kReader, with(does::list_job_devices),
+         "List the devices of a job", "{devices!:[{device! state! result:any}] next}"},
+        {"POST /v1/jobs/{job}/pause", kSteer, with(does::steer_job), "Pause a job", "FleetJob", "{}"},
+        {"POST /v1/jobs/{job}/resume", kSteer, with(does::steer_job), "Resume a job", "FleetJob",
+         "{}"},
+        {"POST /v1/jobs/{job}/cancel", kSteer, with(does::steer_job), "Cancel a job for devices",
+         "FleetJob", "{}"},
+        {"DELETE /v1/jobs/{job}", kSteer, with(does::steer_job), "Delete a job", "FleetJob"},
+    });
+    // clang-format on
+}
+
+}  // namespace
+
+void add_fleet_routes(FleetApi& api, Routes& routes) {
+    namespace does = fleet_operations;
+    const auto with = [&api](const DeviceRight& right, FleetOperation operation) -> Handler {
+        return [&api, right, operation](Call& call) {
+            admit_to_device(std::make_shared<FleetRequest>(api, std::move(call)), right, operation);
+        };
+    };
+    constexpr Right kUser{access::Need::kDevice, Area::kDevices};
+    // clang-format off
+    routes.define("Shadow", "{state:{} metadata:{} version!:int timestamp!:int clientToken}");
+    routes.define("Command",
+        "{id! name! device! state! payload:any result:any job expires_ms!:int ended_ms:int}");
+    routes.add("shadows.md", {
+        {"GET /v1/devices/{product}/{device}/shadows", kUser, with(kReadShadow, does::list_shadows),
+         "List a device's shadows", "{shadows!:[{name! version!:int}]}"},
+        {"GET /v1/devices/{product}/{device}/shadow?name", kUser,
+         with(kReadShadow, does::get_shadow), "Get a shadow", "Shadow"},
+        {"PATCH /v1/devices/{product}/{device}/shadow?name", kUser,
+         with(kWriteShadow, does::update_shadow), "Update a shadow", "Shadow",
+         "{state!:{desired:any reported:any} version:int clientToken}"},
+        {"DELETE /v1/devices/{product}/{device}/shadow?name version:int", kUser,
+         with(kWriteShadow, does::delete_shadow), "Delete a shadow", "Shadow"},
+    });
+    routes.add("commands.md", {
+        {"POST /v1/devices/{product}/{device}/commands", kUser, with(kCallDevice, does::call),
+         "Call a device", "Command", "{name! payload:any id expiry_s:1..2592000 wait_s:0..30}"},
+        {"GET /v1/devices/{product}/{device}/commands?state after max:1..1000", kUser,
+         with(kCallDevice, does::list_commands), "List a device's commands",
+         "{commands!:[Command] next}"},
+        {"GET /v1/devices/{product}/{device}/commands/{id}?wait_s:0..30", kUser,
+         with(kCallDevice, does::show_command), "Show a command", "Command"},
+        {"DELETE /v1/devices/{product}/{device}/commands/{id}", kUser,
+         with(kCallDevice, does::cancel_command), "Cancel a command", "Command"},
+    });
+    // clang-format on
+    add_job_routes(api, routes);
+}
+
+}  // namespace causeway::api

@@ -1,0 +1,31 @@
+// The routes of shadows, commands and jobs (docs/shadows.md, docs/commands.md). One loop.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "core/keyring/keyring.h"
+#include "gateway/access/auth/registry.h"
+#include "gateway/calls/news.h"
+#include "gateway/http/door.h"
+#include "gateway/queues/client/calls.h"
+
+namespace causeway::api {
+
+// Never null.
+using CatalogueNow = std::function<std::shared_ptr<const auth::Catalogue>()>;
+
+// It and its parts must live while requests are under way.
+struct FleetApi {
+    Submitter& submitter;
+    queues::Calls& calls;
+    partitions::News& news;
+    Door& door;
+    const keyring::Keyring& keys;
+    CatalogueNow catalogue;
+    bool stopping = false;  // nobody waits for an outcome any more
+};
+
+void add_fleet_routes(FleetApi& api, Routes& routes);
+
+}  // namespace causeway::api

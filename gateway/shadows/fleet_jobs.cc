@@ -1,0 +1,309 @@
+// The operations on jobs for devices.
+#include <algorithm>
+#include <utility>
+
+#include <absl/strings/ascii.h>
+
+#include "core/message/level.h"
+#include "gateway/access/auth/device.h"
+#include "gateway/http/json_body.h"
+#include "gateway/shadows/fleet_request.h"
+
+namespace causeway::api::fleet_operations {
+namespace {
+
+using JobAction = shadow::SteerJob::Action;
+
+// The address of a firmware may hold a secret, and so may what a device answers.
+bool sees_payloads(const FleetRequest& request) {
+    return access::may(request.call.who, {access::Need::kOperate, {}, Area::kDevices});
+}
+
+void check_firmware(JsonFields firmware) {
+    constexpr std::size_t kHashDigits = 64;
+    firmware.only({"url", "sha256", "signature", "version", "size"});
+    if (firmware.text("url").find("://") == std::string_view::npos) {
+        firmware.refuse("url", "must be the address of the file, such as https://…");
+    }
+    const std::string_view hash = firmware.text("sha256");
+    if (hash.size() != kHashDigits || !std::ranges::all_of(hash, absl::ascii_isxdigit)) {
+        firmware.refuse("sha256", "must be 64 hexadecimal digits, as sha256sum prints them");
+    }
+    if (firmware.text("signature").empty()) {
+        firmware.refuse("signature", "must be given, in the form that the devices check");
+    }
+    firmware.text("version");
+    firmware.wide("size", 1, std::uint64_t{1} << 53U);
+}
+
+std::vector<std::uint8_t> stages_in(JsonFields& body) {
+    std::vector<std::uint8_t> stages;
+    const std::size_t min = body.find("stages") == nullptr ? 0 : 1;
+    for (const JsonView& item : body.list("stages", min, shadow::kStagesMax)) {
+        const std::uint64_t percent = item.number.value_or(0);
+        const bool rises = percent <= 100 && percent > (stages.empty() ? 0 : stages.back());
+        stages.push_back(rises ? static_cast<std::uint8_t>(percent) : 0);
+    }
+    if (stages.empty()) {
+        return {100};
+    }
+    if (stages.back() != 100 || std::ranges::count(stages, 0) != 0) {
+        body.refuse("stages", "must be percentages that rise to 100, such as [1, 10, 100]");
+    }
+    return stages;
+}
+
+shadow::Plan plan_in(FleetRequest& request) {
+    constexpr std::size_t kTagsMax = 64;
+    constexpr std::size_t kTagBytesMax = 256;
+    JsonFields body = request.body();
+    shadow::Plan plan;
+    body.require("product");
+    plan.product = FleetRequest::name_in(body, "product");
+    plan.order = request.order_in(body, "command", 7 * 86'400);
+    if (body.find("firmware") == nullptr) {
+        body.require("command");
+    } else if (body.names("command") || body.names("payload")) {
+        body.refuse("firmware", "stands in the place of command and payload");
+    } else {
+        plan.order.name = "firmware";
+        check_firmware(body.inner("firmware"));
+    }
+    Json tags = Json::object();
+    for (const JsonView& tag : body.members("tags", kTagsMax)) {
+        tags[std::string(tag.key)] = tag.text;
+        if (tag.kind != JsonView::Kind::kText || tag.text.size() > kTagBytesMax) {
+            body.refuse("tags", "must have strings of at most 256 bytes as values");
+        }
+    }
+    plan.tags = compact_json(tags);
+    plan.rate = body.number("rate", 1, 100'000).value_or(100);
+    plan.stages = stages_in(body);
+    plan.stage_wait_s = body.number("stage_wait_s", 0, shadow::kCommandExpiryMaxS).value_or(300);
+    plan.failures_percent_max =
+        static_cast<std::uint8_t>(body.number("failures_percent_max", 0, 100).value_or(10));
+    plan.answers_min = body.number("answers_min", 1, 1'000'000).value_or(10);
+    return plan;
+}
+
+// Pages through the product's devices in each set, enrolls those that fit, and starts the job. To
+// enroll a device twice does no harm, so a repeated request takes over from one that was cut off.
+class DeviceChoice : public std::enable_shared_from_this<DeviceChoice> {
+public:
+    DeviceChoice(FleetRequestPtr request, const Json& job, std::uint16_t status)
+        : request_(std::move(request)),
+          id_(job.value("command_id", "")),
+          tags_(job.value("tags", Json::object())),
+          page_{job.value("product", "") + "/", true, {}, kRecordScanMax},
+          status_(status),
+          has_devices_(job.at("devices").at("all") != 0) {}
+
+    void go_on() {
+        const FleetApi& api = request_->api;
+        if (sets_ != api.calls.sets()) {  // Devices may have moved to a set that was passed.
+            sets_ = api.calls.sets();
+            passed_ = 0;
+            page_.after.clear();
+        }
+        const auto self = shared_from_this();
+        if (passed_ == sets_.size() && !has_devices_) {
+            give_up();
+            return;
+        }
+        if (passed_ == sets_.size()) {
+            request_->perform(id_, shadow::SteerJob{JobAction::kStart}, [self](shadow::Answer job) {
+                self->request_->answer({self->status_, std::move(job.json)});
+            });
+            return;
+        }
+        api.submitter.records()->read(sets_[passed_], page_,
+                                      [self](RecordsFound* found) { self->enroll(found); });
+    }
+
+private:
+    [[nodiscard]] bool fits(const auth::Device& device) const {
+        return device.enabled && std::ranges::count_if(device.tags, [this](const auto& tag) {
+                                     return tags_.value(tag.first, Json()) == tag.second;
+                                 }) == std::ssize(tags_);
+    }
+
+    // It is most likely a mistake, which must neither pass for success nor use up the name.
+    void give_up() {
+        const auto refuse = [request = request_](const shadow::Answer&) {
+            request->refuse({404, "no_devices",
+                             "no enabled device of the product has these tags, so there is no job; "
+                             "`causeway device tag` gives a device tags"});
+        };
+        request_->perform(id_, shadow::SteerJob{JobAction::kCancel},
+                          [request = request_, id = id_, refuse](const shadow::Answer&) {
+                              request->perform(id, shadow::SteerJob{JobAction::kDelete}, refuse);
+                          });
+    }
+
+    void enroll(RecordsFound* found) {
+        bool whole = found != nullptr;
+        shadow::Enroll chosen;
+        for (std::size_t i = 0; whole && i < found->records.size(); ++i) {
+            Record& record = found->records[i];
+            request_->api.keys.open(keyring::place_of_record(record.key), record.value);
+            const auto device = auth::decode_device(record.key, record.value);
+            whole = device.has_value();
+            if (device && fits(*device) && shadow::is_addressable(record.key)) {
+                chosen.devices.push_back(record.key);
+            }
+        }
+        if (!whole) {
+            request_->refuse({503, "unavailable",
+                              "the job has not begun, because the devices of a set could not be "
+                              "read: send this request again"});
+            return;
+        }
+        const bool more = found->more && !found->records.empty();
+        page_.after = more ? found->records.back().key : std::string();
+        passed_ += more ? 0 : 1;
+        if (chosen.devices.empty()) {
+            go_on();
+        } else {
+            has_devices_ = true;
+            request_->perform(
+                id_, std::move(chosen),
+                [self = shared_from_this()](const shadow::Answer&) { self->go_on(); });
+        }
+    }
+
+    FleetRequestPtr request_;
+    std::string id_;
+    Json tags_;
+    RecordQuery page_;
+    std::uint16_t status_;
+    bool has_devices_;
+    std::vector<GroupId> sets_;
+    std::size_t passed_ = 0;
+};
+
+// Effect: answers with the job once the sets of its devices have all confirmed its stop.
+void await_stop(const FleetRequestPtr& request, shadow::Answer job, MonoMs until) {
+    constexpr MonoMs kLookAgainMs = 25;
+    queues::Calls& calls = request->api.calls;
+    if (Json::parse(job.json)["state"] != "stopping") {
+        request->answer(std::move(job));
+    } else if (calls.now() >= until || request->api.stopping) {
+        request->refuse({503, "stopping",
+                         "the job is stopping, but not every set has confirmed that, so devices "
+                         "there may still get its command; `causeway cluster status` shows which "
+                         "set has no leader"});
+    } else if (!request->call.responder.gone()) {
+        calls.after(kLookAgainMs, [request, job = std::move(job), until]() mutable {
+            // The stop is logged, so a set that has no leader just now is no reason to fail.
+            auto take = [request, job = std::move(job), until](const RecordsFound* found) mutable {
+                if (shadow::Answer seen; found != nullptr && !found->records.empty() &&
+                                         decode(found->records.front().value, seen) &&
+                                         seen.status != shadow::Answer::kMoved) {
+                    job = std::move(seen);
+                }
+                await_stop(request, std::move(job), until);
+            };
+            request->api.calls.read_key(
+                request->api.calls.home(request->subject),
+                shadow::record_key_of({shadow::Query::Kind::kJob, request->subject}),
+                std::move(take), slot_of(request->subject));
+        });
+    }
+}
+
+}  // namespace
+
+void list_jobs(const FleetRequestPtr& request) {
+    struct Lists {
+        Json jobs = Json::array();
+        Json missing = Json::array();
+        std::size_t left = 0;
+    };
+    request->query();
+    if (request->refuse_problem()) {
+        return;
+    }
+    const auto all = std::make_shared<Lists>();
+    all->left = request->api.calls.sets().size();
+    for (const GroupId set : request->api.calls.sets()) {
+        const auto add = [request, all, set](const RecordsFound* found) {
+            if (found == nullptr) {
+                all->missing.push_back(set.value());
+            } else if (shadow::Answer list;
+                       !found->records.empty() && decode(found->records.front().value, list)) {
+                std::ranges::copy(parse_json(list.json), std::back_inserter(all->jobs));
+            }
+            if (--all->left == 0) {
+                std::ranges::sort(all->jobs.get_ref<Json::array_t&>(), {},
+                                  [](const Json& job) { return job.value("name", ""); });
+                request->call.responder.respond(
+                    ok({{"jobs", all->jobs}, {"missing_sets", all->missing}}));
+            }
+        };
+        request->api.calls.read_key(set, shadow::record_key_of({shadow::Query::Kind::kJobs}), add);
+    }
+}
+
+void start_job(const FleetRequestPtr& request) {
+    request->query();
+    shadow::Plan plan = plan_in(*request);
+    if (request->refuse_problem() ||
+        request->refuse_product(plan.product, shadow::Area::kCommands)) {
+        return;
+    }
+    request->perform(new_command_id(), shadow::DefineJob{std::move(plan)},
+                     [request](shadow::Answer made) {
+                         if (const Json job = Json::parse(made.json); job["state"] == "choosing") {
+                             std::make_shared<DeviceChoice>(request, job, made.status)->go_on();
+                         } else {
+                             request->answer(std::move(made));
+                         }
+                     });
+}
+
+void show_job(const FleetRequestPtr& request) {
+    request->query();
+    request->read({shadow::Query::Kind::kJob}, [request](const shadow::Answer& seen) {
+        Json job = Json::parse(seen.json);
+        if (!sees_payloads(*request)) {
+            job.erase("payload");
+        }
+        request->call.responder.respond(ok(job));
+    });
+}
+
+void list_job_devices(const FleetRequestPtr& request) {
+    request->read(request->page_query(shadow::Query::Kind::kJobDevices),
+                  [request](shadow::Answer seen) {
+                      if (!sees_payloads(*request)) {
+                          Json page = Json::parse(seen.json);
+                          for (Json& device : page["devices"]) {
+                              device.erase("result");
+                          }
+                          seen.json = compact_json(page);
+                      }
+                      request->answer(std::move(seen));
+                  });
+}
+
+void steer_job(const FleetRequestPtr& request) {
+    const std::string_view verb = request->call.route->segments.back();
+    request->query();
+    request->body();
+    if (request->api.catalogue()->level < kLevelOfShadows) {
+        request->refuse({404, "not_found", "there is no such job"});
+        return;
+    }
+    request->perform({},
+                     shadow::SteerJob{verb == "pause"    ? JobAction::kPause
+                                      : verb == "resume" ? JobAction::kResume
+                                      : verb == "cancel" ? JobAction::kCancel
+                                                         : JobAction::kDelete},
+                     [request](shadow::Answer job) {
+                         constexpr MonoMs kStopWaitMs = 25'000;
+                         await_stop(request, std::move(job),
+                                    request->api.calls.now() + kStopWaitMs);
+                     });
+}
+
+}  // namespace causeway::api::fleet_operations

@@ -1,0 +1,200 @@
+#include "gateway/shadows/fleet_request.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "gateway/http/json_body.h"
+#include "gateway/http/system.h"
+
+namespace causeway::api {
+namespace {
+
+std::string_view code_of_status(int status) {
+    switch (status) {
+        case 404:
+            return "not_found";
+        case 409:
+            return "conflict";
+        case 413:
+            return "too_large";
+        case 403:
+        case 429:
+            return "too_many";
+        case 507:
+            return "full";
+        default:
+            return "invalid";
+    }
+}
+
+}  // namespace
+
+std::string new_command_id() {
+    constexpr std::string_view kDigits = "0123456789abcdefghjkmnpqrstvwxyz";
+    std::string id;
+    for (std::uint64_t ms = wall_now_ms(); id.size() < 9; ms /= kDigits.size()) {
+        id.insert(id.begin(), kDigits[ms % kDigits.size()]);
+    }
+    for (const char byte : random_bytes(7)) {
+        id += kDigits[static_cast<unsigned char>(byte) % kDigits.size()];
+    }
+    return id;
+}
+
+JsonFields FleetRequest::body() {
+    auto view = view_json(call.request.body);
+    if (!view) {
+        problem = view.error();
+    }
+    body_ = std::move(view).value_or(JsonView{});
+    JsonFields fields(body_, {}, problem);
+    return call.route->body_keys ? fields.only_of(*call.route->body_keys) : fields;
+}
+
+JsonFields FleetRequest::query() {
+    query_ = view_query(call.request.query, query_texts_);
+    return JsonFields(query_, {}, problem).only_of(call.route->query_keys);
+}
+
+std::string FleetRequest::name_in(JsonFields& fields, std::string_view key) {
+    const std::string_view name = fields.text(key);
+    if (fields.find(key) != nullptr && !shadow::is_name(name)) {
+        fields.refuse(key, kNameForm);
+    }
+    return std::string(name);
+}
+
+shadow::Order FleetRequest::order_in(JsonFields& fields, std::string_view key,
+                                     std::uint32_t expiry_s) const {
+    shadow::Order order{name_in(fields, key), {}, expiry_s};
+    order.expiry_s = fields.number("expiry_s", 1, shadow::kCommandExpiryMaxS).value_or(expiry_s);
+    for (const char* member : {"payload", "firmware"}) {
+        if (fields.find(member) == nullptr || fields.failed()) {
+            continue;
+        }
+        const Json json = parse_json(call.request.body);
+        order.payload = json.contains(member) ? compact_json(json[member]) : std::string();
+        if (order.payload.empty() || order.payload.size() > shadow::kPayloadBytesMax) {
+            fields.refuse(member, "is too deep, or has over 16 KiB: send the address of a file");
+        }
+    }
+    return order;
+}
+
+shadow::Query FleetRequest::page_query(shadow::Query::Kind kind) {
+    JsonFields fields = query();
+    shadow::Query asked{kind, {}, std::string(fields.text("after", kRecordKeyBytesMax))};
+    asked.max = fields.number("max", 1, shadow::kPageMax).value_or(100);
+    asked.state = fields.text("state");
+    if (fields.names("state") && std::ranges::count(shadow::kStateNames, asked.state) == 0 &&
+        asked.state != shadow::kSilentName) {
+        fields.refuse("state",
+                      "must be queued, pending, running, silent, succeeded, failed, expired, "
+                      "timed_out or cancelled");
+    }
+    return asked;
+}
+
+void FleetRequest::perform(std::string_view name, shadow::Request::Action action, Then then,
+                           std::string_view token) {
+    if (refuse_problem()) {
+        return;
+    }
+    const shadow::Request request{shadow::Sender::kApp, subject, name,
+                                  std::move(action),    token,   true};
+    std::string command;
+    encode(CommandHeader{}, request, command);
+    submit(std::move(command), takes_space(request), std::move(then));
+}
+
+void FleetRequest::submit(std::string command, bool takes_space, Then then) {
+    auto done = [this, self = shared_from_this(), command, takes_space,
+                 then = std::move(then)](const mq::Answer& given) mutable {
+        if (!take(given.fault, given.messages, then)) {
+            submit(std::move(command), takes_space, std::move(then));
+        }
+    };
+    api.calls.call_foreign(api.calls.home(subject), std::move(command), takes_space,
+                           std::move(done), slot_of(subject));
+}
+
+void FleetRequest::read(shadow::Query asked, Then then) {
+    if (refuse_problem()) {
+        return;
+    }
+    asked.subject = subject;
+    auto seen = [this, self = shared_from_this(), asked,
+                 then = std::move(then)](const RecordsFound* found) mutable {
+        const mq::Fault fault = found == nullptr         ? mq::Fault::kUnavailable
+                                : found->records.empty() ? mq::Fault::kUpgrading
+                                                         : mq::Fault::kNone;
+        if (!take(fault, fault == mq::Fault::kNone ? found->records.front().value : "", then)) {
+            read(std::move(asked), std::move(then));
+        }
+    };
+    api.calls.read_key(api.calls.home(subject), record_key_of(asked), std::move(seen),
+                       slot_of(subject));
+}
+
+bool FleetRequest::take(mq::Fault fault, std::string_view bytes, Then& then) {
+    constexpr int kMovesMax = 8;
+    shadow::Answer given;
+    if (fault == mq::Fault::kNone && !decode(bytes, given)) {
+        fault = mq::Fault::kUnknown;
+    }
+    if (fault == mq::Fault::kMoved || given.status == shadow::Answer::kMoved) {
+        if (++moves_ <= kMovesMax) {
+            return false;
+        }
+        fault = mq::Fault::kUnavailable;
+    }
+    if (fault == mq::Fault::kUpgrading) {
+        refuse({503, "upgrading",
+                "nothing was done: this needs level 11; try again when the upgrade is finished"});
+    } else if (fault != mq::Fault::kNone) {
+        refuse(QueueError::of(fault, subject));
+    } else if (then == nullptr || given.status >= 400) {
+        answer(std::move(given));
+    } else {
+        then(std::move(given));
+    }
+    return true;
+}
+
+void FleetRequest::answer(shadow::Answer given) {
+    if (given.status < 400) {
+        io::HttpResponse response = json_answer(std::move(given.json), given.status);
+        response.notes = notes;
+        call.responder.respond(std::move(response));
+        return;
+    }
+    Json error = parse_json(given.json);
+    error["code"] = code_of_status(given.status);
+    error["error"] = error.value("message", "") + (given.status == 409 && error.contains("version")
+                                                       ? ", which is " + error["version"].dump()
+                                                       : "");
+    error.erase("message");
+    call.responder.respond(ok(error, given.status));
+}
+
+bool FleetRequest::refuse_problem() {
+    if (!problem.empty()) {
+        refuse(QueueError::invalid(problem));
+    }
+    return !problem.empty();
+}
+
+bool FleetRequest::refuse_product(std::string_view product, shadow::Area area) {
+    const auto known = api.catalogue()->product(product);
+    const std::string_view key = area == shadow::Area::kShadow ? "shadows" : "commands";
+    if (known == nullptr) {
+        refuse({404, "not_found", sentence({"there is no product ", product})});
+    } else if (!known->features.has(area)) {
+        refuse({409, "turned_off",
+                sentence({"the product ", product, " has no ", key, ": give it \"", key,
+                          "\": true with `causeway product put`"})});
+    }
+    return known == nullptr || !known->features.has(area);
+}
+
+}  // namespace causeway::api

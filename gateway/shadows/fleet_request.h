@@ -1,0 +1,92 @@
+// A request for a shadow, a command or a job on its way to the answer, and the operations that
+// serve it. Inside this module; its loop.
+#pragma once
+
+#include <forward_list>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/shadow/model.h"
+#include "core/shadow/topics.h"
+#include "gateway/http/json_fields.h"
+#include "gateway/queues/api/queue_errors.h"
+#include "gateway/shadows/fleet_api.h"
+
+namespace causeway::api {
+
+inline constexpr std::string_view kNameForm = "must be 1 to 64 of A-Z a-z 0-9 _ . : -";
+
+class FleetRequest : public std::enable_shared_from_this<FleetRequest> {
+public:
+    using Then = absl::AnyInvocable<void(shadow::Answer answer)>;
+
+    FleetRequest(FleetApi& of, Call from) : api(of), call(std::move(from)) {}
+
+    // As in StreamRequest.
+    JsonFields body();
+    JsonFields query();
+    // Empty: there is none.
+    static std::string name_in(JsonFields& fields, std::string_view key);
+    // From "payload", "expiry_s" and the command's name under `key`.
+    shadow::Order order_in(JsonFields& fields, std::string_view key, std::uint32_t expiry_s) const;
+    // From "state", "after" and "max".
+    shadow::Query page_query(shadow::Query::Kind kind);
+
+    // Both ask the set of `subject`. `then` gets an answer below 400, and any other is the
+    // request's answer. Without `then`, each is.
+    void perform(std::string_view name, shadow::Request::Action action, Then then = nullptr,
+                 std::string_view token = {});
+    void read(shadow::Query asked, Then then = nullptr);
+
+    void answer(shadow::Answer given);
+    void refuse(const QueueError& error) { call.responder.respond(error.response()); }
+    // Each answers if something is wrong, and says whether.
+    bool refuse_problem();
+    bool refuse_product(std::string_view product, shadow::Area area);
+
+    FleetApi& api;
+    Call call;
+    std::string subject;                                     // as in shadow::Request
+    std::string problem;                                     // the first in body() and query()
+    std::vector<std::pair<std::string, std::string>> notes;  // of a success, for the audit log
+
+private:
+    void submit(std::string command, bool takes_space, Then then);
+    // False: the subject has moved, and is to be asked again.
+    bool take(mq::Fault fault, std::string_view bytes, Then& then);
+
+    JsonView body_;
+    JsonView query_;
+    std::forward_list<std::string> query_texts_;
+    int moves_ = 0;
+};
+
+using FleetRequestPtr = std::shared_ptr<FleetRequest>;
+using FleetOperation = void (*)(const FleetRequestPtr& request);
+
+// Of 16 characters, which is all that Tencent's devices take. Later ones sort behind earlier ones.
+[[nodiscard]] std::string new_command_id();
+
+// Each is called for somebody who has the right of its route in fleet_api.cc.
+namespace fleet_operations {
+
+// fleet_devices.cc
+void list_shadows(const FleetRequestPtr& request);
+void get_shadow(const FleetRequestPtr& request);
+void update_shadow(const FleetRequestPtr& request);
+void delete_shadow(const FleetRequestPtr& request);
+void call(const FleetRequestPtr& request);
+void list_commands(const FleetRequestPtr& request);
+void show_command(const FleetRequestPtr& request);
+void cancel_command(const FleetRequestPtr& request);
+// fleet_jobs.cc
+void list_jobs(const FleetRequestPtr& request);
+void start_job(const FleetRequestPtr& request);
+void show_job(const FleetRequestPtr& request);
+void list_job_devices(const FleetRequestPtr& request);
+void steer_job(const FleetRequestPtr& request);
+
+}  // namespace fleet_operations
+}  // namespace causeway::api

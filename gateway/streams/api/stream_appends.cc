@@ -1,0 +1,110 @@
+// Appending records by HTTP. Those of one request for one partition are one batch.
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "gateway/http/system.h"
+#include "gateway/streams/api/record_json.h"
+#include "gateway/streams/api/stream_request.h"
+
+namespace causeway::api::stream_operations {
+namespace {
+
+// Of one loop. A batch waits for room in the core even when its sender has left.
+constexpr std::size_t kAppendingBytesMax = std::size_t{64} << 20;
+
+using Batches = std::map<std::uint32_t, streaming::BatchBuilder>;  // by partition
+
+struct Appending {
+    StreamRequestPtr request;
+    std::vector<std::uint32_t> partition_of_record{};
+    std::map<std::uint32_t, streaming::Answer> answers{};
+
+    Batches read_batches();
+    void answer();
+};
+
+Batches Appending::read_batches() {
+    const streaming::Settings& settings = request->stream->settings;
+    const std::uint32_t in_turn = request->api.appends++ % settings.partitions;
+    RecordReader reader(wall_now_ms());
+    Batches batches;
+    for (const JsonView& json : request->body().list("records", 1, kRecordsOfRequestMax)) {
+        const std::string place = item_place("records", partition_of_record.size());
+        const streaming::BatchRecord record = reader.read(json, place, request->problem);
+        JsonFields fields(json, place, request->problem);
+        if (settings.compacts && !record.key) {
+            fields.refuse("key", "is required, because the stream is compacted");
+        }
+        const std::uint32_t unless_named =
+            record.key ? streaming::partition_of_key(*record.key, settings.partitions) : in_turn;
+        partition_of_record.push_back(
+            fields.number("partition", 0, settings.partitions - 1).value_or(unless_named));
+        batches[partition_of_record.back()].add(record);
+    }
+    return batches;
+}
+
+void Appending::answer() {
+    const streaming::Fault first = answers.begin()->second.fault;
+    const bool alike = std::all_of(answers.begin(), answers.end(),
+                                   [first](const auto& one) { return one.second.fault == first; });
+    if (alike && request->refuse_fault(first)) {
+        return;
+    }
+    std::string json = R"({"results":[)";
+    for (const std::uint32_t index : partition_of_record) {
+        streaming::Answer& stored = answers[index];
+        put_comma(json);
+        put_number(R"({"partition":)", index, json);
+        if (stored.fault == streaming::Fault::kNone) {
+            put_number(R"(,"offset":)", stored.number++, json);
+            json.push_back('}');
+        } else {
+            stream_error(stored.fault, request->name).put(",", json);
+        }
+    }
+    json.append("]}");
+    request->answer(json_answer(std::move(json), alike ? 201 : 207));
+}
+
+void append_to_stream(const StreamRequestPtr& request) {
+    if (request->api.appending_bytes >= kAppendingBytesMax) {
+        request->refuse(
+            {503, "unavailable", "nothing was done: too many records wait already; try again"});
+        return;
+    }
+    const auto appending = std::make_shared<Appending>(Appending{request});
+    Batches batches = appending->read_batches();
+    if (request->refuse_problem()) {
+        return;
+    }
+    const streaming::Definition& stream = *request->stream;
+    for (const auto& [index, builder] : batches) {
+        if (builder.size() > stream.settings.batch_bytes_max) {
+            request->refuse_fault(streaming::Fault::kTooLarge);
+            return;
+        }
+    }
+    request->shrink();
+    partitions::Calls& calls = request->client.calls;
+    for (auto& [index, builder] : batches) {
+        const std::string batch = builder.finish();
+        request->api.appending_bytes += batch.size();
+        calls.call(stream.slots[index], streaming::Append{{stream.id, index}, batch},
+                   [appending, partition = index, bytes = batch.size(),
+                    count = batches.size()](const streaming::Answer& answer) {
+                       appending->request->api.appending_bytes -= bytes;
+                       appending->answers[partition] = answer;
+                       if (appending->answers.size() == count) {
+                           appending->answer();
+                       }
+                   });
+    }
+}
+
+}  // namespace
+
+void append(const StreamRequestPtr& request) { request->find_stream(false, append_to_stream); }
+
+}  // namespace causeway::api::stream_operations

@@ -1,0 +1,327 @@
+// Streams as objects: list, describe, create, change, truncate and delete.
+#include <optional>
+#include <utility>
+
+#include "core/message/level.h"
+#include "gateway/http/json_body.h"
+#include "gateway/streams/api/stream_request.h"
+#include "gateway/streams/client/lag.h"
+#include "rules/engine/stream_settings.h"
+
+namespace causeway::api::stream_operations {
+namespace {
+
+using partitions::StreamPtr;
+using partitions::Survey;
+using streaming::Fault;
+
+Json json_of(const streaming::Settings& settings) {
+    const auto limit = [](std::optional<std::uint64_t> one) { return one ? Json(*one) : Json(); };
+    return {{"partitions", settings.partitions},
+            {"delete", settings.deletes},
+            {"compact", settings.compacts},
+            {"retention_ms", limit(settings.retention_ms)},
+            {"retention_bytes", limit(settings.retention_bytes)},
+            {"compaction_lag_ms", settings.compaction_lag_ms},
+            {"tombstone_retention_ms", settings.tombstone_retention_ms},
+            {"max_batch_bytes", settings.batch_bytes_max},
+            {"captures", settings.captures},
+            {"publish_topic", settings.publish_topic},
+            {"publish_qos", settings.publish_qos},
+            {"partition_by",
+             streaming::kPartitionByNames.at(static_cast<std::size_t>(settings.partition_by))}};
+}
+
+Json json_of(const streaming::RecordCounts& c) {
+    return {{"appended", c.appended},   {"retained", c.retained}, {"expired", c.expired},
+            {"compacted", c.compacted}, {"deleted", c.deleted},   {"bytes", c.bytes}};
+}
+
+bool is_declared(const StreamRequest& request) {
+    const auto active = request.api.active_rules();
+    return active && active->find_stream(request.name) != nullptr;
+}
+
+bool refuse_declared(StreamRequest& request) {
+    const bool declared = is_declared(request);
+    if (declared) {
+        request.refuse({409, "declared",
+                        sentence({"an active rule file declares ", request.name,
+                                  ": change it or take it out there"})});
+    }
+    return declared;
+}
+
+Json definition_json(const StreamRequest& request, const streaming::Definition& stream) {
+    Json json = json_of(stream.settings);
+    json.update({{"name", stream.name},
+                 {"id", std::to_string(stream.id)},
+                 {"revision", stream.revision},
+                 {"created_at_ms", stream.created_at},
+                 {"declared", is_declared(request)}});
+    return json;
+}
+
+Json description_json(const StreamRequest& request, const Survey& survey,
+                      const partitions::GroupList& groups) {
+    const streaming::Definition& stream = *request.stream;
+    Json json = definition_json(request, stream);
+    json["counts"] = json_of(partitions::counts_by_stream(survey)[stream.id]);
+    json["offsets"] = json["groups"] = Json::array();
+    json["missing_sets"] = missing_sets(survey.missing, groups.missing);
+    for (std::uint32_t index = 0; index < stream.settings.partitions; ++index) {
+        if (const auto* status = partitions::status_in(survey, {stream.id, index})) {
+            json["offsets"].push_back({{"partition", index},
+                                       {"set", request.client.calls.set_of(stream, index).value()},
+                                       {"start", status->start},
+                                       {"end", status->end},
+                                       {"next", status->next()},
+                                       {"oldest_at_ms", status->oldest_at},
+                                       {"newest_at_ms", status->newest_at},
+                                       {"counts", json_of(status->counts)}});
+        }
+    }
+    for (const auto& group : groups.groups) {
+        const auto lags = partitions::lag_by_stream(group, survey);
+        if (!lags.empty() && access::may_see_group(request.call.who, group.name)) {
+            json["groups"].push_back({{"name", group.name},
+                                      {"state", name_of(group.phase)},
+                                      {"members", group.member_count},
+                                      {"lag", lags.begin()->second}});
+        }
+    }
+    return json;
+}
+
+void describe_stream(const StreamRequestPtr& request) {
+    request->client.groups.list(true, [request](partitions::GroupList listed) {
+        request->client.catalog.survey(
+            request->stream->id, [request, groups = std::move(listed)](const Survey& survey) {
+                request->answer(ok(description_json(*request, survey, groups)));
+            });
+    });
+}
+
+// One PUT or PATCH.
+struct StreamChange : std::enable_shared_from_this<StreamChange> {
+    StreamRequestPtr request;
+    std::string wanted;  // the settings in the body
+    std::optional<std::uint64_t> expected;
+    std::optional<streaming::Settings> held;  // none: the stream is new
+    std::optional<QueueError> refusal;
+
+    [[nodiscard]] bool replaces() const { return request->call.route->method == "PUT"; }
+    bool edit(streaming::Settings& settings);
+    void begin(Fault fault, const StreamPtr& found);
+    void change();
+    void answer(Fault fault, const StreamPtr& stored) const;
+};
+
+bool StreamChange::edit(streaming::Settings& settings) {
+    const bool may_link = access::may_link_streams(request->call.who);
+    const auto links_of = [](auto& one) {
+        return std::tie(one.captures, one.publish_topic, one.publish_qos);
+    };
+    const streaming::Settings before = settings;
+    if (replaces()) {
+        settings = {.partitions = before.partitions, .foreign = before.foreign};
+        if (!may_link) {
+            links_of(settings) = links_of(before);
+        }
+    }
+    if (std::string problem = rules::read_stream_settings(wanted, settings); !problem.empty()) {
+        refusal = QueueError::invalid(std::move(problem));
+    } else if (held && settings.partitions < before.partitions) {
+        refusal = QueueError::invalid(sentence({"partitions cannot be lowered, and ", request->name,
+                                                " has ", std::to_string(before.partitions)}));
+    } else if (settings.partition_by != streaming::PartitionBy::kUnset &&
+               settings.partition_by != streaming::PartitionBy::kPrefix &&
+               request->api.level() < kLevelOfLeaps) {
+        refusal = {409, "upgrading",
+                   "partition_by needs level 15: run version 1.14 on every node, then `causeway "
+                   "cluster upgrade finish`"};
+    } else if (!may_link && links_of(settings) != links_of(before)) {
+        refusal = request->forbidden(
+            "captures, publish_topic and publish_qos reach MQTT's topics: ask an operator who may "
+            "publish to set them");
+    }
+    return !refusal;
+}
+
+void StreamChange::begin(Fault fault, const StreamPtr& found) {
+    const bool creates = fault == Fault::kNotFound && replaces();
+    if (!creates && request->refuse_fault(fault)) {
+        return;
+    }
+    streaming::Settings settings;
+    if (expected && *expected != (creates ? 0 : found->revision)) {
+        request->refuse_fault(Fault::kConflict);
+    } else if (!creates) {
+        held = found->settings;
+        change();
+    } else if (!edit(settings)) {
+        answer(Fault::kInvalid, nullptr);
+    } else {
+        request->client.catalog.create(
+            request->name, settings, [self = shared_from_this()](Fault made, const StreamPtr& it) {
+                if (made == Fault::kExists && !self->expected) {
+                    self->change();
+                } else {
+                    self->answer(made, it);
+                }
+            });
+    }
+}
+
+void StreamChange::change() {
+    request->client.catalog.change(
+        request->name,
+        [this](streaming::Settings& settings) {
+            if (!access::may_manage_stream(request->call.who, request->name)) {
+                refusal = request->lacks("manage the stream", request->name);
+            } else if (expected && held != settings) {  // somebody came between
+                refusal = stream_error(Fault::kConflict, request->name);
+            }
+            held = settings;
+            return !refusal && edit(settings);
+        },
+        std::bind_front(&StreamChange::answer, shared_from_this()));
+}
+
+void StreamChange::answer(Fault fault, const StreamPtr& stored) const {
+    if (refusal) {
+        request->refuse(*refusal);
+    } else if (!request->refuse_fault(fault)) {
+        io::HttpResponse response = ok(definition_json(*request, *stored), held ? 200 : 201);
+        response.notes = {
+            {"revision", std::to_string(stored->revision)},
+            {"changed", changes_of(held ? json_of(*held) : Json(), json_of(stored->settings))}};
+        request->answer(std::move(response));
+    }
+}
+
+// The offsets are fixed first, so that a wrong one removes nothing in any partition.
+void truncate_at(const StreamRequestPtr& request, const std::vector<std::uint32_t>& indexes,
+                 const std::vector<streaming::Offset>& offsets, bool confirmed) {
+    Json starts = Json::array();
+    for (std::size_t i = 0; i < indexes.size(); ++i) {
+        starts.push_back({{"partition", indexes[i]}, {"start", offsets[i]}});
+    }
+    const auto json = std::make_shared<Json>(Json{{"truncated", confirmed}, {"offsets", starts}});
+    if (!confirmed) {
+        request->answer(ok(*json));
+        return;
+    }
+    const auto missing = std::make_shared<std::size_t>(indexes.size());
+    partitions::Calls& calls = request->client.calls;
+    for (std::size_t i = 0; i < indexes.size(); ++i) {
+        calls.call(request->stream->slots[indexes[i]],
+                   streaming::Truncate{{request->stream->id, indexes[i]}, offsets[i]},
+                   [request, json, missing, i](const streaming::Answer& done) {
+                       (*json)["offsets"][i].update({{"start", done.start}, {"end", done.end}});
+                       // Other partitions may have been truncated.
+                       const bool partly = done.fault == Fault::kUnavailable;
+                       if (!request->refuse_fault(partly ? Fault::kUnknown : done.fault) &&
+                           --*missing == 0) {
+                           request->answer(ok(*json));
+                       }
+                   });
+    }
+}
+
+void truncate_stream(const StreamRequestPtr& request) {
+    JsonFields body = request->body();
+    const std::vector<std::uint32_t> indexes = request->chosen_partitions(body);
+    const auto before = body.wide("before", 0, INT64_MAX);
+    const bool confirmed = body.flag("confirm");
+    if (!request->refuse_problem()) {
+        using Kind = StreamPlace::Kind;
+        request->locate(indexes, {before ? Kind::kOffset : Kind::kEnd, before.value_or(0)},
+                        [request, indexes, confirmed](const auto& offsets) {
+                            truncate_at(request, indexes, offsets, confirmed);
+                        });
+    }
+}
+
+void erase_stream(const StreamRequestPtr& request) {
+    request->client.catalog.erase(request->name, [request](Fault fault) {
+        if (!request->refuse_fault(fault)) {
+            request->answer(ok(Json{{"deleted", request->name}}));
+        }
+    });
+}
+
+Json list_json(const access::Principal& who, const std::vector<StreamPtr>& streams,
+               const Survey& survey) {
+    auto counts = partitions::counts_by_stream(survey);
+    Json rows = Json::array();
+    for (const StreamPtr& stream : streams) {
+        if (access::may_see_stream(who, stream->name)) {
+            rows.push_back({{"name", stream->name},
+                            {"partitions", stream->settings.partitions},
+                            {"counts", json_of(counts[stream->id])}});
+        }
+    }
+    return {{"streams", rows}, {"missing_sets", missing_sets(survey.missing)}};
+}
+
+}  // namespace
+
+void list(const StreamRequestPtr& request) {
+    request->client.catalog.list([request](Fault fault, const std::vector<StreamPtr>& streams) {
+        if (!request->refuse_fault(fault)) {
+            request->client.catalog.survey(0, [request, streams](const Survey& survey) {
+                request->answer(ok(list_json(request->call.who, streams, survey)));
+            });
+        }
+    });
+}
+
+void describe(const StreamRequestPtr& request) { request->find_stream(true, describe_stream); }
+
+void define(const StreamRequestPtr& request) {
+    const auto change = std::make_shared<StreamChange>();
+    const auto in_body = request->body().wide("revision", 0, UINT64_MAX);
+    const auto in_query = request->query().wide("revision", 0, UINT64_MAX);
+    if (request->refuse_problem() || refuse_declared(*request)) {
+        return;
+    }
+    const std::string& text = request->call.request.body;
+    Json settings = text.empty() ? Json::object() : parse_json(text);
+    if (!settings.is_object()) {
+        request->refuse(QueueError::invalid("the body must be a JSON object with settings"));
+        return;
+    }
+    for (const char* described : {"name", "id", "revision", "created_at_ms", "declared", "counts",
+                                  "offsets", "groups", "missing_sets"}) {
+        settings.erase(described);
+    }
+    change->request = request;
+    change->wanted = compact_json(settings);
+    change->expected = in_query ? in_query : in_body;
+    request->client.catalog.find_fresh(request->name,
+                                       std::bind_front(&StreamChange::begin, change));
+}
+
+void erase(const StreamRequestPtr& request) {
+    if (refuse_declared(*request)) {
+        return;
+    }
+    if (access::may_link_streams(request->call.who)) {
+        erase_stream(request);
+        return;
+    }
+    request->find_stream(true, [](const StreamRequestPtr& found) {
+        if (is_linked(found->stream->settings)) {
+            found->refuse(found->forbidden(
+                "the stream captures or publishes MQTT's topics, which would end with it: truncate "
+                "it, or ask an operator who may publish to delete it"));
+        } else {
+            erase_stream(found);
+        }
+    });
+}
+
+void truncate(const StreamRequestPtr& request) { request->find_stream(true, truncate_stream); }
+
+}  // namespace causeway::api::stream_operations

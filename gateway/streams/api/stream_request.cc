@@ -1,0 +1,203 @@
+#include "gateway/streams/api/stream_request.h"
+
+#include <numeric>
+#include <utility>
+
+#include "gateway/http/system.h"
+#include "gateway/streams/client/lag.h"
+
+namespace causeway::api {
+
+QueueError stream_error(streaming::Fault fault, std::string_view stream) {
+    using F = streaming::Fault;
+    switch (fault) {
+        case F::kNotFound:
+            return {404, "not_found",
+                    sentence({"no such stream: ", stream, "; create it, or let a rule fill it"})};
+        case F::kExists:
+        case F::kConflict:
+            return QueueError::of(mq::Fault::kConflict, stream);
+        case F::kInvalid:
+            return QueueError::invalid(sentence({"this does not fit the settings of ", stream}));
+        case F::kTooMany:
+            return {507, "too_many",
+                    "the hub has too many streams, partitions, groups or offsets: delete some"};
+        case F::kFull:
+            return {507, "full",
+                    "quota exceeded: the streams of a set are at limits.streams_bytes_max; "
+                    "shorten their retention, truncate one, or raise the limit"};
+        case F::kTooLarge:
+            return {413, "too_large",
+                    sentence({"the records for one partition exceed max_batch_bytes of ", stream,
+                              ": send fewer at once, or raise that"})};
+        case F::kOutOfRange:
+            return {416, "out_of_range",
+                    sentence({"a partition of ", stream,
+                              " has no such offset: its description has each start and end"})};
+        case F::kDiskFull:
+            return QueueError::of(mq::Fault::kDiskFull, stream);
+        case F::kUpgrading:
+            return {503, "upgrading",
+                    "nothing was done: this needs level 8; try again when the upgrade is finished"};
+        case F::kUnavailable:
+            return QueueError::of(mq::Fault::kUnavailable, stream);
+        default:
+            return QueueError::of(mq::Fault::kUnknown, stream);
+    }
+}
+
+std::set<std::uint64_t> missing_sets(const std::vector<GroupId>& some,
+                                     const std::vector<GroupId>& more) {
+    std::set<std::uint64_t> numbers;
+    for (const auto* sets : {&some, &more}) {
+        for (const GroupId set : *sets) {
+            numbers.insert(set.value());
+        }
+    }
+    return numbers;
+}
+
+StreamPlace StreamPlace::read(JsonFields& fields, std::string_view key) {
+    const JsonView* given = fields.find(key);
+    if (fields.find("since") != nullptr) {
+        if (given != nullptr) {
+            fields.refuse(key, "and since exclude each other: give one");
+        }
+        return {Kind::kTime, fields.time("since", wall_now_ms()).at_ms};
+    }
+    if (given == nullptr || given->text == "start") {
+        return {};
+    }
+    if (given->number) {
+        return {Kind::kOffset, *given->number};
+    }
+    if (given->text != "end") {
+        fields.refuse(key, "must be start, end or an offset; a time is given as since");
+    }
+    return {Kind::kEnd};
+}
+
+JsonFields StreamRequest::body() {
+    auto view = view_json(call.request.body);
+    if (!view) {
+        problem = view.error();
+    }
+    body_ = std::move(view).value_or(JsonView{});
+    JsonFields fields(body_, {}, problem);
+    return call.route->body_keys ? fields.only_of(*call.route->body_keys) : fields;
+}
+
+JsonFields StreamRequest::query() {
+    query_ = view_query(call.request.query, query_texts_);
+    return JsonFields(query_, {}, problem).only_of(call.route->query_keys);
+}
+
+std::vector<std::uint32_t> StreamRequest::chosen_partitions(JsonFields& fields) const {
+    const std::uint32_t count = stream->settings.partitions;
+    const auto one = fields.number("partition", 0, count - 1);
+    std::vector<std::uint32_t> indexes(one ? 1 : count);
+    std::iota(indexes.begin(), indexes.end(), one.value_or(0));
+    return indexes;
+}
+
+void StreamRequest::find_stream(bool fresh, StreamOperation then) {
+    auto known = [self = shared_from_this(), then](streaming::Fault fault,
+                                                   const partitions::StreamPtr& found) {
+        if (!self->refuse_fault(fault)) {
+            self->stream = found;
+            then(self);
+        }
+    };
+    if (fresh) {
+        client.catalog.find_fresh(name, std::move(known));
+    } else {
+        client.catalog.find(name, std::move(known));
+    }
+}
+
+void StreamRequest::locate(const std::vector<std::uint32_t>& indexes, StreamPlace place,
+                           Located then) {
+    using Kind = StreamPlace::Kind;
+    if (place.kind == Kind::kTime) {
+        seek(indexes, place.number, std::move(then));
+        return;
+    }
+    client.catalog.survey(stream->id, [this, self = shared_from_this(), indexes, place,
+                                       then = std::move(then)](const auto& survey) mutable {
+        std::vector<streaming::Offset> offsets;
+        for (const std::uint32_t index : indexes) {
+            const auto* status = partitions::status_in(survey, {stream->id, index});
+            if (status == nullptr) {
+                refuse_fault(streaming::Fault::kUnavailable);
+                return;
+            }
+            const streaming::Offset bound = place.kind == Kind::kEnd ? status->end : status->start;
+            offsets.push_back(place.kind == Kind::kOffset ? place.number : bound);
+            if (offsets.back() < status->start || offsets.back() > status->end) {
+                refuse({416, "out_of_range",
+                        sentence({"partition ", std::to_string(index), " of ", name, " starts at ",
+                                  std::to_string(status->start), " and ends at ",
+                                  std::to_string(status->end), ": take an offset between them",
+                                  indexes.size() > 1 ? ", or name one partition" : ""})});
+                return;
+            }
+        }
+        then(offsets);
+    });
+}
+
+void StreamRequest::seek(const std::vector<std::uint32_t>& indexes, std::uint64_t time_ms,
+                         Located then) {
+    struct Search {
+        std::vector<streaming::Offset> offsets;
+        std::size_t missing = 0;
+        Located then;
+    };
+    const auto search = std::make_shared<Search>(
+        Search{std::vector<streaming::Offset>(indexes.size()), indexes.size(), std::move(then)});
+    for (std::size_t i = 0; i < indexes.size(); ++i) {
+        client.fetches.seek(stream->slots[indexes[i]], {stream->id, indexes[i]}, time_ms,
+                            [self = shared_from_this(), search, i](
+                                streaming::Fault fault, streaming::Offset offset, std::int64_t) {
+                                search->offsets[i] = offset;
+                                if (!self->refuse_fault(fault) && --search->missing == 0) {
+                                    search->then(search->offsets);
+                                }
+                            });
+    }
+}
+
+QueueError StreamRequest::forbidden(std::string why) {
+    api.door.note_forbidden(call.request, call.who, call.peer, why);
+    return {403, "forbidden", std::move(why)};
+}
+
+QueueError StreamRequest::lacks(std::string_view right_to, std::string_view object) {
+    return forbidden(
+        sentence({"the role ", access::name(call.who.role), " may not do this: ", call.who.id,
+                  " lacks the right to ", right_to, " ", object, "; use a token that has it"}));
+}
+
+bool StreamRequest::refuse_problem() {
+    if (!problem.empty()) {
+        refuse(QueueError::invalid(problem));
+    }
+    return !problem.empty();
+}
+
+bool StreamRequest::refuse_fault(streaming::Fault fault) {
+    if (fault == streaming::Fault::kNotFound) {
+        client.catalog.forget(name);
+    }
+    if (fault != streaming::Fault::kNone) {
+        refuse(stream_error(fault, name));
+    }
+    return fault != streaming::Fault::kNone;
+}
+
+void StreamRequest::shrink() {
+    const io::HttpRequest over = std::exchange(call.request, {});  // assigning keeps the buffers
+    body_ = {};
+}
+
+}  // namespace causeway::api

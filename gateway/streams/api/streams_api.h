@@ -1,0 +1,36 @@
+// The routes of streams and their consumer groups (docs/stream-api.md). One loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+
+#include "gateway/http/door.h"
+#include "gateway/streams/client/client.h"
+#include "rules/engine/rule_set.h"
+
+namespace causeway::api {
+
+// It and its parts must live while the client has requests under way.
+struct StreamsApi {
+    partitions::Client& client;
+    Door& door;
+    std::function<std::shared_ptr<const rules::RuleSet>()> active_rules;  // null: none
+    std::function<std::uint32_t()> level;                                 // that is in force
+
+    // The long polls by the number of their fetch, each with what answers it at once.
+    std::map<std::uint64_t, absl::AnyInvocable<void()>> polls{};
+    std::size_t appending_bytes = 0;  // of batches that no set has answered yet
+    std::uint32_t appends = 0;        // records without a key go to the partitions in turn
+    bool stopping = false;            // no read waits any more
+
+    // Effect: it is answered soon, unless it is over by then.
+    void end_poll(std::uint64_t fetch);
+    void end_polls();
+};
+
+void add_stream_routes(StreamsApi& api, Routes& routes);
+
+}  // namespace causeway::api

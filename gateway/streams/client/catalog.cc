@@ -1,0 +1,200 @@
+#include "gateway/streams/client/catalog.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace causeway::partitions {
+namespace {
+
+constexpr MonoMs kFollowMs = 2'000;
+constexpr MonoMs kAskSetAgainMs = 5;
+
+}  // namespace
+
+StreamPtr Catalog::cached(std::string_view name) const {
+    const auto found = cache_.find(absl::string_view(name.data(), name.size()));
+    return found == cache_.end() ? nullptr : found->second;
+}
+
+void Catalog::forget(std::string_view name) { cache_.erase(std::string(name)); }
+
+// Every set tells of every change, so it does not matter which of them was asked.
+void Catalog::on_changed(GroupId /*set*/, const std::vector<std::string>& keys) {
+    if (keys.empty()) {
+        cache_.clear();
+    }
+    for (const std::string_view key : keys) {
+        if (key.starts_with(streaming::kStreamChanged)) {
+            forget(key.substr(streaming::kStreamChanged.size()));
+        }
+    }
+}
+
+Where Catalog::reachable(Where preferred) const {
+    const auto other =
+        std::ranges::find_if(calls_.sets(), [this](GroupId set) { return calls_.available(set); });
+    return calls_.available(calls_.set_of(preferred)) || other == calls_.sets().end()
+               ? preferred
+               : Where(*other);
+}
+
+void Catalog::find(std::string_view name, Known known) {
+    if (const StreamPtr stream = cached(name)) {
+        known(Fault::kNone, stream);
+    } else {
+        find_fresh(name, std::move(known));
+    }
+}
+
+void Catalog::find_fresh(std::string_view name, Known known) {
+    calls_.read(
+        reachable(slot_of(name)), streaming::FindStream{std::string(name)},
+        [this, asked = std::string(name), told = std::move(known)](streaming::View view) mutable {
+            StreamPtr stream;
+            if (!view.definitions.empty()) {
+                stream = std::make_shared<streaming::Definition>(std::move(view.definitions[0]));
+                cache_[asked] = stream;
+            } else if (view.fault == Fault::kNotFound) {
+                forget(asked);
+            }
+            told(view.fault, stream);
+        });
+}
+
+void Catalog::list(Listed listed) {
+    list_from(reachable(calls_.sets().front()), {}, std::move(listed));
+}
+
+void Catalog::list_from(Where set, std::vector<StreamPtr> streams, Listed listed) {
+    const streaming::ListStreams query{streams.empty() ? "" : streams.back()->name};
+    calls_.read(set, query,
+                [this, set, all = std::move(streams),
+                 told = std::move(listed)](streaming::View view) mutable {
+                    for (streaming::Definition& stream : view.definitions) {
+                        all.push_back(std::make_shared<streaming::Definition>(std::move(stream)));
+                    }
+                    if (view.fault != Fault::kNone) {
+                        told(view.fault, {});
+                    } else if (view.more) {
+                        list_from(set, std::move(all), std::move(told));
+                    } else {
+                        told(Fault::kNone, all);
+                    }
+                });
+}
+
+void Catalog::survey(streaming::Id stream, absl::AnyInvocable<void(const Survey&)> done) {
+    struct Surveying {
+        std::size_t left = 0;
+        absl::AnyInvocable<void(const Survey&)> done;
+        Survey whole{};
+    };
+    const auto all = std::make_shared<Surveying>(Surveying{calls_.sets().size(), std::move(done)});
+    for (const GroupId set : calls_.sets()) {
+        calls_.read(
+            set, streaming::ListPartitions{stream},
+            [this, all, set, stream, asked = calls_.sets().size()](const streaming::View& view) {
+                Survey& whole = all->whole;
+                whole.now = std::max(whole.now, view.now);
+                whole.partitions.insert(whole.partitions.end(), view.partitions.begin(),
+                                        view.partitions.end());
+                if (view.fault != Fault::kNone) {
+                    whole.missing.push_back(set);
+                }
+                if (--all->left == 0 && asked != calls_.sets().size()) {
+                    survey(stream, std::move(all->done));
+                } else if (all->left == 0) {
+                    std::ranges::sort(whole.partitions, {}, &streaming::PartitionStatus::id);
+                    std::sort(whole.missing.begin(), whole.missing.end());
+                    all->done(whole);
+                }
+            });
+    }
+}
+
+void Catalog::create(std::string_view name, const streaming::Settings& settings, Known done) {
+    define({name, 0, settings}, std::move(done));
+}
+
+void Catalog::change(std::string_view name, Edit edit, Known done) {
+    find_fresh(name, [this, editor = std::move(edit), told = std::move(done)](
+                         Fault fault, const StreamPtr& stream) mutable {
+        streaming::Settings settings = stream ? stream->settings : streaming::Settings{};
+        if (!stream || !editor(settings)) {
+            told(stream ? Fault::kInvalid : fault, nullptr);
+            return;
+        }
+        define({stream->name, stream->revision, std::move(settings)},
+               [this, stream, again = std::move(editor), last = std::move(told)](
+                   Fault outcome, const StreamPtr& changed) mutable {
+                   if (outcome == Fault::kConflict) {
+                       change(stream->name, std::move(again), std::move(last));
+                   } else {
+                       last(outcome, changed);
+                   }
+               });
+    });
+}
+
+void Catalog::define(const streaming::Define& command, Known done) {
+    // Settings that are refused may also be too large for an entry.
+    if (!streaming::is_stream_name(command.name) || !problem_of(command.settings).empty()) {
+        calls_.after(0, [told = std::move(done)]() mutable { told(Fault::kInvalid, nullptr); });
+        return;
+    }
+    // It is defined by then, so a read that fails must not say that nothing was done.
+    const auto read_back = [this](const std::string& name, Known known) {
+        find_fresh(name, [told = std::move(known)](Fault fault, const StreamPtr& stream) mutable {
+            told(stream ? fault : Fault::kUnknown, stream);
+        });
+    };
+    calls_.call(slot_of(command.name), command,
+                [this, read_back, name = std::string(command.name),
+                 told = std::move(done)](const streaming::Answer& answer) mutable {
+                    if (answer.fault != Fault::kNone) {
+                        told(answer.fault, nullptr);
+                        return;
+                    }
+                    await_sets(name, answer.number, false, {}, calls_.now() + kFollowMs,
+                               [read_back, name, last = std::move(told)]() mutable {
+                                   read_back(name, std::move(last));
+                               });
+                });
+}
+
+void Catalog::erase(std::string_view name, absl::AnyInvocable<void(Fault)> done) {
+    calls_.call(slot_of(name), streaming::Delete{name},
+                [this, erased = std::string(name),
+                 told = std::move(done)](const streaming::Answer& answer) mutable {
+                    forget(erased);
+                    if (answer.fault != Fault::kNone) {
+                        told(answer.fault);
+                        return;
+                    }
+                    await_sets(erased, answer.number, true, {}, calls_.now() + kFollowMs,
+                               [last = std::move(told)]() mutable { last(Fault::kNone); });
+                });
+}
+
+void Catalog::await_sets(const std::string& name, std::uint64_t revision, bool erased,
+                         GroupId after, MonoMs until, absl::AnyInvocable<void()> done) {
+    const auto next = std::upper_bound(calls_.sets().begin(), calls_.sets().end(), after);
+    if (next == calls_.sets().end() || calls_.now() >= until) {
+        done();
+        return;
+    }
+    const GroupId set = *next;
+    calls_.read(set, streaming::FindStream{name},
+                [=, this, told = std::move(done)](const streaming::View& view) mutable {
+                    if (view.definitions.empty() ? erased || view.fault != Fault::kNotFound
+                                                 : view.definitions[0].revision >= revision) {
+                        await_sets(name, revision, erased, set, until, std::move(told));
+                        return;
+                    }
+                    calls_.after(kAskSetAgainMs, [=, this, last = std::move(told)]() mutable {
+                        await_sets(name, revision, erased, after, until, std::move(last));
+                    });
+                });
+}
+
+}  // namespace causeway::partitions

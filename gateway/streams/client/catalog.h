@@ -1,0 +1,69 @@
+// The streams of all sets as one: their definitions and partitions. See calls.h for callbacks.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <absl/container/flat_hash_map.h>
+
+#include "gateway/streams/client/calls.h"
+
+namespace causeway::partitions {
+
+using StreamPtr = std::shared_ptr<const streaming::Definition>;
+
+struct Survey {
+    SetMs now = 0;
+    std::vector<streaming::PartitionStatus> partitions;  // ascending
+    std::vector<GroupId> missing;                        // sets that did not answer
+};
+
+class Catalog {
+public:
+    // `stream` is null with a fault.
+    using Known = absl::AnyInvocable<void(Fault fault, const StreamPtr& stream)>;
+    using Listed = absl::AnyInvocable<void(Fault fault, const std::vector<StreamPtr>& streams)>;
+    // False: change nothing.
+    using Edit = absl::AnyInvocable<bool(streaming::Settings& settings)>;
+
+    explicit Catalog(Calls& calls) : calls_(calls) {}
+
+    // From memory, where it stays until the loop is told of a change. Null: ask find().
+    [[nodiscard]] StreamPtr cached(std::string_view name) const;
+    // Calls `known` at once if the stream is cached(). That there is none is never cached.
+    void find(std::string_view name, Known known);
+    // Asks the home, or another set while the home has no leader. It sees every change that was
+    // answered before, on whichever node.
+    void find_fresh(std::string_view name, Known known);
+    // All streams by name, as fresh.
+    void list(Listed listed);
+    // The partitions of one stream, or with 0 of all.
+    void survey(streaming::Id stream, absl::AnyInvocable<void(const Survey&)> done);
+
+    // These three answer when the other sets have followed, or after 2 s.
+    void create(std::string_view name, const streaming::Settings& settings, Known done);
+    // Effect: reads, edits and defines, and does so again if somebody came between. The fault is
+    // kInvalid if `edit` said false.
+    void change(std::string_view name, Edit edit, Known done);
+    void erase(std::string_view name, absl::AnyInvocable<void(Fault)> done);
+
+    // Effect: it is not cached any more. For a stream whose partition was answered kNotFound.
+    void forget(std::string_view name);
+    // For Records::watch().
+    void on_changed(GroupId set, const std::vector<std::string>& keys);
+
+private:
+    [[nodiscard]] Where reachable(Where preferred) const;
+    void list_from(Where set, std::vector<StreamPtr> streams, Listed listed);
+    void define(const streaming::Define& command, Known done);
+    // Until every set above `after` has followed the home's `revision`.
+    void await_sets(const std::string& name, std::uint64_t revision, bool erased, GroupId after,
+                    MonoMs until, absl::AnyInvocable<void()> done);
+
+    Calls& calls_;
+    absl::flat_hash_map<std::string, StreamPtr> cache_;
+};
+
+}  // namespace causeway::partitions

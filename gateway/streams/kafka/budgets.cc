@@ -1,0 +1,65 @@
+#include "gateway/streams/kafka/budgets.h"
+
+#include <algorithm>
+#include <vector>
+
+namespace causeway::broker {
+namespace {
+
+constexpr MonoMs kCrowdedEveryMs = 20;
+constexpr partitions::Calls::Alarm kNoAlarm{};
+
+}  // namespace
+
+std::uint64_t Room::enter(Tenant& tenant) {
+    tenants_.emplace(++last_, &tenant);
+    return last_;
+}
+
+bool Room::ask(std::size_t bytes) {
+    const bool fits = *held_ + bytes <= bytes_max_;
+    if (!fits && alarm_ == kNoAlarm) {
+        alarm_ = calls_.after(kCrowdedEveryMs, [this] { tell_tenants(); });
+    }
+    return fits;
+}
+
+// Each round begins with another tenant, or the oldest would always get what has become free.
+void Room::tell_tenants() {
+    alarm_ = kNoAlarm;
+    std::vector<std::uint64_t> numbers;
+    numbers.reserve(tenants_.size());
+    for (const auto& tenant : tenants_) {
+        numbers.push_back(tenant.first);
+    }
+    ++rounds_;
+    for (std::size_t i = 0; i < numbers.size(); ++i) {
+        const auto found = tenants_.find(numbers[(rounds_ + i) % numbers.size()]);
+        if (found != tenants_.end()) {
+            found->second->on_crowded();
+        }
+    }
+}
+
+void Turns::defer(absl::AnyInvocable<void()> task) {
+    waiting_.push_back(std::move(task));
+    schedule();
+}
+
+void Turns::schedule() {
+    if (alarm_ != kNoAlarm || waiting_.empty()) {
+        return;
+    }
+    alarm_ = calls_.after(0, [this] {
+        alarm_ = kNoAlarm;
+        spent_ = 0;
+        while (!waiting_.empty() && !exhausted()) {
+            auto task = std::move(waiting_.front());
+            waiting_.pop_front();
+            task();
+        }
+        schedule();
+    });
+}
+
+}  // namespace causeway::broker

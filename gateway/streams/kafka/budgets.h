@@ -1,0 +1,92 @@
+// The two things that the Kafka connections of one loop share: its memory and its time. The loop's
+// thread only.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+
+#include "gateway/streams/client/calls.h"
+
+namespace causeway::broker {
+
+// The bytes of requests and of unsent responses.
+class Room {
+public:
+    // While room is short, a client may take so long to send a request or to read a response.
+    static constexpr MonoMs kPatienceMs = 5'000;
+
+    class Tenant {
+    public:
+        virtual ~Tenant() = default;
+        // Room is short, or was a moment ago. Whoever waits tries again, and whoever dawdles ends.
+        virtual void on_crowded() = 0;
+    };
+
+    // Bytes that count while it lives. It may outlive the room.
+    class Share {
+    public:
+        explicit Share(const Room& room) : held_(room.held_) {}
+        ~Share() { resize(0); }
+        Share(const Share&) = delete;
+        Share& operator=(const Share&) = delete;
+
+        [[nodiscard]] std::size_t size() const { return size_; }
+        void resize(std::size_t bytes) { *held_ += bytes - std::exchange(size_, bytes); }
+
+    private:
+        std::shared_ptr<std::size_t> held_;
+        std::size_t size_ = 0;
+    };
+
+    Room(partitions::Calls& calls, std::size_t bytes_max) : calls_(calls), bytes_max_(bytes_max) {}
+    ~Room() { calls_.cancel(alarm_); }
+    Room(const Room&) = delete;
+    Room& operator=(const Room&) = delete;
+
+    // Returns a number for leave().
+    std::uint64_t enter(Tenant& tenant);
+    void leave(std::uint64_t tenant) { tenants_.erase(tenant); }
+    // Whether so many more bytes fit. Effect: if not, all tenants soon get on_crowded().
+    bool ask(std::size_t bytes);
+    [[nodiscard]] std::size_t held_bytes() const { return *held_; }
+
+private:
+    void tell_tenants();
+
+    partitions::Calls& calls_;
+    std::size_t bytes_max_;
+    std::shared_ptr<std::size_t> held_ = std::make_shared<std::size_t>();
+    std::map<std::uint64_t, Tenant*> tenants_;
+    std::uint64_t last_ = 0;
+    std::size_t rounds_ = 0;
+    partitions::Calls::Alarm alarm_{};
+};
+
+// The work that is done before the loop turns to others, in bytes that were looked at.
+class Turns {
+public:
+    static constexpr std::size_t kBytesPerTurn = 4U << 20;
+
+    explicit Turns(partitions::Calls& calls) : calls_(calls) {}
+    ~Turns() { calls_.cancel(alarm_); }
+    Turns(const Turns&) = delete;
+    Turns& operator=(const Turns&) = delete;
+
+    void spend(std::size_t bytes) { spent_ += bytes; }
+    [[nodiscard]] bool exhausted() const { return spent_ >= kBytesPerTurn; }
+    // Effect: runs `task` in a later turn that is not exhausted, behind those that wait already.
+    void defer(absl::AnyInvocable<void()> task);
+
+private:
+    void schedule();
+
+    partitions::Calls& calls_;
+    std::size_t spent_ = 0;
+    std::deque<absl::AnyInvocable<void()>> waiting_;  // at most two for each connection
+    partitions::Calls::Alarm alarm_{};
+};
+
+}  // namespace causeway::broker

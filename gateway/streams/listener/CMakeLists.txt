@@ -1,0 +1,2 @@
+causeway_library(gateway_listener
+  DEPS core_base core_io gateway_tokens gateway_kafka gateway_identity gateway_transport)

@@ -1,3 +1,0 @@
-causeway_test(gateway_kafka_test
-  SOURCES rights_test.cc topology_test.cc
-  DEPS gateway_kafka)

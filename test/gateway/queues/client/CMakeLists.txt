@@ -1,0 +1,1 @@
+causeway_test(gateway_queues_client_test SOURCES client_test.cc DEPS gateway_queues_client)

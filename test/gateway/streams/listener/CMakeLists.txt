@@ -1,0 +1,3 @@
+causeway_test(gateway_listener_test
+  SOURCES rights_test.cc topology_test.cc
+  DEPS gateway_listener)
