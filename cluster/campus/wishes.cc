@@ -7,6 +7,7 @@
 
 #include "cluster/campus/roles.h"
 #include "cluster/control/campus.h"
+#include "core/message/level.h"
 
 namespace causeway::campus {
 namespace {
@@ -44,9 +45,7 @@ void Wishes::take(const Request& request, Answered answered) {
     if (request.step == Step::kStatus) {
         answered(encode(status()));
     } else if (site_.model().level < kLevelOfCampuses) {
-        answered(
-            fail("a second campus needs format level 10: run version 1.9 on every node, and "
-                 "then `causeway cluster upgrade finish`"));
+        answered(fail(needs_level("a second campus", kLevelOfCampuses)));
     } else if (request.step == Step::kFollow) {
         follow(request.sure, std::move(answered));
     } else if (request.step == Step::kSwitch) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/gather.h"
 #include "core/io/thread_name.h"
 
 namespace causeway::link {
@@ -56,22 +57,11 @@ std::unique_ptr<Conduit> LinkLoops::on_other_loop(RemoteConduit::Make make, Cond
 }
 
 void LinkLoops::ping(io::Task done) {
-    struct Round {
-        std::atomic<std::size_t> missing;
-        io::Task done;
-    };
-    const auto round = std::make_shared<Round>();
-    round->missing = loops_.size() + 1;
-    round->done = std::move(done);
-    const auto one_less = [round] {
-        if (--round->missing == 0) {
-            round->done();
-        }
-    };
+    const auto round = after_all(loops_.size() + 1, std::move(done));
     for (const auto& loop : loops_) {
-        loop->post(one_less);
+        loop->post([round] { round->arrive(); });
     }
-    one_less();
+    round->arrive();
 }
 
 }  // namespace causeway::link

@@ -7,6 +7,7 @@
 #include "cluster/control/growth.h"
 #include "cluster/members/admission.h"
 #include "cluster/members/control.h"
+#include "core/base/gather.h"
 
 namespace causeway::node {
 namespace {
@@ -261,84 +262,63 @@ void Control::look_for_state() {
 // --- the view ----------------------------------------------------------------------------------
 
 void Control::view(absl::AnyInvocable<void(ClusterView)> take) {
-    struct Gathering {
-        ClusterView view;
-        std::size_t missing = 1;
-        absl::AnyInvocable<void(ClusterView)> take;
-    };
-    auto all = std::make_shared<Gathering>();
-    all->take = std::move(take);
-    all->view.self = options_.self;
-    all->view.name = options_.cluster;
-    all->view.hot_load = options_.hot_load;
-    const auto one_less = [this, all] {
-        if (--all->missing != 0) {
-            return;
-        }
-        ClusterView& view = all->view;
-        view.model = model();
-        view.control_leader = leader();
-        view.founding = founding_.problem();
-        for (const Order& order : steps(view.model, view.reports)) {
-            view.under_way.push_back(order.step);
-        }
-        all->take(std::move(view));
-    };
+    const auto all =
+        gather<ClusterView>(1, [this, told = std::move(take)](ClusterView view) mutable {
+            view.self = options_.self;
+            view.name = options_.cluster;
+            view.hot_load = options_.hot_load;
+            view.model = model();
+            view.control_leader = leader();
+            view.founding = founding_.problem();
+            for (const Order& order : steps(view.model, view.reports)) {
+                view.under_way.push_back(order.step);
+            }
+            told(std::move(view));
+        });
     for (const auto& [id, node] : model().nodes) {
         if (id == options_.self || !core_.hears(way_to(id))) {
             continue;
         }
-        ++all->missing;
+        all->expect_another();
         calls_.call(id, "report", "", kAnswerMs,
-                    [this, all, one_less, id = id](bool ok, std::string_view body) {
+                    [this, all, id = id](bool ok, std::string_view body) {
                         auto report = ok ? report_from(id, body) : std::nullopt;
                         if (report) {
-                            all->view.reports.emplace(id, std::move(*report));
+                            all->whole.reports.emplace(id, std::move(*report));
                         }
-                        one_less();
+                        all->arrive();
                     });
     }
-    own_report([all, one_less](NodeReport own) {
+    own_report([all](NodeReport own) {
         const NodeId self = own.id;
-        all->view.reports.emplace(self, std::move(own));
-        one_less();
+        all->whole.reports.emplace(self, std::move(own));
+        all->arrive();
     });
 }
 
 void Control::ask_nodes(const std::string& question,
                         absl::AnyInvocable<void(std::vector<NodeAnswer>)> take) {
-    struct Asking {
-        std::vector<NodeAnswer> answers;
-        std::size_t missing = 1;
-        absl::AnyInvocable<void(std::vector<NodeAnswer>)> take;
-    };
-    auto all = std::make_shared<Asking>();
-    all->take = std::move(take);
-    const auto one_less = [all] {
-        if (--all->missing == 0) {
-            all->take(std::move(all->answers));
-        }
-    };
+    const auto all = gather<std::vector<NodeAnswer>>(1, std::move(take));
     for (const auto& [id, node] : model().nodes) {
         if (id == options_.self) {
             continue;
         }
-        const std::size_t at = all->answers.size();
-        all->answers.push_back(NodeAnswer{id, node.name, std::nullopt, false});
+        const std::size_t at = all->whole.size();
+        all->whole.push_back(NodeAnswer{id, node.name, std::nullopt, false});
         if (!core_.hears(way_to(id))) {
             continue;
         }
-        ++all->missing;
+        all->expect_another();
         calls_.call(id, std::string(kAskMethod), question, kAnswerMs,
-                    [all, one_less, at](bool ok, std::string_view body) {
+                    [all, at](bool ok, std::string_view body) {
                         if (ok) {
-                            all->answers[at].text = std::string(body);
+                            all->whole[at].text = std::string(body);
                         }
-                        all->answers[at].refuses = !ok && !body.empty();
-                        one_less();
+                        all->whole[at].refuses = !ok && !body.empty();
+                        all->arrive();
                     });
     }
-    one_less();
+    all->arrive();
 }
 
 // --- calls of other nodes ----------------------------------------------------------------------

@@ -7,6 +7,7 @@
 #include "cluster/control/fields.h"
 #include "cluster/control/growth.h"
 #include "cluster/members/control.h"
+#include "core/base/gather.h"
 
 namespace causeway::node {
 namespace {
@@ -76,23 +77,14 @@ void Control::decide(const control::Command& command, ControlGroup::Done done) {
 }
 
 void Control::spread(Index index, absl::AnyInvocable<void()> done) {
-    struct Spreading {
-        std::size_t missing = 1;
-        absl::AnyInvocable<void()> done;
-    };
-    auto all = std::make_shared<Spreading>();
-    all->done = std::move(done);
-    const auto one_less = [all](bool) {
-        if (--all->missing == 0) {
-            all->done();
-        }
-    };
+    const auto all = after_all(1, std::move(done));
+    const auto one_less = [all](bool) { all->arrive(); };
     control::FieldWriter out;
     out.number(1, index.value());
     const std::string body = out.take();
     for (const auto& [id, node] : model().nodes) {
         if (id != options_.self && core_.hears(id)) {
-            ++all->missing;
+            all->expect_another();
             calls_.call(id, "await", body, kSpreadMs,
                         [one_less](bool known, std::string_view) { one_less(known); });
         }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/members/admission.h"
+#include "core/base/gather.h"
 
 namespace causeway::node {
 
@@ -52,18 +53,7 @@ void Lanes::wake_apply() const {
 }
 
 void Lanes::after_stored(bool apart, io::Task task) {
-    struct Waiting {
-        std::atomic<std::size_t> missing;
-        io::Task task;
-    };
-    const auto all = std::make_shared<Waiting>();
-    all->missing = hosts_.size();
-    all->task = std::move(task);
-    const auto one_less = [all] {
-        if (--all->missing == 0) {
-            all->task();
-        }
-    };
+    const auto one_less = [all = after_all(hosts_.size(), std::move(task))] { all->arrive(); };
     for (const auto& host : hosts_) {
         host->post([&own = *host, &first = *hosts_.front(), apart, one_less](Lane&) {
             replica::ApplyThread& apply = (own.has_threads() ? own : first).apply_thread();

@@ -6,6 +6,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "core/base/gather.h"
 #include "core/state/table/queue_survey.h"
 
 namespace causeway::node {
@@ -76,23 +77,18 @@ SetStatus set_status_of(const SetReplica& held) {
 template <typename Read, typename Done>
 void NodeQueries::read_states(const std::vector<GroupId>& sets, const Read& read, Done done) {
     using Value = std::invoke_result_t<const Read&, replica::SetState&>;
-    struct Reading {
-        std::map<GroupId, Value> values;
-        std::size_t missing = 0;
-        Done done;
-    };
-    const auto all = std::make_shared<Reading>(Reading{{}, sets.size(), std::move(done)});
+    const auto all = gather<std::map<GroupId, Value>>(
+        std::max<std::size_t>(sets.size(), 1),
+        [take = std::move(done)](std::map<GroupId, Value> values) mutable { take(values); });
     if (sets.empty()) {
-        all->done(all->values);
+        all->arrive();
     }
     const auto give = [this, all](GroupId set, std::optional<Value> value) {
         lanes_.to_core([all, set, value = std::move(value)](Core&) mutable {
             if (value) {
-                all->values.emplace(set, std::move(*value));
+                all->whole.emplace(set, std::move(*value));
             }
-            if (--all->missing == 0) {
-                all->done(all->values);
-            }
+            all->arrive();
         });
     };
     for (const GroupId set : sets) {

@@ -25,6 +25,20 @@ bool breaks_line(std::string_view text) {
 
 }  // namespace
 
+std::string_view error_code_of(int status) {
+    constexpr std::pair<int, std::string_view> kCodes[] = {
+        {401, "unauthorized"}, {403, "forbidden"}, {404, "not_found"}, {405, "unsupported"},
+        {408, "too_slow"},     {409, "conflict"},  {412, "conflict"},  {413, "too_large"},
+        {415, "unsupported"},  {429, "too_many"},  {431, "too_large"}, {501, "unsupported"},
+        {503, "unavailable"},  {507, "full"}};
+    for (const auto& [known, code] : kCodes) {
+        if (known == status) {
+            return code;
+        }
+    }
+    return status < 500 ? "invalid" : "failed";
+}
+
 HttpResponse http_error(int status, std::string_view text) {
     HttpResponse response;
     response.status = status;
@@ -32,7 +46,7 @@ HttpResponse http_error(int status, std::string_view text) {
     for (const char c : text) {
         response.body += c == '"' || c == '\\' || static_cast<unsigned char>(c) < 0x20 ? '\'' : c;
     }
-    response.body += "\"}\n";
+    response.body.append("\",\"code\":\"").append(error_code_of(status)).append("\"}\n");
     return response;
 }
 

@@ -39,7 +39,9 @@ struct HttpResponse {
     std::vector<std::pair<std::string, std::string>> notes;
 };
 
-// {"error": "..."} with the status. `text` is one line of ours.
+// The word that an error of this status has as its "code", unless it knows a more exact one.
+[[nodiscard]] std::string_view error_code_of(int status);
+// {"error": "...", "code": "..."} with the status. `text` is one line of ours.
 HttpResponse http_error(int status, std::string_view text);
 
 // For header names and tokens: ASCII letters only.

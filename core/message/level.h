@@ -5,6 +5,8 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <string_view>
 
 namespace causeway {
 
@@ -69,5 +71,12 @@ inline constexpr std::uint32_t kLevelOfZones = 15;
 inline constexpr std::uint32_t kLevelOfReplays = 15;
 // The highest level of these sources. They perform every level below it, too.
 inline constexpr std::uint32_t kLevel = 15;
+
+// The release that brought the level, such as "1.5".
+[[nodiscard]] std::string_view version_of_level(std::uint32_t level);
+// The refusal of a feature while its level is not in force, with the remedy.
+[[nodiscard]] std::string needs_level(std::string_view feature, std::uint32_t level);
+// The same for something in a rule.
+[[nodiscard]] std::string awaits_upgrade(std::string_view what, std::uint32_t level);
 
 }  // namespace causeway

@@ -9,7 +9,7 @@
 
 namespace causeway::api {
 
-static_assert(net::Guest::has(queues::Calls::kSlot) && net::Guest::has(MessagesApi::kSlot));
+static_assert(net::Guest::has(SetClient::kSlot) && net::Guest::has(MessagesApi::kSlot));
 
 struct AppLoops::OnLoop {
     OnLoop(net::Shard& shard, const AppParts& parts)
@@ -84,22 +84,15 @@ void AppLoops::shut_down() {
 
 void AppLoops::add_latencies(io::Loop& loop, const ApiLatencies& sum,
                              absl::AnyInvocable<void(const ApiLatencies&)> take) {
-    struct Gathering {
-        ApiLatencies sum;
-        std::size_t missing = 0;
-        absl::AnyInvocable<void(const ApiLatencies&)> take;
-    };
-    const auto all = std::make_shared<Gathering>(Gathering{sum, loops_.size(), std::move(take)});
+    const auto all = gather<ApiLatencies>(loops_.size(), std::move(take));
+    all->whole = sum;
     for (const auto& one : loops_) {
-        // The last owner of `all` must be on `loop`, where its responder lives.
-        one->loop.post([&routes = one->routes, &loop, kept = all]() mutable {
-            loop.post([gathering = std::move(kept), own = routes.latencies()] {
-                gathering->sum.publish.add(own.publish);
-                gathering->sum.queues.add(own.queues);
-                gathering->sum.streams.add(own.streams);
-                if (--gathering->missing == 0) {
-                    gathering->take(gathering->sum);
-                }
+        one->loop.post([&routes = one->routes, &loop, all] {
+            loop.post([all, own = routes.latencies()] {
+                all->whole.publish.add(own.publish);
+                all->whole.queues.add(own.queues);
+                all->whole.streams.add(own.streams);
+                all->arrive();
             });
         });
     }

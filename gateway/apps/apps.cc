@@ -8,15 +8,15 @@ Apps::Apps(io::Loop& loop, Submitter& submitter, const AppParts& parts, Routes& 
     : loop_(loop),
       submitter_(submitter),
       marking_(loop, parts.recorder),
-      client_(submitter, [&loop] { return loop.now_ms(); }),
+      sets_(submitter, [&loop] { return loop.now_ms(); }),
       queues_{loop, client_, submitter, parts.door, parts.active_rules, marking_},
       streams_api_{streams_, parts.door, parts.active_rules,
                    [this] { return fleet_.catalogue()->level; }},
-      fleet_{submitter, client_.calls, streams_.news, parts.door, parts.keys, parts.catalogue},
+      fleet_{sets_, streams_.news, parts.door, parts.keys, parts.catalogue},
       messages_(
           submitter, marking_, routes,
           [this](std::string_view product) { return fleet_.catalogue()->features_of(product); }),
-      timer_(loop, [this] { client_.calls.on_timer(); }),
+      timer_(loop, [this] { sets_.on_timer(); }),
       hook_(loop.at_turn_end([this] { end_turn(); })) {
     client_.calls.seal_with(parts.keys);
     client_.catalog.share(parts.changes);
@@ -42,7 +42,7 @@ void Apps::end_polls() {
 
 void Apps::end_turn() {
     submitter_.flush();
-    const MonoMs at = client_.calls.deadline();
+    const MonoMs at = sets_.deadline();
     if (at != 0 && (!timer_.active() || at < timer_at_)) {
         timer_at_ = at;
         timer_.start(at - std::min(at, loop_.now_ms()));
@@ -50,16 +50,16 @@ void Apps::end_turn() {
 }
 
 void Apps::on_result(const CommandTag& tag, ResultCode code, std::string_view detail) {
-    if (tag.slot == queues::Calls::kSlot) {
-        client_.calls.on_result(tag, code, detail);
+    if (tag.slot == SetClient::kSlot) {
+        sets_.on_result(tag, code, detail);
     } else {
         messages_.on_result(tag, code);
     }
 }
 
 void Apps::on_result_lost(const CommandTag& tag, bool sent) {
-    if (tag.slot == queues::Calls::kSlot) {
-        client_.calls.on_result_lost(tag, sent);
+    if (tag.slot == SetClient::kSlot) {
+        sets_.on_result_lost(tag, sent);
     } else {
         messages_.on_result_lost(tag, sent);
     }
@@ -67,7 +67,7 @@ void Apps::on_result_lost(const CommandTag& tag, bool sent) {
 
 void Apps::on_room() {
     messages_.on_room();
-    client_.calls.on_room();
+    sets_.on_room();
 }
 
 }  // namespace causeway::api

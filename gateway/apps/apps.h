@@ -56,8 +56,9 @@ private:
     io::Loop& loop_;
     Submitter& submitter_;
     Marking marking_;
-    queues::Client client_;
-    partitions::Client streams_{submitter_, client_.calls};
+    SetClient sets_;
+    queues::Client client_{sets_};
+    partitions::Client streams_{sets_};
     QueuesApi queues_;
     StreamsApi streams_api_;
     FleetApi fleet_;

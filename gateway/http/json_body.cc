@@ -61,11 +61,7 @@ tl::expected<Json, io::HttpResponse> object_with(const io::HttpRequest& request,
 }  // namespace
 
 io::HttpResponse error(int status, std::string_view what) {
-    io::HttpResponse response;
-    response.status = status;
-    response.body =
-        Json{{"error", what}}.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
-    return response;
+    return ok({{"error", what}, {"code", io::error_code_of(status)}}, status);
 }
 
 io::HttpResponse ok(const Json& body, int status) {
@@ -73,6 +69,17 @@ io::HttpResponse ok(const Json& body, int status) {
     response.status = status;
     response.body = body.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
     return response;
+}
+
+std::set<std::uint64_t> missing_sets(const std::vector<GroupId>& some,
+                                     const std::vector<GroupId>& more) {
+    std::set<std::uint64_t> numbers;
+    for (const auto* sets : {&some, &more}) {
+        for (const GroupId set : *sets) {
+            numbers.insert(set.value());
+        }
+    }
+    return numbers;
 }
 
 std::string changes_of(const Json& before, const Json& after) {

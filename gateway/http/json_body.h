@@ -3,8 +3,10 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <nlohmann/json.hpp>
 #include <tl/expected.hpp>
@@ -17,9 +19,13 @@ namespace causeway::api {
 using Json = nlohmann::json;
 struct Call;
 
-// {"error": "..."} with the status.
+// {"error": "...", "code": "..."} with the status.
 io::HttpResponse error(int status, std::string_view what);
 io::HttpResponse ok(const Json& body, int status = 200);
+
+// The numbers of the sets in both lists, for the member "missing_sets" of an answer.
+[[nodiscard]] std::set<std::uint64_t> missing_sets(const std::vector<GroupId>& some,
+                                                   const std::vector<GroupId>& more = {});
 
 // The members in which two objects differ: "enabled=false, limits.publish_rate_max=5, secrets".
 // Values of booleans and numbers only: a text may be a secret. `before` null: "new".

@@ -61,6 +61,11 @@ Json word_schema(const std::string& word) {
 }
 
 Json schema_of(std::string_view shape, bool open) {
+    if (shape.ends_with('?')) {
+        Json schema = schema_of(shape.substr(0, shape.size() - 1), open);
+        schema["type"] = Json::array({schema["type"], "null"});
+        return schema;
+    }
     if (shape.starts_with('[')) {
         return {{"type", "array"}, {"items", schema_of(shape.substr(1, shape.size() - 2), open)}};
     }
@@ -100,7 +105,10 @@ Json parameters_of(const Route& route) {
         }
     }
     for (const ShapeMember& member : shape_members(route.query)) {
-        add(member, "query");
+        add(route.cut_list.empty() ? member : ShapeMember{"limit", false, "1..1000000"}, "query");
+        if (route.limit_is_max && member.key == "max") {
+            add({"limit", false, member.shape}, "query");
+        }
     }
     return all;
 }
@@ -110,15 +118,15 @@ Json operation_of(const Route& route) {
     std::string id = absl::AsciiStrToLower(std::string(row.summary));
     std::erase_if(id, [](char c) { return c == ',' || c == '\''; });
     std::replace(id.begin(), id.end(), ' ', '_');
-    Json json{{"operationId", id},
-              {"summary", row.summary},
-              {"description", "See docs/" + std::string(route.page) + "."},
-              {"tags", {route.segments[route.segments.size() > 1 ? 1 : 0]}},
-              {"parameters", parameters_of(route)},
-              {"x-right", access::name(row.right.need)},
-              {"responses",
-               {{"2XX", {{"description", "Done"}, {"content", content_of(row.answer, true)}}},
-                {"default", {{"$ref", "#/components/responses/Refusal"}}}}}};
+    const Json done{{"description", "Done"}, {"content", content_of(row.answer, true)}};
+    Json json{
+        {"operationId", id},
+        {"summary", row.summary},
+        {"description", "See docs/" + std::string(route.page) + "."},
+        {"tags", {route.segments[route.segments.size() > 1 ? 1 : 0]}},
+        {"parameters", parameters_of(route)},
+        {"x-right", access::name(row.right.need)},
+        {"responses", {{"2XX", done}, {"default", {{"$ref", "#/components/responses/Refusal"}}}}}};
     if (row.right.area) {
         json["x-area"] = access::name(*row.right.area);
     }
@@ -142,7 +150,11 @@ void add_paths(const Routes& routes, const Json& servers, Json& file) {
         }
     }
     for (const auto& [name, shape] : routes.shapes()) {
-        file["components"]["schemas"][std::string(name)] = schema_of(shape, false);
+        Json& schema = file["components"]["schemas"][std::string(name)];
+        schema = schema_of(shape.text, false);
+        for (const auto& [key, description] : shape.descriptions) {
+            schema["properties"][key]["description"] = description;
+        }
     }
 }
 
@@ -156,6 +168,14 @@ std::vector<std::string_view> keys_of(std::string_view members) {
     return keys;
 }
 
+std::string_view first_list_of(std::string_view shape) {
+    const std::vector<ShapeMember> members = shape_members(shape.substr(1));
+    const auto list = std::ranges::find_if(
+        members, [](const ShapeMember& member) { return member.shape.starts_with('['); });
+    CW_CHECK(list != members.end(), shape);
+    return list->key;
+}
+
 bool is_media_type(std::string_view shape) { return shape.find('/') != std::string_view::npos; }
 
 std::string openapi_text(const Routes& routes, const Routes* registration,
@@ -165,7 +185,7 @@ std::string openapi_text(const Routes& routes, const Routes* registration,
         "components": {"securitySchemes": {"token": {"type": "http", "scheme": "bearer"}}}})");
     file["info"]["version"] = version;
     file["components"]["responses"]["Refusal"] = {{"description", "Not done, or not known"},
-                                                  {"content", content_of("{error code}", true)}};
+                                                  {"content", content_of("{error! code!}", true)}};
     add_paths(routes, nullptr, file);
     if (registration != nullptr) {
         add_paths(*registration, parse_json(R"([{"url": "https://{bind}", "variables": {"bind":

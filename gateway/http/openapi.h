@@ -3,6 +3,7 @@
 //   text bool int number any
 //   1..100            a whole number in these limits
 //   a|b               one of these words
+//   shape?            that, or null
 //   [shape]           a list
 //   {a b!:int ...}    an object with a text, a required number, and perhaps other keys
 //   Name              what Routes::define() was given
@@ -21,6 +22,8 @@ class Routes;
 
 // Of the members of an object, from behind its brace.
 [[nodiscard]] std::vector<std::string_view> keys_of(std::string_view members);
+// The key of the first member of an object that is a list.
+[[nodiscard]] std::string_view first_list_of(std::string_view shape);
 [[nodiscard]] bool is_media_type(std::string_view shape);
 
 // `registration` is the table of that listener, or null.

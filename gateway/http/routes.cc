@@ -2,12 +2,15 @@
 
 #include <algorithm>
 
+#include <absl/strings/str_replace.h>
+
 #include "gateway/access/auth/repeated_key.h"
 #include "gateway/http/aws/forms.h"
 #include "gateway/http/aws/text.h"
 #include "gateway/http/door.h"
 #include "gateway/http/json_body.h"
 #include "gateway/http/openapi.h"
+#include "gateway/http/setting_json.h"
 
 namespace causeway::api {
 namespace {
@@ -55,6 +58,34 @@ std::vector<std::string> names_in(const Route& route, const Segments& given) {
 
 bool only_reads(std::string_view method) { return method == "GET" || method == "OPTIONS"; }
 
+// False: the request is answered.
+bool take_limit(Call& call) {
+    const Route& route = *call.route;
+    std::string& query = call.request.query;
+    if (route.limit_is_max) {
+        query = absl::StrReplaceAll("&" + query, {{"&limit=", "&max="}}).substr(1);
+    }
+    if (route.cut_list.empty() || !call.request.query_value("limit")) {
+        return true;
+    }
+    const std::uint64_t limit = number_of(call.request, "limit", 0).value_or(0);
+    if (limit == 0) {
+        call.responder.respond(error(400, "limit must be a whole number from 1 on"));
+        return false;
+    }
+    call.responder.filter([key = std::string(route.cut_list), limit](io::HttpResponse response,
+                                                                     io::HttpResponder responder) {
+        if (Json body = parse_json(response.body); response.status == 200 && body.contains(key)) {
+            auto& list = body[key].get_ref<Json::array_t&>();
+            body["more"] = list.size() > limit;
+            list.resize(std::min<std::uint64_t>(list.size(), limit));
+            response.body = ok(body).body;
+        }
+        responder.respond(std::move(response));
+    });
+    return true;
+}
+
 }  // namespace
 
 struct Routes::Found {
@@ -85,8 +116,23 @@ void Routes::add(std::string_view page, std::initializer_list<Row> rows,
         if (row.body.starts_with('{') && !row.body.ends_with("...}")) {
             route.body_keys = keys_of(row.body.substr(1));
         }
+        route.limit_is_max =
+            route.method == "GET" && std::ranges::count(route.query_keys, "max") != 0;
+        if (route.query == "limit") {
+            route.cut_list = first_list_of(row.answer);
+        }
         routes_.push_back(std::move(route));
     }
+}
+
+void Routes::define(std::string_view name, std::span<const Setting> settings,
+                    std::string_view more) {
+    Shape& shape = shapes_[name] = {"{"};
+    for (const Setting& setting : settings) {
+        shape.text.append(setting.key).append(":" + shape_of(setting) + " ");
+        shape.descriptions.emplace(setting.key, setting.plain_meaning());
+    }
+    shape.text.append(more).append("}");
 }
 
 Routes::Found Routes::look_up(const io::HttpRequest& request) const {
@@ -162,10 +208,10 @@ void Routes::answer(Call& call) const {
     // Strangers get no second parse, and queues see such keys as they read.
     const bool checked = row.right.need >= access::Need::kPublish && !is_media_type(row.body);
     const std::string twice = checked ? auth::repeated_key(call.request.body) : std::string();
-    if (twice.empty()) {
-        row.handler(call);
-    } else {
+    if (!twice.empty()) {
         call.responder.respond(error(400, "the key " + twice + " is given twice"));
+    } else if (take_limit(call)) {
+        row.handler(call);
     }
 }
 

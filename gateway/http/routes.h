@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/setting.h"
 #include "core/io/http_server.h"
 #include "gateway/access/tokens/permit.h"
 
@@ -66,6 +67,8 @@ Handler by(Object object, Method method) {
 }
 
 // Its texts are literals. openapi.h explains how shapes and their limits are written.
+// Every list takes `limit`. Where a GET has `max`, that is another name for it. A bare `limit` in
+// the query is not seen by the handler: the table cuts the first list of the answer.
 struct Row {
     // Not inline: clang's analyzer misses the end of a list of rows, and would see handlers leak.
     Row(std::string_view method_and_path, Right needed, Handler handles,
@@ -98,6 +101,13 @@ struct Route {
     std::vector<std::string_view> segments{};
     std::vector<std::string_view> query_keys{};
     std::optional<std::vector<std::string_view>> body_keys{};  // none: its reader knows them
+    std::string_view cut_list{};                               // the member that `limit` cuts
+    bool limit_is_max = false;
+};
+
+struct Shape {
+    std::string text;
+    std::map<std::string, std::string> descriptions{};  // of its members
 };
 
 class Routes {
@@ -105,7 +115,12 @@ public:
     void add(std::string_view page, std::initializer_list<Row> rows,
              LatencyCounts ApiLatencies::*timed = &ApiLatencies::other);
     // Effect: other shapes may name this one.
-    void define(std::string_view name, std::string_view shape) { shapes_[name] = shape; }
+    void define(std::string_view name, std::string_view shape) {
+        shapes_[name] = {std::string(shape)};
+    }
+    // The same for an object with these settings, which have their defaults, and with `more`
+    // members.
+    void define(std::string_view name, std::span<const Setting> settings, std::string_view more);
 
     // Null: none. A word in a path goes before a {name}.
     [[nodiscard]] const Route* find(const io::HttpRequest& request) const;
@@ -116,9 +131,7 @@ public:
     void handle(Call call) const;
 
     [[nodiscard]] const std::vector<Route>& all() const { return routes_; }
-    [[nodiscard]] const std::map<std::string_view, std::string_view>& shapes() const {
-        return shapes_;
-    }
+    [[nodiscard]] const std::map<std::string_view, Shape>& shapes() const { return shapes_; }
     [[nodiscard]] const ApiLatencies& latencies() const { return latencies_; }
 
 private:
@@ -129,7 +142,7 @@ private:
     [[nodiscard]] io::HttpResponse refusal(const io::HttpRequest& request) const;
 
     std::vector<Route> routes_;
-    std::map<std::string_view, std::string_view> shapes_;
+    std::map<std::string_view, Shape> shapes_;
     ApiLatencies latencies_;
 };
 

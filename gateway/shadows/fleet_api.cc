@@ -21,43 +21,36 @@ constexpr DeviceRight kCallDevice{access::may_call, "call", shadow::Area::kComma
 
 void admit_to_device(const FleetRequestPtr& request, const DeviceRight& right,
                      FleetOperation operation) {
-    Call& call = request->call;
-    request->subject = io::percent_decode(absl::StrJoin({call.names[0], call.names[1]}, "/"))
-                           .value_or(std::string());
+    request->subject =
+        io::percent_decode(absl::StrJoin({request->names[0], request->names[1]}, "/"))
+            .value_or(std::string());
     const std::string_view device = request->subject;
     const std::string_view product = device.substr(0, device.find('/'));
     if (!shadow::is_addressable(device)) {
-        request->refuse(QueueError::invalid(
+        request->refuse(Error::invalid(
             "only a device whose name is one topic level, without + and # and not beginning "
             "with $, has shadows and commands"));
-    } else if (!right.holds(call.who, device)) {
-        const std::string why = sentence({call.who.id, " lacks the right to ", right.to, " ",
-                                          device, "; use a token that has it"});
-        request->api.door.note_forbidden(call.request, call.who, call.peer, why);
-        request->refuse({403, "forbidden", why});
+    } else if (!right.holds(request->who, device)) {
+        request->refuse(
+            request->forbidden(sentence({request->who.id, " lacks the right to ", right.to, " ",
+                                         device, "; use a token that has it"})));
     } else if (request->refuse_product(product, right.area)) {
         return;
-    } else if (call.route->method == "GET") {
+    } else if (request->route.method == "GET") {
         operation(request);
     } else {
-        request->api.door.change(
-            {call.loop, std::move(call.request), std::move(call.responder), call.peer, call.who},
-            [request, operation](Call& recorded) {
-                request->call.request = std::move(recorded.request);
-                request->call.responder = std::move(recorded.responder);
-                operation(request);
-            });
+        request->audit([request, operation] { operation(request); });
     }
 }
 
 void admit_to_job(const FleetRequestPtr& request, FleetOperation operation) {
-    const std::vector<std::string>& names = request->call.names;
+    const std::vector<std::string>& names = request->names;
     const std::string name = names.empty() ? "" : io::percent_decode(names.front()).value_or("");
     request->subject = shadow::subject_of(name);
     if (names.empty() || shadow::is_name(name)) {
         operation(request);
     } else {
-        request->refuse(QueueError::invalid(sentence({"a job's name ", kNameForm})));
+        request->refuse(Error::invalid(sentence({"a job's name ", kNameForm})));
     }
 }
 
@@ -72,7 +65,7 @@ void add_job_routes(FleetApi& api, Routes& routes) {
     // clang-format off
     routes.define("FleetJob", "{name! state! reason product! command! stage!:int devices!:{}}");
     routes.add("commands.md", {
-        {"GET /v1/jobs", kReader, with(does::list_jobs), "List jobs for devices",
+        {"GET /v1/jobs?limit", kReader, with(does::list_jobs), "List jobs for devices",
          "{jobs!:[FleetJob] missing_sets!:[int]}"},
         {"PUT /v1/jobs/{job}", kSteer, with(does::start_job), "Start a job for devices", "FleetJob",
          "{product! tags:{...} command payload:any firmware:{url! sha256! signature! version "
@@ -106,7 +99,7 @@ void add_fleet_routes(FleetApi& api, Routes& routes) {
     routes.define("Command",
         "{id! name! device! state! payload:any result:any job expires_ms!:int ended_ms:int}");
     routes.add("shadows.md", {
-        {"GET /v1/devices/{product}/{device}/shadows", kUser, with(kReadShadow, does::list_shadows),
+        {"GET /v1/devices/{product}/{device}/shadows?limit", kUser, with(kReadShadow, does::list_shadows),
          "List a device's shadows", "{shadows!:[{name! version!:int}]}"},
         {"GET /v1/devices/{product}/{device}/shadow?name", kUser,
          with(kReadShadow, does::get_shadow), "Get a shadow", "Shadow"},

@@ -7,8 +7,8 @@
 #include "core/keyring/keyring.h"
 #include "gateway/access/auth/registry.h"
 #include "gateway/calls/news.h"
+#include "gateway/calls/set_client.h"
 #include "gateway/http/door.h"
-#include "gateway/queues/client/calls.h"
 
 namespace causeway::api {
 
@@ -17,8 +17,7 @@ using CatalogueNow = std::function<std::shared_ptr<const auth::Catalogue>()>;
 
 // It and its parts must live while requests are under way.
 struct FleetApi {
-    Submitter& submitter;
-    queues::Calls& calls;
+    SetClient& sets;
     partitions::News& news;
     Door& door;
     const keyring::Keyring& keys;

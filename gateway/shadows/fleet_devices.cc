@@ -21,7 +21,7 @@ public:
                 std::uint16_t open_status)
         : request_(std::move(request)),
           id_(std::move(id)),
-          until_(request_->api.calls.now() + MonoMs{wait_s} * 1000),
+          until_(request_->api.sets.now() + MonoMs{wait_s} * 1000),
           open_status_(open_status) {}
 
     // Effect: false unless the request is answered with `command`.
@@ -29,27 +29,27 @@ public:
         const FleetApi& api = request_->api;
         const bool ended = shadow::tells_outcome(command.json);
         known_ = {ended ? std::uint16_t{200} : open_status_, std::move(command.json)};
-        if (ended || api.stopping || api.calls.now() >= until_) {
+        if (ended || api.stopping || api.sets.now() >= until_) {
             request_->answer(std::move(known_));
         }
-        return request_->call.responder.gone();
+        return request_->responder.gone();
     }
 
     void look() {
         constexpr MonoMs kLookAgainMs = 2'000;  // News can be lost.
         FleetApi& api = request_->api;
         stop_waiting();
-        if (request_->call.responder.gone()) {
+        if (request_->responder.gone()) {
             return;
         }
-        if (!known_.json.empty() && (api.stopping || api.calls.now() >= until_)) {
+        if (!known_.json.empty() && (api.stopping || api.sets.now() >= until_)) {
             request_->answer(std::move(known_));
             return;
         }
         const auto again = [self = shared_from_this()] { self->look(); };
-        if (api.calls.now() < until_) {
+        if (api.sets.now() < until_) {
             news_ = api.news.await({shadow::news_of(request_->subject, id_)}, again);
-            alarm_ = api.calls.after(std::min(kLookAgainMs, until_ - api.calls.now()), again);
+            alarm_ = api.sets.after(std::min(kLookAgainMs, until_ - api.sets.now()), again);
         }
         if (known_.json.empty()) {
             request_->read({shadow::Query::Kind::kCommand, {}, id_},
@@ -57,17 +57,14 @@ public:
             return;
         }
         // The command exists, so a set that has no leader just now is no reason to fail.
-        api.calls.read_key(
-            api.calls.home(request_->subject),
+        api.sets.read_view<shadow::Answer>(
+            slot_of(request_->subject),
             shadow::record_key_of({shadow::Query::Kind::kCommand, request_->subject, id_}),
-            [self = shared_from_this()](const RecordsFound* found) {
-                if (shadow::Answer seen; found != nullptr && !found->records.empty() &&
-                                         decode(found->records.front().value, seen) &&
-                                         seen.status == 200) {
-                    self->see(seen);
+            [self = shared_from_this()](Called<shadow::Answer> seen) {
+                if (seen && seen->status == 200) {
+                    self->see(*seen);
                 }
-            },
-            slot_of(request_->subject));
+            });
     }
 
 private:
@@ -78,7 +75,7 @@ private:
     }
     void stop_waiting() {
         request_->api.news.cancel(std::exchange(news_, 0));
-        request_->api.calls.cancel(std::exchange(alarm_, {}));
+        request_->api.sets.cancel(std::exchange(alarm_, {}));
     }
 
     FleetRequestPtr request_;
@@ -87,11 +84,11 @@ private:
     std::uint16_t open_status_;
     shadow::Answer known_;
     std::uint64_t news_ = 0;
-    queues::Calls::Alarm alarm_{};
+    SetClient::Alarm alarm_{};
 };
 
 std::string id_in_path(FleetRequest& request) {
-    std::string id = io::percent_decode(request.call.names.back()).value_or("");
+    std::string id = io::percent_decode(request.names.back()).value_or("");
     if (!shadow::is_name(id)) {
         request.problem = sentence({"a command's id ", kNameForm});
     }
@@ -112,7 +109,7 @@ void get_shadow(const FleetRequestPtr& request) {
 
 void update_shadow(const FleetRequestPtr& request) {
     JsonFields query = request->query();
-    const shadow::Document update = shadow::read_update(request->call.request.body);
+    const shadow::Document update = shadow::read_update(request->http.body);
     if (update.status != 0 || !update.change) {
         request->answer(shadow::rejection(update.status, update.why, {now_s(), update.token}));
         return;

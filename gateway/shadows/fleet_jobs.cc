@@ -16,7 +16,7 @@ using JobAction = shadow::SteerJob::Action;
 
 // The address of a firmware may hold a secret, and so may what a device answers.
 bool sees_payloads(const FleetRequest& request) {
-    return access::may(request.call.who, {access::Need::kOperate, {}, Area::kDevices});
+    return access::may(request.who, {access::Need::kOperate, {}, Area::kDevices});
 }
 
 void check_firmware(JsonFields firmware) {
@@ -100,8 +100,8 @@ public:
 
     void go_on() {
         const FleetApi& api = request_->api;
-        if (sets_ != api.calls.sets()) {  // Devices may have moved to a set that was passed.
-            sets_ = api.calls.sets();
+        if (sets_ != api.sets.all()) {  // Devices may have moved to a set that was passed.
+            sets_ = api.sets.all();
             passed_ = 0;
             page_.after.clear();
         }
@@ -116,8 +116,8 @@ public:
             });
             return;
         }
-        api.submitter.records()->read(sets_[passed_], page_,
-                                      [self](RecordsFound* found) { self->enroll(found); });
+        api.sets.submitter.records()->read(sets_[passed_], page_,
+                                           [self](RecordsFound* found) { self->enroll(found); });
     }
 
 private:
@@ -184,29 +184,26 @@ private:
 // Effect: answers with the job once the sets of its devices have all confirmed its stop.
 void await_stop(const FleetRequestPtr& request, shadow::Answer job, MonoMs until) {
     constexpr MonoMs kLookAgainMs = 25;
-    queues::Calls& calls = request->api.calls;
+    SetClient& sets = request->api.sets;
     if (Json::parse(job.json)["state"] != "stopping") {
         request->answer(std::move(job));
-    } else if (calls.now() >= until || request->api.stopping) {
+    } else if (sets.now() >= until || request->api.stopping) {
         request->refuse({503, "stopping",
                          "the job is stopping, but not every set has confirmed that, so devices "
                          "there may still get its command; `causeway cluster status` shows which "
                          "set has no leader"});
-    } else if (!request->call.responder.gone()) {
-        calls.after(kLookAgainMs, [request, job = std::move(job), until]() mutable {
+    } else if (!request->responder.gone()) {
+        sets.after(kLookAgainMs, [request, job = std::move(job), until]() mutable {
             // The stop is logged, so a set that has no leader just now is no reason to fail.
-            auto take = [request, job = std::move(job), until](const RecordsFound* found) mutable {
-                if (shadow::Answer seen; found != nullptr && !found->records.empty() &&
-                                         decode(found->records.front().value, seen) &&
-                                         seen.status != shadow::Answer::kMoved) {
-                    job = std::move(seen);
-                }
-                await_stop(request, std::move(job), until);
+            auto take = [request, job = std::move(job),
+                         until](Called<shadow::Answer> seen) mutable {
+                const bool is_news = seen && seen->status != shadow::Answer::kMoved;
+                await_stop(request, std::move(is_news ? *seen : job), until);
             };
-            request->api.calls.read_key(
-                request->api.calls.home(request->subject),
+            request->api.sets.read_view<shadow::Answer>(
+                slot_of(request->subject),
                 shadow::record_key_of({shadow::Query::Kind::kJob, request->subject}),
-                std::move(take), slot_of(request->subject));
+                std::move(take));
         });
     }
 }
@@ -214,34 +211,20 @@ void await_stop(const FleetRequestPtr& request, shadow::Answer job, MonoMs until
 }  // namespace
 
 void list_jobs(const FleetRequestPtr& request) {
-    struct Lists {
-        Json jobs = Json::array();
-        Json missing = Json::array();
-        std::size_t left = 0;
-    };
     request->query();
     if (request->refuse_problem()) {
         return;
     }
-    const auto all = std::make_shared<Lists>();
-    all->left = request->api.calls.sets().size();
-    for (const GroupId set : request->api.calls.sets()) {
-        const auto add = [request, all, set](const RecordsFound* found) {
-            if (found == nullptr) {
-                all->missing.push_back(set.value());
-            } else if (shadow::Answer list;
-                       !found->records.empty() && decode(found->records.front().value, list)) {
-                std::ranges::copy(parse_json(list.json), std::back_inserter(all->jobs));
+    request->api.sets.read_all<shadow::Answer>(
+        shadow::record_key_of({shadow::Query::Kind::kJobs}),
+        [request](const Gathered<shadow::Answer>& all) {
+            Json::array_t jobs;
+            for (const shadow::Answer& list : all.parts) {
+                std::ranges::copy(parse_json(list.json), std::back_inserter(jobs));
             }
-            if (--all->left == 0) {
-                std::ranges::sort(all->jobs.get_ref<Json::array_t&>(), {},
-                                  [](const Json& job) { return job.value("name", ""); });
-                request->call.responder.respond(
-                    ok({{"jobs", all->jobs}, {"missing_sets", all->missing}}));
-            }
-        };
-        request->api.calls.read_key(set, shadow::record_key_of({shadow::Query::Kind::kJobs}), add);
-    }
+            std::ranges::sort(jobs, {}, [](const Json& job) { return job.value("name", ""); });
+            request->respond(ok({{"jobs", jobs}, {"missing_sets", missing_sets(all.missing)}}));
+        });
 }
 
 void start_job(const FleetRequestPtr& request) {
@@ -268,7 +251,7 @@ void show_job(const FleetRequestPtr& request) {
         if (!sees_payloads(*request)) {
             job.erase("payload");
         }
-        request->call.responder.respond(ok(job));
+        request->respond(ok(job));
     });
 }
 
@@ -287,7 +270,7 @@ void list_job_devices(const FleetRequestPtr& request) {
 }
 
 void steer_job(const FleetRequestPtr& request) {
-    const std::string_view verb = request->call.route->segments.back();
+    const std::string_view verb = request->route.segments.back();
     request->query();
     request->body();
     if (request->api.catalogue()->level < kLevelOfShadows) {
@@ -301,8 +284,7 @@ void steer_job(const FleetRequestPtr& request) {
                                                          : JobAction::kDelete},
                      [request](shadow::Answer job) {
                          constexpr MonoMs kStopWaitMs = 25'000;
-                         await_stop(request, std::move(job),
-                                    request->api.calls.now() + kStopWaitMs);
+                         await_stop(request, std::move(job), request->api.sets.now() + kStopWaitMs);
                      });
 }
 

@@ -7,28 +7,6 @@
 #include "gateway/http/system.h"
 
 namespace causeway::api {
-namespace {
-
-std::string_view code_of_status(int status) {
-    switch (status) {
-        case 404:
-            return "not_found";
-        case 409:
-            return "conflict";
-        case 413:
-            return "too_large";
-        case 403:
-        case 429:
-            return "too_many";
-        case 507:
-            return "full";
-        default:
-            return "invalid";
-    }
-}
-
-}  // namespace
-
 std::string new_command_id() {
     constexpr std::string_view kDigits = "0123456789abcdefghjkmnpqrstvwxyz";
     std::string id;
@@ -39,21 +17,6 @@ std::string new_command_id() {
         id += kDigits[static_cast<unsigned char>(byte) % kDigits.size()];
     }
     return id;
-}
-
-JsonFields FleetRequest::body() {
-    auto view = view_json(call.request.body);
-    if (!view) {
-        problem = view.error();
-    }
-    body_ = std::move(view).value_or(JsonView{});
-    JsonFields fields(body_, {}, problem);
-    return call.route->body_keys ? fields.only_of(*call.route->body_keys) : fields;
-}
-
-JsonFields FleetRequest::query() {
-    query_ = view_query(call.request.query, query_texts_);
-    return JsonFields(query_, {}, problem).only_of(call.route->query_keys);
 }
 
 std::string FleetRequest::name_in(JsonFields& fields, std::string_view key) {
@@ -72,7 +35,7 @@ shadow::Order FleetRequest::order_in(JsonFields& fields, std::string_view key,
         if (fields.find(member) == nullptr || fields.failed()) {
             continue;
         }
-        const Json json = parse_json(call.request.body);
+        const Json json = parse_json(http.body);
         order.payload = json.contains(member) ? compact_json(json[member]) : std::string();
         if (order.payload.empty() || order.payload.size() > shadow::kPayloadBytesMax) {
             fields.refuse(member, "is too deep, or has over 16 KiB: send the address of a file");
@@ -108,14 +71,18 @@ void FleetRequest::perform(std::string_view name, shadow::Request::Action action
 }
 
 void FleetRequest::submit(std::string command, bool takes_space, Then then) {
-    auto done = [this, self = shared_from_this(), command, takes_space,
-                 then = std::move(then)](const mq::Answer& given) mutable {
-        if (!take(given.fault, given.messages, then)) {
-            submit(std::move(command), takes_space, std::move(then));
+    auto done = [self = shared_from_this(), takes_space,
+                 then = std::move(then)](CallResult& result) mutable {
+        const auto decoded = [](std::string_view bytes) -> Called<shadow::Answer> {
+            shadow::Answer given;
+            return decode(bytes, given) ? Called<shadow::Answer>(std::move(given))
+                                        : tl::unexpected(CallError::kUnknown);
+        };
+        if (!self->take(result.answer().and_then(decoded), then)) {
+            self->submit(std::move(result.command), takes_space, std::move(then));
         }
     };
-    api.calls.call_foreign(api.calls.home(subject), std::move(command), takes_space,
-                           std::move(done), slot_of(subject));
+    api.sets.call(slot_of(subject), std::move(command), std::move(done), {takes_space});
 }
 
 void FleetRequest::read(shadow::Query asked, Then then) {
@@ -123,40 +90,29 @@ void FleetRequest::read(shadow::Query asked, Then then) {
         return;
     }
     asked.subject = subject;
-    auto seen = [this, self = shared_from_this(), asked,
-                 then = std::move(then)](const RecordsFound* found) mutable {
-        const mq::Fault fault = found == nullptr         ? mq::Fault::kUnavailable
-                                : found->records.empty() ? mq::Fault::kUpgrading
-                                                         : mq::Fault::kNone;
-        if (!take(fault, fault == mq::Fault::kNone ? found->records.front().value : "", then)) {
-            read(std::move(asked), std::move(then));
+    auto seen = [self = shared_from_this(), asked,
+                 then = std::move(then)](Called<shadow::Answer> given) mutable {
+        if (!self->take(std::move(given), then)) {
+            self->read(std::move(asked), std::move(then));
         }
     };
-    api.calls.read_key(api.calls.home(subject), record_key_of(asked), std::move(seen),
-                       slot_of(subject));
+    api.sets.read_view<shadow::Answer>(slot_of(subject), record_key_of(asked), std::move(seen));
 }
 
-bool FleetRequest::take(mq::Fault fault, std::string_view bytes, Then& then) {
+bool FleetRequest::take(Called<shadow::Answer> given, Then& then) {
     constexpr int kMovesMax = 8;
-    shadow::Answer given;
-    if (fault == mq::Fault::kNone && !decode(bytes, given)) {
-        fault = mq::Fault::kUnknown;
-    }
-    if (fault == mq::Fault::kMoved || given.status == shadow::Answer::kMoved) {
+    if (given ? given->status == shadow::Answer::kMoved : given.error() == CallError::kMoved) {
         if (++moves_ <= kMovesMax) {
             return false;
         }
-        fault = mq::Fault::kUnavailable;
+        given = tl::unexpected(CallError::kMoved);
     }
-    if (fault == mq::Fault::kUpgrading) {
-        refuse({503, "upgrading",
-                "nothing was done: this needs level 11; try again when the upgrade is finished"});
-    } else if (fault != mq::Fault::kNone) {
-        refuse(QueueError::of(fault, subject));
-    } else if (then == nullptr || given.status >= 400) {
-        answer(std::move(given));
+    if (!given) {
+        refuse(Error::of(given.error(), kLevelOfShadows));
+    } else if (then == nullptr || given->status >= 400) {
+        answer(std::move(*given));
     } else {
-        then(std::move(given));
+        then(std::move(*given));
     }
     return true;
 }
@@ -165,23 +121,17 @@ void FleetRequest::answer(shadow::Answer given) {
     if (given.status < 400) {
         io::HttpResponse response = json_answer(std::move(given.json), given.status);
         response.notes = notes;
-        call.responder.respond(std::move(response));
+        respond(std::move(response));
         return;
     }
     Json error = parse_json(given.json);
-    error["code"] = code_of_status(given.status);
+    // A set answers 403 for a device that has too many shadows.
+    error["code"] = given.status == 403 ? "too_many" : io::error_code_of(given.status);
     error["error"] = error.value("message", "") + (given.status == 409 && error.contains("version")
                                                        ? ", which is " + error["version"].dump()
                                                        : "");
     error.erase("message");
-    call.responder.respond(ok(error, given.status));
-}
-
-bool FleetRequest::refuse_problem() {
-    if (!problem.empty()) {
-        refuse(QueueError::invalid(problem));
-    }
-    return !problem.empty();
+    respond(ok(error, given.status));
 }
 
 bool FleetRequest::refuse_product(std::string_view product, shadow::Area area) {

@@ -2,7 +2,6 @@
 // serve it. Inside this module; its loop.
 #pragma once
 
-#include <forward_list>
 #include <memory>
 #include <string>
 #include <utility>
@@ -10,23 +9,19 @@
 
 #include "core/shadow/model.h"
 #include "core/shadow/topics.h"
-#include "gateway/http/json_fields.h"
-#include "gateway/queues/api/queue_errors.h"
+#include "gateway/http/request.h"
 #include "gateway/shadows/fleet_api.h"
 
 namespace causeway::api {
 
 inline constexpr std::string_view kNameForm = "must be 1 to 64 of A-Z a-z 0-9 _ . : -";
 
-class FleetRequest : public std::enable_shared_from_this<FleetRequest> {
+class FleetRequest : public Request, public std::enable_shared_from_this<FleetRequest> {
 public:
     using Then = absl::AnyInvocable<void(shadow::Answer answer)>;
 
-    FleetRequest(FleetApi& of, Call from) : api(of), call(std::move(from)) {}
+    FleetRequest(FleetApi& of, Call from) : Request(of.door, std::move(from)), api(of) {}
 
-    // As in StreamRequest.
-    JsonFields body();
-    JsonFields query();
     // Empty: there is none.
     static std::string name_in(JsonFields& fields, std::string_view key);
     // From "payload", "expiry_s" and the command's name under `key`.
@@ -41,25 +36,18 @@ public:
     void read(shadow::Query asked, Then then = nullptr);
 
     void answer(shadow::Answer given);
-    void refuse(const QueueError& error) { call.responder.respond(error.response()); }
-    // Each answers if something is wrong, and says whether.
-    bool refuse_problem();
+    // Effect: answers if the product is unknown or lacks the area, and says whether.
     bool refuse_product(std::string_view product, shadow::Area area);
 
     FleetApi& api;
-    Call call;
     std::string subject;                                     // as in shadow::Request
-    std::string problem;                                     // the first in body() and query()
     std::vector<std::pair<std::string, std::string>> notes;  // of a success, for the audit log
 
 private:
     void submit(std::string command, bool takes_space, Then then);
     // False: the subject has moved, and is to be asked again.
-    bool take(mq::Fault fault, std::string_view bytes, Then& then);
+    bool take(Called<shadow::Answer> given, Then& then);
 
-    JsonView body_;
-    JsonView query_;
-    std::forward_list<std::string> query_texts_;
     int moves_ = 0;
 };
 

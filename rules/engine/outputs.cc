@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "core/message/level.h"
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"
 #include "core/streaming/mqtt_record.h"
@@ -27,9 +28,7 @@ std::size_t size_of(const Output& output) {
 // A record keeps the properties of its message, but the content type only with the same payload.
 std::optional<RenderError> make_record(const Machine& machine, Output& made) {
     if (machine.context().level < kLevelOfStreaming) {
-        return RenderError{FailReason::kType,
-                           "a stream can be used once the upgrade to version 1.7 is finished: "
-                           "`causeway cluster upgrade finish`"};
+        return RenderError{FailReason::kType, awaits_upgrade("a stream", kLevelOfStreaming)};
     }
     using enum streaming::MqttProperty;
     const MessageView& message = machine.message();

@@ -481,21 +481,12 @@ std::span<const StreamConfig> RuleSet::streams() const { return impl_->streams; 
 std::span<const Diagnostic> RuleSet::warnings() const { return impl_->warnings; }
 
 std::optional<Diagnostic> RuleSet::novelty(std::uint32_t level) const {
-    for (const auto& [needed, version] :
-         {std::pair(kLevelOfLeaps, "1.14"), std::pair(kLevelOfParking, "1.13"),
-          std::pair(kLevelOfDestinations, "1.11"), std::pair(kLevelOfShadows, "1.10"),
-          std::pair(kLevelOfStreaming, "1.7"), std::pair(kLevelOfDeviceTime, "1.5"),
-          std::pair(kLevelOfRuleState, "1.3"), std::pair(kLevelOfInsight, "1.2")}) {
-        if (const auto at = impl_->novelties.find(needed);
-            at != impl_->novelties.end() && level < needed) {
-            Diagnostic found = at->second;
-            found.message.append(" can be used once the upgrade to version ")
-                .append(version)
-                .append(" is finished: `causeway cluster upgrade finish`");
-            return found;
-        }
+    if (impl_->novelties.empty() || impl_->novelties.rbegin()->first <= level) {
+        return std::nullopt;
     }
-    return std::nullopt;
+    auto [needed, found] = *impl_->novelties.rbegin();
+    found.message = awaits_upgrade(found.message, needed);
+    return found;
 }
 
 bool RuleSet::has_streams() const { return impl_->novelties.contains(kLevelOfStreaming); }

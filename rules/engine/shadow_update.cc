@@ -9,9 +9,7 @@ namespace causeway::rules {
 std::optional<RenderError> make_shadow_update(const Action& action, std::uint32_t level,
                                               Output& made) {
     if (level < kLevelOfShadows) {
-        return RenderError{FailReason::kType,
-                           "a shadow can be used once the upgrade to version 1.10 is finished: "
-                           "`causeway cluster upgrade finish`"};
+        return RenderError{FailReason::kType, awaits_upgrade("a shadow", kLevelOfShadows)};
     }
     if (!shadow::is_addressable(made.target) || !(made.key.empty() || shadow::is_name(made.key))) {
         return RenderError{FailReason::kTemplate,

@@ -1,79 +1,86 @@
 #include "rules/engine/stream_settings.h"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
+#include "core/streaming/settings.h"
 #include "rules/engine/rule_reader.h"
 
 namespace causeway::rules {
 namespace {
 
-constexpr auto kStreamKeys = std::to_array<std::string_view>(
-    {"stream", "description", "partitions", "delete", "compact", "retention_ms", "retention_bytes",
-     "compaction_lag_ms", "tombstone_retention_ms", "max_batch_bytes", "captures", "publish_topic",
-     "publish_qos", "partition_by"});
-constexpr std::size_t kStreamKeysOfFiles = 2;  // the first ones
-
-void read_captures(const FileReader& file, const JsonNode* list, std::vector<std::string>& out) {
-    if (list == nullptr || !file.want(*list, JsonNode::Kind::kArray, "'captures'")) {
+void read_texts(const FileReader& file, const JsonNode& list, const std::string& name,
+                std::vector<std::string>& out) {
+    if (!file.want(list, JsonNode::Kind::kArray, name)) {
         return;
     }
     out.clear();
-    for (const JsonNode& filter : list->items) {
-        if (file.want(filter, JsonNode::Kind::kString, "a filter of 'captures'")) {
+    for (const JsonNode& filter : list.items) {
+        if (file.want(filter, JsonNode::Kind::kString, "a filter of " + name)) {
             out.push_back(filter.text);
         }
     }
 }
 
-void read_partition_by(const FileReader& file, const JsonNode* node, streaming::PartitionBy& out) {
-    if (node == nullptr || !file.want(*node, JsonNode::Kind::kString, "'partition_by'")) {
+void read_choice(const FileReader& file, const JsonNode& node, const std::string& name,
+                 const Setting::Choice& choice) {
+    if (!file.want(node, JsonNode::Kind::kString, name)) {
         return;
     }
-    const auto& names = streaming::kPartitionByNames;
-    const auto* found = std::find(names.begin() + 1, names.end(), node->text);
-    if (found == names.end()) {
-        file.report(node->offset, "'partition_by' must be publisher, topic or prefix");
+    const auto words = choice.words.subspan(1);
+    if (const auto found = std::ranges::find(words, node.text); found != words.end()) {
+        *choice.index = static_cast<std::uint8_t>(found - words.begin() + 1);
         return;
     }
-    out = static_cast<streaming::PartitionBy>(found - names.begin());
-    file.novel(node->offset, "'partition_by'", kLevelOfLeaps);
+    std::string text = name + " must be ";
+    for (const std::string_view word : words) {
+        text.append(word == words.front() ? "" : word == words.back() ? " or " : ", ").append(word);
+    }
+    file.report(node.offset, text);
 }
 
-void read_settings(const FileReader& file, const JsonNode& object, streaming::Settings& out) {
-    constexpr std::int64_t kAny = std::numeric_limits<std::int64_t>::max();
-    const auto number = [&]<typename T>(std::string_view key, T& value, std::int64_t low,
-                                        std::int64_t high) {
-        const auto was = static_cast<std::int64_t>(value);
-        value = static_cast<T>(file.integer(object, key, {low, high, was}));
+void read_setting(const FileReader& file, const JsonNode& object, const Setting& setting) {
+    const JsonNode& node = *object.find(setting.key);
+    const std::string name = "'" + std::string(setting.key) + "'";
+    const auto number = [&](std::uint64_t was) {
+        return file.integer(
+            object, setting.key,
+            {static_cast<std::int64_t>(setting.range.min),
+             static_cast<std::int64_t>(setting.range.max), static_cast<std::int64_t>(was)});
     };
-    const auto limit = [&](std::string_view key, std::optional<std::uint64_t>& value) {
-        const JsonNode* node = object.find(key);
-        if (node == nullptr) {
-            return;
+    if (const auto was = setting.number()) {
+        setting.set_number(number(*was));
+    } else if (auto* flag = setting.as<bool>()) {
+        *flag = file.boolean(object, setting.key, *flag);
+    } else if (auto* text = setting.as<std::string>()) {
+        *text = file.string(object, setting.key, *text);
+    } else if (auto* texts = setting.as<std::vector<std::string>>()) {
+        read_texts(file, node, name, *texts);
+    } else if (auto* limit = setting.as<std::optional<std::uint64_t>>(); limit == nullptr) {
+        read_choice(file, node, name, std::get<Setting::Choice>(setting.member));
+    } else if (node.is(JsonNode::Kind::kNull)) {
+        limit->reset();
+    } else if (node.is(JsonNode::Kind::kInteger) && node.integer < 0) {
+        file.report(node.offset, name + " cannot be negative; write null for no limit");
+    } else {
+        *limit = number(1);
+    }
+    if (setting.level != 0) {
+        file.novel(node.offset, name, setting.level);
+    }
+}
+
+// `keys` are those that the object may have beside the settings.
+void read_settings(const FileReader& file, const JsonNode& object,
+                   std::vector<std::string_view> keys, streaming::Settings& out) {
+    const std::vector<Setting> table = table_of(out);
+    std::ranges::transform(table, std::back_inserter(keys), &Setting::key);
+    file.check_keys(object, keys);
+    for (const Setting& setting : table) {
+        if (object.find(setting.key) != nullptr) {
+            read_setting(file, object, setting);
         }
-        if (node->is(JsonNode::Kind::kNull)) {
-            value.reset();
-        } else if (node->is(JsonNode::Kind::kInteger) && node->integer < 0) {
-            file.report(node->offset,
-                        "'" + std::string(key) + "' cannot be negative; write null for no limit");
-        } else {
-            number(key, value.emplace(1), 0, kAny);
-        }
-    };
-    number("partitions", out.partitions, 1, streaming::kPartitionsMax);
-    out.deletes = file.boolean(object, "delete", out.deletes);
-    out.compacts = file.boolean(object, "compact", out.compacts);
-    limit("retention_ms", out.retention_ms);
-    limit("retention_bytes", out.retention_bytes);
-    number("compaction_lag_ms", out.compaction_lag_ms, 0, kAny);
-    number("tombstone_retention_ms", out.tombstone_retention_ms, 0, kAny);
-    number("max_batch_bytes", out.batch_bytes_max, 1, streaming::kBatchBytesMax);
-    read_captures(file, object.find("captures"), out.captures);
-    out.publish_topic = file.string(object, "publish_topic", out.publish_topic);
-    number("publish_qos", out.publish_qos, 0, 2);
-    read_partition_by(file, object.find("partition_by"), out.partition_by);
+    }
     if (std::string problem = streaming::problem_of(out); !problem.empty()) {
         file.report(object.offset, std::move(problem));
     }
@@ -97,11 +104,10 @@ std::string read_stream_name(const FileReader& file, const JsonNode& object, std
 }
 
 StreamConfig read_stream(const FileReader& file, const JsonNode& object) {
-    file.check_keys(object, kStreamKeys);
     StreamConfig stream;
     stream.name = read_stream_name(file, object, "stream");
     file.string(object, "description", "");
-    read_settings(file, object, stream.settings);
+    read_settings(file, object, {"stream", "description"}, stream.settings);
     return stream;
 }
 
@@ -116,8 +122,7 @@ std::string read_stream_settings(std::string_view json_object, streaming::Settin
     streaming::Settings settings = over;
     const auto object = file.unfold(*outline, {});
     if (object && file.want(*object, JsonNode::Kind::kObject, "the settings")) {
-        file.check_keys(*object, std::span(kStreamKeys).subspan(kStreamKeysOfFiles));
-        read_settings(file, *object, settings);
+        read_settings(file, *object, {}, settings);
     }
     if (!diagnostics.empty()) {
         return diagnostics.take().front().message;

@@ -4,6 +4,8 @@
 #include <map>
 #include <utility>
 
+#include "core/base/gather.h"
+
 namespace causeway::rules {
 namespace {
 
@@ -12,18 +14,6 @@ constexpr MonoMs kFailureCountsMs = 60'000;
 bool holds_deliveries(const SinkStatus& set) {
     return set.leading && (set.in_flight + set.waiting != 0 || set.has_suspects);
 }
-
-struct Survey {
-    std::vector<SinkStatus> sets;
-    absl::AnyInvocable<void(std::vector<SinkStatus>)> take;
-    std::size_t missing = 1;
-
-    void one_less() {
-        if (--missing == 0) {
-            take(std::move(sets));
-        }
-    }
-};
 
 }  // namespace
 
@@ -97,23 +87,22 @@ std::vector<SinkHealth> health_by_sink(std::span<const SinkStatus> sets,
 
 void survey_sinks(std::span<const std::unique_ptr<Runner>> runners,
                   absl::AnyInvocable<void(std::vector<SinkStatus>)> take) {
-    const auto survey = std::make_shared<Survey>();
-    survey->take = std::move(take);
+    const auto survey = gather<std::vector<SinkStatus>>(1, std::move(take));
     for (const auto& runner : runners) {
         for (const SinkStatus& set : runner->status()) {
-            const std::size_t at = survey->sets.size();
-            survey->sets.push_back(set);
+            const std::size_t at = survey->whole.size();
+            survey->whole.push_back(set);
             // Of a sink that is not configured, nothing is held however much it is owed.
             if (holds_deliveries(set) || (set.leading && !set.configured)) {
-                ++survey->missing;
+                survey->expect_another();
                 runner->oldest_age(set.sink, [survey, at](std::uint64_t ms) {
-                    survey->sets[at].oldest_age_ms = ms;
-                    survey->one_less();
+                    survey->whole[at].oldest_age_ms = ms;
+                    survey->arrive();
                 });
             }
         }
     }
-    survey->one_less();
+    survey->arrive();
 }
 
 }  // namespace causeway::rules

@@ -1,5 +1,6 @@
-// format_tables FOLDER [--write]: compares the tables in the pages of docs/formats with the
-// descriptions in the code, or writes them anew. Exit status 1: one is stale or has no place.
+// format_tables FOLDER [--write]: compares the tables in the pages of docs/formats, and those of
+// settings in the manual and the console, with the descriptions in the code, or writes them anew.
+// Exit status 1: one is stale or has no place.
 #include <fstream>
 #include <iostream>
 #include <sstream>
@@ -20,10 +21,13 @@
 #include "core/state/table/row_fields.h"
 #include "core/store/extent_fields.h"
 #include "core/streaming/cursor_fields.h"
+#include "core/streaming/settings.h"
 #include "core/wal/record_fields.h"
+#include "gateway/queues/client/settings.h"
 #include "rules/engine/memory/kept_message_fields.h"
 #include "rules/engine/original_fields.h"
 #include "test/formats/describer.h"
+#include "test/formats/setting_tables.h"
 
 namespace causeway::formats {
 namespace {
@@ -250,6 +254,16 @@ std::vector<Table> tables() {
     };
 }
 
+std::vector<Table> setting_tables() {
+    const std::string console = "../../gateway/admin/console/web/src/hub/settings.ts";
+    queues::Definition queue;
+    streaming::Settings stream;
+    return {{"../queue-api.md", "settings", manual_table(table_of(queue))},
+            {"../stream-api.md", "settings", manual_table(table_of(stream))},
+            {console, "queue", console_table(table_of(queue))},
+            {console, "stream", console_table(table_of(stream))}};
+}
+
 // Whether the page has the table as it should be, afterwards.
 bool visit(const std::string& folder, const Table& table, bool write) {
     const std::string path = folder + "/" + table.page;
@@ -290,7 +304,8 @@ int main(int argc, char** argv) try {
         return 2;
     }
     bool fresh = true;
-    for (const auto& some : {causeway::formats::tables(), causeway::formats::shadow_tables()}) {
+    for (const auto& some : {causeway::formats::tables(), causeway::formats::shadow_tables(),
+                             causeway::formats::setting_tables()}) {
         for (const auto& table : some) {
             fresh = causeway::formats::visit(argv[1], table, write) && fresh;
         }

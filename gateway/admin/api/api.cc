@@ -107,9 +107,10 @@ void Api::add_routes(const std::string& version) {
          "text/plain"},
         {"GET /v1/memory", kReader, by(this, &Api::memory), "Show memory",
          "{resident_bytes!:int parts!:[{part! count:int bytes!:int}]}"},
-        {"GET /v1/queues", kReader, by(lists_.get(), &WholeLists::queues), "List queues",
+        {"GET /v1/queues?limit", kReader, by(lists_.get(), &WholeLists::queues), "List queues",
          "{queues!:[{name!}] missing_sets!:[int]}"},
-        {"GET /v1/openapi.json", {access::Need::kKnown}, describe, "Describe the API"},
+        {"GET /v1/openapi.json", {access::Need::kKnown}, describe, "Describe the API",
+         "{openapi! info!:{} paths!:{}}"},
     });
     // clang-format on
     add_audit_routes(parts_.routes, parts_.log);
@@ -119,7 +120,6 @@ void Api::add_routes(const std::string& version) {
 void Api::attach() {
     node::Node& node = parts_.node;
     submitter_ = node.link(loop_, *this);
-    records_.attach(submitter_.get(), &node.keys());
     const AppParts shared{
         guard_,
         node.keys(),
@@ -128,6 +128,7 @@ void Api::attach() {
         std::bind_front(&node::Node::watch_queues, &node),
         std::bind_front(&registry::Directory::shared_catalogue, &parts_.directory)};
     apps_ = std::make_unique<Apps>(loop_, *submitter_, shared, parts_.routes);
+    records_.attach(&apps_->client().sets, &node.keys());
     app_loops_ = std::make_unique<AppLoops>(*server_, parts_.gateway, shared);
     pusher_ = std::make_unique<push::Pusher>(loop_, apps_->client(),
                                              push::JsonWriters{put_message, put_transaction},
@@ -222,19 +223,11 @@ SubmitterEvents& Api::events_of(const CommandTag& tag) const {
 }
 
 void Api::on_result(const CommandTag& tag, ResultCode code, std::string_view detail) {
-    if (tag.slot == RecordClient::kSlot) {
-        records_.on_result(tag, code, detail);
-    } else {
-        events_of(tag).on_result(tag, code, detail);
-    }
+    events_of(tag).on_result(tag, code, detail);
 }
 
 void Api::on_result_lost(const CommandTag& tag, bool sent) {
-    if (tag.slot == RecordClient::kSlot) {
-        records_.on_lost(tag, sent);
-    } else {
-        events_of(tag).on_result_lost(tag, sent);
-    }
+    events_of(tag).on_result_lost(tag, sent);
 }
 
 // Every set has a leader, and every loop, this one too, has its stream to it. The node alone cannot

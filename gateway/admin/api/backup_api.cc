@@ -73,10 +73,12 @@ void add_backup_routes(Routes& routes, node::Node& node) {
     constexpr Right kCutter{.change = true, .secrets = true};
     // clang-format off
     routes.add("api.md", {
-        {"POST /v1/backups?keep_log base", kCutter, step, "Take a cut", "{}", "{}"},
+        {"POST /v1/backups?keep_log base", kCutter, step, "Take a cut",
+         "{id:any sets:[{}]}", "{}"},
         {"GET /v1/backups/{id}?part! at:int", {.secrets = true}, step, "Read a cut",
          "application/octet-stream"},
-        {"DELETE /v1/backups/{id}?keep_log", kCutter, step, "Let go of a cut"},
+        {"DELETE /v1/backups/{id}?keep_log", kCutter, step, "Let go of a cut",
+         "{...}"},
     });
     // clang-format on
 }

@@ -124,9 +124,7 @@ void begin_canary(Canary& wish, const control::Model& model, std::uint64_t now_m
 std::string canary_obstacle(const control::Model& model, std::span<const rules::SourceFile> active,
                             std::span<const rules::SourceFile> files) {
     if (model.level < kLevelOfRuleState) {
-        return "a canary can be used once the upgrade to version 1.3 is finished: `causeway "
-               "cluster "
-               "upgrade finish`";
+        return awaits_upgrade("a canary", kLevelOfRuleState);
     }
     if (model.active_rules == 0) {
         return "a canary runs beside an applied version, and the nodes still read their rules_dir; "

@@ -74,7 +74,7 @@ std::string fault_at_level(const std::vector<auth::Credential>& passwords, std::
     };
     return level >= kLevelOfForeignHashes || std::ranges::all_of(passwords, of_every_level)
                ? std::string()
-               : std::string(kHashNeedsLevel);
+               : hash_needs_level();
 }
 
 }  // namespace causeway::api

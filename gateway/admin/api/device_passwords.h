@@ -12,6 +12,7 @@
 #include <absl/functional/any_invocable.h>
 
 #include "core/io/loop.h"
+#include "core/message/level.h"
 #include "gateway/access/auth/device.h"
 #include "gateway/access/auth/password.h"
 
@@ -44,8 +45,8 @@ bool hash_clear_password(const ClearPassword& password, std::vector<auth::Creden
 // Why these hashes cannot be stored at this level; empty: they can.
 [[nodiscard]] std::string fault_at_level(const std::vector<auth::Credential>& passwords,
                                          std::uint32_t level);
-inline constexpr std::string_view kHashNeedsLevel =
-    "a hash other than scrypt needs level 6: run version 1.5 on every node, then `causeway cluster "
-    "upgrade finish`";
+inline std::string hash_needs_level() {
+    return needs_level("a hash other than scrypt", kLevelOfForeignHashes);
+}
 
 }  // namespace causeway::api

@@ -120,7 +120,7 @@ tl::expected<auth::PasswordCost, io::HttpResponse> DevicesApi::cost_of(
         return tl::unexpected(error(400, "cost is full, light or none"));
     }
     if (*cost == auth::PasswordCost::kNone && directory_.level() < kLevelOfForeignHashes) {
-        return tl::unexpected(error(409, "cost none: " + std::string(kHashNeedsLevel)));
+        return tl::unexpected(error(409, "cost none: " + hash_needs_level()));
     }
     return *cost;
 }
@@ -155,7 +155,8 @@ DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& recor
     });
     constexpr Right kEdit = changes(Area::kDevices);
     // clang-format off
-    routes.define("Device", "{key enabled:bool client_id tags:{...} password revision:int ...}");
+    routes.define("Device", 
+        "{key product name enabled:bool client_id tags:{...} password revision:int ...}");
     routes.add("api.md", {
         {"GET /v1/devices?product prefix search online:bool presence:bool after max:1..1000",
          kReader, list, "List devices", "{devices!:[Device]}"},
@@ -311,7 +312,7 @@ void DevicesApi::rotate_password(const std::shared_ptr<Edit>& changing, const Ro
                      ? "password: " + hash.error().message
                      : "password: must be a hash; give the password itself as \"clear_password\""));
     } else if (!fault_at_level({{how.password, 0}}, directory_.level()).empty()) {
-        changing->responder.respond(error(409, kHashNeedsLevel));
+        changing->responder.respond(error(409, hash_needs_level()));
     } else {
         with_hash(how.password);
     }

@@ -103,12 +103,12 @@ DocumentsApi::DocumentsApi(io::Loop& loop, node::Node& node, const registry::Dir
     // clang-format off
     routes.define("Ban", "{kind!:address|device|product|client_id value! until_s:int reason ...}");
     routes.add("api.md", {
-        {"GET /v1/bans", kReader, use(&DocumentsApi::list_bans), "List bans", "{bans!:[Ban]}"},
+        {"GET /v1/bans?limit", kReader, use(&DocumentsApi::list_bans), "List bans", "{bans!:[Ban]}"},
         {"POST /v1/bans", changes(Area::kBans), use(&DocumentsApi::change_ban), "Add a ban", "Ban",
          "Ban"},
         {"DELETE /v1/bans", changes(Area::kBans), use(&DocumentsApi::change_ban), "Remove a ban",
          "Ban", "Ban"},
-        {"GET /v1/tokens", {}, use(&DocumentsApi::list_tokens), "List tokens",
+        {"GET /v1/tokens?limit", {}, use(&DocumentsApi::list_tokens), "List tokens",
          "{tokens!:[{id! role! expired!:bool}]}"},
         {"POST /v1/tokens", {.change = true}, use(&DocumentsApi::make_token), "Make a token",
          "{id! token! access_key_id secret_access_key}",
@@ -154,7 +154,7 @@ void DocumentsApi::add_products(Routes& routes) {
     // clang-format off
     routes.define("Product", "{name enabled:bool auth:[text] revision:int ...}");
     routes.add("api.md", {
-        {"GET /v1/products", kReader, list, "List products", "{products!:[Product]}"},
+        {"GET /v1/products?limit", kReader, list, "List products", "{products!:[Product]}"},
         {"GET /v1/products/", kReader, list},
         {"GET /v1/products/{product}", kReader, use(&DocumentsApi::show_product), "Show a product",
          "Product"},
@@ -213,9 +213,7 @@ void DocumentsApi::put_product(const std::string& name, const io::HttpRequest& r
             replace(replacement);
         } else {
             replacement->responder.respond(
-                error(409,
-                      "limits.inflight_bytes_max needs level 6: run version 1.5 on every node, "
-                      "then `causeway cluster upgrade finish`"));
+                error(409, needs_level("limits.inflight_bytes_max", kLevelOfInflightBytes)));
         }
     });
 }
@@ -497,9 +495,7 @@ void DocumentsApi::store_token(const access::Token& token, io::HttpResponder res
         if (vitals.level >= kLevelOfInsight) {
             propose(std::move(put), std::move(responder), std::move(answer));
         } else {
-            responder.respond(error(409,
-                                    "subscribe needs level 4: run version 1.2 on every node, then "
-                                    "`causeway cluster upgrade finish`"));
+            responder.respond(error(409, needs_level("subscribe", kLevelOfInsight)));
         }
     });
 }

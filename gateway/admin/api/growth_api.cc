@@ -8,6 +8,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include "core/message/level.h"
 #include "gateway/http/json_body.h"
 
 namespace causeway::api {
@@ -137,9 +138,7 @@ GrowthVerdict cancel_verdict(const node::ClusterView& view) {
 GrowthVerdict replicas_verdict(std::uint32_t replicas, const node::ClusterView& view) {
     const control::Model& model = view.model;
     if (model.level < kLevelOfSplits) {
-        return {error(409,
-                      "more replicas need level 9: run version 1.8 on every node, and then "
-                      "`causeway cluster upgrade finish`")};
+        return {error(409, needs_level("raising the replicas", kLevelOfSplits))};
     }
     if (replicas < model.voters_per_set) {
         return {error(409, absl::StrCat("each set has up to ", model.voters_per_set,

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "cluster/node/node.h"
+#include "core/base/gather.h"
 
 namespace causeway::api {
 
@@ -26,28 +27,19 @@ void Questions::answer(std::string_view question, Reply reply) const {
 
 void Questions::ask_all(std::string_view word, std::string_view details,
                         absl::AnyInvocable<void(std::vector<NodeSays>)> take) {
-    struct Asking {
-        std::vector<NodeSays> said;
-        absl::AnyInvocable<void(std::vector<NodeSays>)> take;
-        int missing = 2;  // this node, and all others
-
-        void one_less() {
-            if (--missing == 0) {
-                take(std::move(said));
-            }
-        }
-    };
-    auto all = std::make_shared<Asking>(Asking{{NodeSays{node_name_, {}}}, std::move(take)});
+    // The parts are this node and all others.
+    const auto all = gather<std::vector<NodeSays>>(2, std::move(take));
+    all->whole.push_back({node_name_, {}});
     const std::string question = std::string(word).append(" ").append(details);
     node_.ask_nodes(loop_, question, [all](std::vector<node::NodeAnswer> answers) {
         for (node::NodeAnswer& one : answers) {
-            all->said.push_back({std::move(one.name), std::move(one.text)});
+            all->whole.push_back({std::move(one.name), std::move(one.text)});
         }
-        all->one_less();
+        all->arrive();
     });
     answer(question, [all](std::string text) {
-        all->said.front().text = std::move(text);
-        all->one_less();
+        all->whole.front().text = std::move(text);
+        all->arrive();
     });
 }
 

@@ -4,17 +4,16 @@
 
 namespace causeway::api {
 
-bool RecordClient::ready(std::string_view key) const {
-    return submitter_->available(submitter_->home(key));
-}
+bool RecordClient::ready(std::string_view key) const { return sets_->available(sets_->home(key)); }
 
 template <typename Command>
 void RecordClient::submit(const Command& command, Done done) {
-    scratch_.clear();
-    encode(CommandHeader{}, command, scratch_);
-    const std::uint64_t id = next_++;
-    waiting_.emplace(id, std::move(done));
-    submitter_->submit(command.key, scratch_, CommandTag{kSlot, 1, id});
+    std::string bytes;
+    encode(CommandHeader{}, command, bytes);
+    sets_->call(slot_of(command.key), std::move(bytes),
+                [told = std::move(done)](const CallResult& result) mutable {
+                    told({result.code, ByteReader(result.detail).varint(), result.sent});
+                });
 }
 
 void RecordClient::put(const RecordPut& command, Done done) {
@@ -39,22 +38,6 @@ Records::Take RecordClient::opening(Records::Take take) const {
 
 void RecordClient::erase(const RecordDelete& command, Done done) {
     submit(command, std::move(done));
-}
-
-void RecordClient::on_result(const CommandTag& tag, ResultCode code, std::string_view detail) {
-    if (auto waiting = waiting_.extract(tag.token)) {
-        Outcome outcome;
-        outcome.code = code;
-        ByteReader in(detail);
-        outcome.revision = detail.empty() ? 0 : in.varint();
-        waiting.mapped()(outcome);
-    }
-}
-
-void RecordClient::on_lost(const CommandTag& tag, bool sent) {
-    if (auto waiting = waiting_.extract(tag.token)) {
-        waiting.mapped()(Outcome{std::nullopt, 0, sent});
-    }
 }
 
 }  // namespace causeway::api

@@ -99,7 +99,7 @@ RulesApi::RulesApi(io::Loop& loop, node::Node& node, const EvaluatedRules& evalu
     // clang-format off
     routes.define("File", "{name! text!}");
     routes.add("api.md", {
-        {"GET /v1/rules", kReader, by(this, &RulesApi::list), "List versions of rules",
+        {"GET /v1/rules?limit", kReader, by(this, &RulesApi::list), "List versions of rules",
          "{active!:int versions!:[{}] nodes!:[{}]}"},
         {"PUT /v1/rules", changes(Area::kRules), by(this, &RulesApi::put), "Put a version of rules",
          "{active!:int}", "{files!:[File] comment base:int canary:{...}}"},
@@ -108,8 +108,10 @@ RulesApi::RulesApi(io::Loop& loop, node::Node& node, const EvaluatedRules& evalu
         {"POST /v1/rules/check", kTry, by(this, &RulesApi::check), "Check rule files",
          "{errors!:[{message!}]}", "{files!:[File]}"},
         {"POST /v1/rules/test", kTry, trial(test_rules), "Try a message", "{rules!:[{}]}", kTrial},
-        {"POST /v1/rules/explain", kTry, trial(explain_rules), "Explain rules", "{}", kTrial},
-        {"POST /v1/rules/replay", kTry, trial(replay_rules), "Replay messages", "{}",
+        {"POST /v1/rules/explain", kTry, trial(explain_rules), "Explain rules",
+         "{rules:[{rule! verdict! reason outputs:[{}]}]}", kTrial},
+        {"POST /v1/rules/replay", kTry, trial(replay_rules), "Replay messages",
+         "{messages:int changed:[{message:int topic added:[text] removed:[text]}]}",
          "{files!:[File] messages!:[{...}]}"},
         {"POST /v1/rules/decode", kTry, trial(decode_payload), "Decode a payload", "{payload!:any}",
          "{product! payload! encoding:utf8|base64}"},

@@ -92,7 +92,7 @@ Json diagnostics_json(const std::vector<rules::Diagnostic>& list) {
 
 io::HttpResponse refuse_rules(const std::string& text,
                               const std::vector<rules::Diagnostic>& faults) {
-    return ok({{"error", text}, {"errors", diagnostics_json(faults)}}, 422);
+    return ok({{"error", text}, {"code", "invalid"}, {"errors", diagnostics_json(faults)}}, 422);
 }
 
 std::vector<rules::Diagnostic> reach_faults(const rules::RuleSet& set,

@@ -43,7 +43,8 @@ std::optional<Rotation> rotation_of(const io::HttpRequest& request) {
 }
 
 io::HttpResponse needs_password() {
-    return ok(Json{{"error",
+    return ok(Json{{"code", "conflict"},
+                   {"error",
                     "the device proves itself by a password: ask for a new one with \"generate\": "
                     "\"password\", or give it as \"clear_password\""},
                    {"needs", "password"}},

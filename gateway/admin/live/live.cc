@@ -3,6 +3,7 @@
 #include <functional>
 #include <utility>
 
+#include "core/base/gather.h"
 #include "gateway/admin/live/figures.h"
 #include "gateway/admin/live/log_page.h"
 #include "gateway/admin/live/meter.h"
@@ -62,7 +63,8 @@ Live::Served::Served(Own& own, api::Api& api, api::Routes& routes)
          "text/event-stream"},
         {"GET /v1/overview", api::kReader, api::by(this, &Served::overview), "Show the overview",
          "{time_ms!:int node!}"},
-        {"GET /v1/overview/samples", api::kReader, api::by(this, &Served::samples), "Show samples"},
+        {"GET /v1/overview/samples", api::kReader, api::by(this, &Served::samples), "Show samples",
+         "{every_ms!:int time_ms!:[int] connections!:[any] received!:[any] delivered!:[any]}"},
         {"GET /v1/log?level node limit:int after", api::kReader, api::by(this, &Served::log),
          "Read the log", "{lines!:[{}] next!}"},
     });
@@ -89,33 +91,27 @@ void Live::Served::log(const io::HttpRequest& request, io::HttpResponder respond
 }
 
 void Live::Served::overview(api::Call& call) {
-    struct Gathered {
-        io::HttpResponder responder;
+    struct Parts {
         Json bodies = Json::object();
         Said figures{};
-        int missing = 3;
     };
-    const auto all = std::make_shared<Gathered>(Gathered{std::move(call.responder)});
-    const auto one_less = [this, all] {
-        if (--all->missing == 0) {
-            Json body = overview_of(all->bodies["/v1/cluster"], all->bodies["/v1/alarms"],
-                                    Answers(all->figures));
-            body["time_ms"] = own_.node.clock().wall_ms();
-            body["node"] = own_.peers.name();
-            all->responder.respond(api::ok(body));
-        }
-    };
+    const auto all = gather<Parts>(3, [this, to = std::move(call.responder)](Parts parts) mutable {
+        Json body = overview_of(parts.bodies["/v1/cluster"], parts.bodies["/v1/alarms"],
+                                Answers(parts.figures));
+        body["time_ms"] = own_.node.clock().wall_ms();
+        body["node"] = own_.peers.name();
+        to.respond(api::ok(body));
+    });
     for (const char* path : {"/v1/cluster", "/v1/alarms"}) {
-        auto take =
-            io::HttpResponder::local([all, one_less, path](const io::HttpResponse& response) {
-                all->bodies[path] = api::parse_json(response.body);
-                one_less();
-            });
+        auto take = io::HttpResponder::local([all, path](const io::HttpResponse& response) {
+            all->whole.bodies[path] = api::parse_json(response.body);
+            all->arrive();
+        });
         api_.handle(get_of(path), std::move(take), call.who);
     }
-    own_.questions.ask_all("live-figures", "", [all, one_less](Said said) {
-        all->figures = std::move(said);
-        one_less();
+    own_.questions.ask_all("live-figures", "", [all](Said said) {
+        all->whole.figures = std::move(said);
+        all->arrive();
     });
 }
 

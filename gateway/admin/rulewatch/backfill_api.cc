@@ -67,30 +67,28 @@ private:
 };
 
 void JobRequest::read(GroupId only, const cursor::Query& query, Step then) {
-    const std::vector<GroupId> sets = only ? std::vector{only} : streams_.calls.sets();
-    const std::size_t known = streams_.calls.sets().size();
-    jobs_.clear();
-    left_ = sets.size();
-    for (const GroupId set : sets) {
-        upkeep::read_jobs(streams_.calls, set, query,
-                          [=, this, self = shared_from_this()](Fault fault, const auto& jobs) {
-                              for (const cursor::Job& job : jobs) {
-                                  jobs_.emplace_back(set, job);
-                              }
-                              if (fault != Fault::kNone) {
-                                  missing_.insert(set.value());
-                              }
-                              if (--left_ == 0) {
-                                  known == streams_.calls.sets().size() ? (this->*then)()
-                                                                        : read(only, query, then);
-                              }
-                          });
-    }
+    SetClient& sets = streams_.sets;
+    const auto ask = [&sets, only, key = cursor::record_key_of(query)](
+                         GroupId set, SetClient::Tell<cursor::View> tell) {
+        !only || set == only ? sets.read_view(set, key, std::move(tell)) : tell(cursor::View{});
+    };
+    sets.ask_all<cursor::View>(ask, [self = shared_from_this(), then](Gathered<cursor::View> all) {
+        self->jobs_.clear();
+        for (std::size_t i = 0; i < all.parts.size(); ++i) {
+            for (cursor::Job& job : all.parts[i].jobs) {
+                self->jobs_.emplace_back(all.answered[i], std::move(job));
+            }
+        }
+        for (const GroupId set : all.missing) {
+            self->missing_.insert(set.value());
+        }
+        std::invoke(then, *self);
+    });
 }
 
 void JobRequest::find(Step then) {
     id_ = call_.names[0];
-    for (const GroupId set : streams_.calls.sets()) {
+    for (const GroupId set : streams_.sets.all()) {
         if (id_.starts_with(std::to_string(set.value()) + "-")) {
             set_ = set;
             return read(set, {}, then);
@@ -176,7 +174,7 @@ void JobRequest::send_start() {
             return refuse_second();
         }
     }
-    set_ = streams_.calls.home(stream_->name);
+    set_ = streams_.sets.home(stream_->name);
     send(cursor::Start{wish_.job});
 }
 
@@ -299,7 +297,7 @@ void add_backfill_routes(api::Routes& routes, partitions::Client& streams,
                   "unfit!:int missed!:int started_at_ms!:int ended_at_ms:int}");
     // clang-format off
     routes.add("stream-rules.md", {
-        {"GET /v1/rules/backfills", api::kReader, by(&JobRequest::list), "List backfills",
+        {"GET /v1/rules/backfills?limit", api::kReader, by(&JobRequest::list), "List backfills",
          "{backfills!:[Backfill] missing_sets!:[int]}"},
         {"POST /v1/rules/backfills", kEdit, by(&JobRequest::start), "Start a backfill", "Backfill",
          "{rule! stream! since_ms:int until_ms:int partition:0..1023 from:int to:int "

@@ -156,9 +156,7 @@ void RuleWatch::Parts::resume_sink(api::Call& call) {
 void RuleWatch::Parts::change_sink(api::Call& call, control::Command command) {
     if (level < kLevelOfDestinations) {
         return call.responder.respond(
-            api::error(409,
-                       "sinks can be paused once the upgrade to version 1.11 is finished: "
-                       "`causeway cluster upgrade finish`"));
+            api::error(409, awaits_upgrade("pausing a sink", kLevelOfDestinations)));
     }
     questions->ask_all(
         "sinks", "",
@@ -197,11 +195,12 @@ void RuleWatch::Parts::add_routes(api::Routes& routes) {
          "{state!}"},
         {"DELETE /v1/rules/canary", kEdit, by(&*canary, &CanaryKeeper::answer),
          "Withdraw the canary", "{state!}"},
-        {"GET /v1/sink-kinds", kReader,
+        {"GET /v1/sink-kinds?limit", kReader,
          [](api::Call& call) { call.responder.respond(api::ok(sink_kinds_json())); },
          "List the settings of each kind of sink", "{kinds!:[{type!}]}"},
-        {"GET /v1/sinks", kReader, by(this, &Parts::show_sinks), "List sinks", "{sinks!:[{id!}]}"},
-        {"GET /v1/sinks/{id}", kReader, by(this, &Parts::show_sinks), "Show a sink"},
+        {"GET /v1/sinks?limit", kReader, by(this, &Parts::show_sinks), "List sinks", "{sinks!:[{id!}]}"},
+        {"GET /v1/sinks/{id}", kReader, by(this, &Parts::show_sinks), "Show a sink",
+         "{id! kind state backlog:int delivered:int failed:int in_flight:int breaker}"},
         {"POST /v1/sinks/{id}/retry", kEdit, by(this, &Parts::retry_sink), "Retry a sink", "{id!}"},
         {"POST /v1/sinks/{id}/pause", kEdit, by(this, &Parts::pause_sink), "Pause a sink",
          "{id! paused!:bool}"},
@@ -236,15 +235,15 @@ void RuleWatch::activated(std::uint64_t version) { parts_->canary->activated(ver
 
 void RuleWatch::detach() { parts_->state.reset(); }
 
-void RuleWatch::attach(node::Node& node, api::Routes& routes, api::Questions& questions,
-                       OwnSinks sinks, TryCanary try_canary) {
+void RuleWatch::attach(node::Node& node, std::function<SetClient&()> sets, api::Routes& routes,
+                       api::Questions& questions, OwnSinks sinks, TryCanary try_canary) {
     Parts* parts = parts_.get();
     parts->node = &node;
     parts->questions = &questions;
     parts->sinks = std::move(sinks);
     parts->canary.emplace(CanaryKeeper::Uses{parts->loop, node, parts->router, questions,
                                              std::move(try_canary), parts->warn});
-    parts->state.emplace(parts->loop, node, parts->router);
+    parts->state.emplace(parts->loop, node, std::move(sets), parts->router);
     node.watch_level(parts->loop, [parts](std::uint32_t level) { parts->level = level; });
     node.watch_documents(parts->loop, [parts](node::Node::SharedDocuments documents) {
         parts->documents = std::move(documents);

@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "gateway/calls/set_client.h"
 #include "rules/engine/rule_set.h"
 #include "rules/runner/sink_health.h"
 
@@ -43,8 +44,8 @@ public:
     RuleWatch& operator=(const RuleWatch&) = delete;
 
     // Before the loop runs.
-    void attach(node::Node& node, api::Routes& routes, api::Questions& questions, OwnSinks sinks,
-                TryCanary try_canary);
+    void attach(node::Node& node, std::function<SetClient&()> sets, api::Routes& routes,
+                api::Questions& questions, OwnSinks sinks, TryCanary try_canary);
     // Effect: this node has made that version of the cluster's rules its active one, and may lead
     // sets. After attach().
     void activated(std::uint64_t version);

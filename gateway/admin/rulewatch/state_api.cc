@@ -5,6 +5,7 @@
 
 #include "cluster/members/vitals.h"
 #include "cluster/node/node.h"
+#include "core/message/level.h"
 #include "gateway/http/json_body.h"
 #include "rules/engine/codecs/births.h"
 #include "rules/engine/failure_place.h"
@@ -20,19 +21,12 @@ struct StateReading {
     keyed::Query query;
     bool strings;                       // of the SQL may be shown
     std::optional<std::size_t> rule{};  // whose keys are asked for
-    std::size_t left = 0;
     std::map<keyed::Name, keyed::Totals> totals{};
     std::map<std::string, std::string> keys{};
     std::optional<std::string> complete_to{};  // beyond this key, some set has more
     api::Json missing = api::Json::array();
 
-    void add(GroupId from, const RecordsFound* found) {
-        keyed::View view;
-        if (found == nullptr ||
-            (!found->records.empty() && !decode(found->records[0].value, view))) {
-            missing.push_back(from.value());
-            return;
-        }
+    void add(keyed::View& view) {
         for (const keyed::View::Kept& kept : view.kept) {
             totals[kept.name] += kept.totals;
         }
@@ -141,43 +135,7 @@ io::HttpResponse state_response(StateReading& reading) {
     return response;
 }
 
-// It begins anew if a set splits meanwhile.
-void read_state(Submitter& link, const std::shared_ptr<StateReading>& all) {
-    const std::size_t sets = link.sets().size();
-    *all = StateReading{
-        std::move(all->responder), all->set, all->query, all->strings, all->rule, sets};
-    for (const GroupId set : link.sets()) {
-        link.records()->read(set, {keyed::record_key_of(all->query), false, {}, 1},
-                             [&link, all, set, sets](const RecordsFound* found) {
-                                 all->add(set, found);
-                                 if (--all->left == 0 && sets != link.sets().size()) {
-                                     read_state(link, all);
-                                 } else if (all->left == 0) {
-                                     all->responder.respond(state_response(*all));
-                                 }
-                             });
-    }
-}
-
 }  // namespace
-
-struct StateApi::Forgetting {
-    io::HttpResponder responder;
-    std::vector<std::pair<std::string, std::string>> notes;
-    std::size_t left = 0;
-    std::uint64_t keys = 0;
-    std::string missing{};
-    std::string command{};
-    std::optional<std::string> key{};
-};
-
-Submitter& StateApi::link() {
-    if (!submitter_) {
-        submitter_ = node_.link(loop_, *this);
-        hook_ = loop_.at_turn_end([this] { submitter_->flush(); });
-    }
-    return *submitter_;
-}
 
 void StateApi::erase(const io::HttpRequest& request, io::HttpResponder responder) {
     const std::string rule = request.query_value("rule").value_or("");
@@ -188,8 +146,8 @@ void StateApi::erase(const io::HttpRequest& request, io::HttpResponder responder
     node_.vitals(loop_, [this, rule, key,
                          responder = std::move(responder)](const node::Vitals& vitals) mutable {
         if (vitals.level < kLevelOfRuleState) {
-            responder.respond(api::error(
-                409, "rules have no state until the upgrade to version 1.3 is finished"));
+            responder.respond(
+                api::error(409, awaits_upgrade("the state of rules", kLevelOfRuleState)));
         } else {
             forget(rule, key, std::move(responder));
         }
@@ -225,69 +183,51 @@ void StateApi::list(api::Call& call) {
             all->query.max = static_cast<std::uint32_t>(*limit);
         }
     }
-    read_state(link(), all);
+    sets_().read_all<keyed::View>(keyed::record_key_of(all->query), [all](auto gathered) {
+        for (keyed::View& view : gathered.parts) {
+            all->add(view);
+        }
+        for (const GroupId set : gathered.missing) {
+            all->missing.push_back(set.value());
+        }
+        all->responder.respond(state_response(*all));
+    });
 }
 
 void StateApi::forget(const std::string& rule, const std::optional<std::string>& key,
                       io::HttpResponder responder) {
-    const std::vector<GroupId> sets = key ? std::vector{link().home(*key)} : link().sets();
-    const auto all = std::make_shared<Forgetting>(
-        Forgetting{std::move(responder),
-                   {{"rule", rule}, {key ? "key" : "all", key.value_or("true")}},
-                   sets.size()});
-    encode(CommandHeader{}, Forget{rule, key}, all->command);
-    all->key = key;
-    for (const GroupId set : sets) {
-        forget_in(set, all);
-    }
-}
-
-void StateApi::forget_in(GroupId set, const std::shared_ptr<Forgetting>& all) {
-    const CommandTag tag{1, 1, next_++};
-    waiting_.emplace(tag.token, std::pair(set, all));
-    if (!link().available(set) || !link().has_room(set)) {
-        forgotten(tag.token, std::nullopt);
-    } else if (all->key) {
-        link().submit(*all->key, all->command, tag);
-    } else {
-        link().submit_to(set, all->command, tag);
-    }
-}
-
-// What the parent has not answered by now, it performs without the child.
-void StateApi::on_split(GroupId parent, GroupId child) {
-    for (const auto unanswered = waiting_; const auto& [token, asked] : unanswered) {
-        if (asked.first == parent && !asked.second->key) {
-            ++asked.second->left;
-            forget_in(child, asked.second);
+    struct Forgotten {
+        std::uint64_t keys = 0;
+        std::string missing;
+    };
+    const auto all = std::make_shared<Forgotten>();
+    const auto add = [all](const CallResult& result, absl::AnyInvocable<void()> taken) {
+        if (result.code == ResultCode::kOk || result.code == ResultCode::kDuplicate) {
+            all->keys += ByteReader(result.detail).varint();
+        } else {
+            all->missing += " " + std::to_string(result.set.value());
         }
-    }
-}
-
-void StateApi::forgotten(std::uint64_t token, std::optional<std::uint64_t> keys) {
-    const auto waiting = waiting_.extract(token);
-    if (!waiting) {
+        taken();
+    };
+    auto answer = [all, rule, key, to = std::move(responder)]() mutable {
+        io::HttpResponse response =
+            all->missing.empty()
+                ? api::ok({{"forgotten", all->keys}})
+                : api::error(503, "these sets have no leader or did not answer:" + all->missing +
+                                      "; try again");
+        response.notes = {{"rule", rule}, {key ? "key" : "all", key.value_or("true")}};
+        to.respond(std::move(response));
+    };
+    std::string command;
+    encode(CommandHeader{}, Forget{rule, key}, command);
+    if (!key) {
+        sets_().call_all(std::move(command), add, std::move(answer));
         return;
     }
-    Forgetting& all = *waiting.mapped().second;
-    all.keys += keys.value_or(0);
-    all.missing += keys ? "" : " " + std::to_string(waiting.mapped().first.value());
-    if (--all.left == 0) {
-        io::HttpResponse response =
-            all.missing.empty()
-                ? api::ok({{"forgotten", all.keys}})
-                : api::error(503, "these sets have no leader or did not answer:" + all.missing +
-                                      "; try again");
-        response.notes = std::move(all.notes);
-        all.responder.respond(std::move(response));
-    }
+    sets_().call(slot_of(*key), std::move(command),
+                 [add, then = std::move(answer)](const CallResult& result) mutable {
+                     add(result, std::move(then));
+                 });
 }
-
-void StateApi::on_result(const CommandTag& tag, ResultCode code, std::string_view detail) {
-    const bool done = code == ResultCode::kOk || code == ResultCode::kDuplicate;
-    forgotten(tag.token, done ? std::optional(ByteReader(detail).varint()) : std::nullopt);
-}
-
-void StateApi::on_result_lost(const CommandTag& tag, bool) { forgotten(tag.token, std::nullopt); }
 
 }  // namespace causeway::rulewatch

@@ -44,8 +44,10 @@ Keeper::Keeper(Parts parts)
       timer_(parts_.loop, [this] { look(); }),
       started_at_(parts_.node.clock().mono_ms()) {
     parts_.questions.add(kSealingQuestion, std::bind_front(&Keeper::answer, this));
-    parts_.routes.add("sealing.md", {{"GET /v1/sealing", api::kReader, api::by(this, &Keeper::show),
-                                      "Show the state of sealing"}});
+    parts_.routes.add("sealing.md",
+                      {{"GET /v1/sealing", api::kReader, api::by(this, &Keeper::show),
+                        "Show the state of sealing",
+                        "{state! key:text? nodes!:[{name! answers!:bool}] waits!:[text]}"}});
     timer_.start(0);
 }
 

@@ -31,8 +31,7 @@ std::vector<std::string> obstacles_to(const NodeReport& eager, std::uint32_t lev
                                       const std::vector<NodeReport>& nodes) {
     std::vector<std::string> lines;
     if (level < kLevelOfSealing) {
-        lines.push_back("sealing needs format level " + std::to_string(kLevelOfSealing) +
-                        ": run version 1.5 on every node, then `causeway cluster upgrade finish`");
+        lines.push_back(needs_level("sealing", kLevelOfSealing));
     }
     for (const NodeReport& node : nodes) {
         if (!node.answers) {

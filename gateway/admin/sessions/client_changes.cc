@@ -17,7 +17,7 @@ using Action = steer::Command::Action;
 void perform_at_home(const SharedRequest& request, const steer::Command& command,
                      const SetsLink::Done& then) {
     SetsLink& sets = request->desk.sets;
-    sets.perform(request->name, command, [request, then](const Steered& steered) {
+    sets.perform(slot_of(request->name), command, [request, then](const Steered& steered) {
         if (request->take(steered)) {
             then(steered);
         }

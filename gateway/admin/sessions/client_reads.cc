@@ -69,7 +69,7 @@ void add_sessions(const SharedRequest& request, Json said) {
     }
     auto finish = [request, all = std::move(connections)](const Reading& reading) mutable {
         std::map<std::string_view, const steer::SessionView*> by_id;
-        for (const steer::View& view : reading.views) {
+        for (const steer::View& view : reading.parts) {
             for (const steer::SessionView& session : view.sessions) {
                 by_id.emplace(session.client_id, &session);
             }
@@ -123,8 +123,8 @@ void list_clients(const SharedRequest& request) {
     }
     request->desk.sets.read_page(page, [request, where](Reading& reading) {
         if (request->take_some(reading)) {
-            request->set_next(reading.views.front().stopped_at);
-            add_connections(request, std::move(reading.views.front().sessions), where);
+            request->set_next(reading.parts.front().stopped_at);
+            add_connections(request, std::move(reading.parts.front().sessions), where);
         }
     });
 }
@@ -159,13 +159,13 @@ void show_why(const SharedRequest& request) {
     SetsLink& sets = request->desk.sets;
     sets.read(query, [request](const Reading& reading) {
         SessionFacts facts;
-        facts.known = !reading.views.empty();
-        facts.exists = facts.known && !reading.views.front().sessions.empty();
+        facts.known = !reading.parts.empty();
+        facts.exists = facts.known && !reading.parts.front().sessions.empty();
         if (facts.exists) {
-            const steer::SessionView& session = reading.views.front().sessions.front();
+            const steer::SessionView& session = reading.parts.front().sessions.front();
             facts.connected = session.connected;
             facts.inbox_messages = session.inbox_messages;
-            facts.user = reading.views.front().user;
+            facts.user = reading.parts.front().user;
         }
         request->desk.presence.why(request->name, std::move(facts), pass_on_to(request));
     });

@@ -112,19 +112,25 @@ void add_client_routes(Desk& desk) {
     desk.parts.routes.add("clients.md", {
         {"GET /v1/clients?prefix product node connected:true backlog:true dropped:true "
          "limit:1..1000 after", kReader, use(list_clients), "List clients", "{clients!:[{}] next}"},
-        {"GET /v1/clients/{id}", kReader, use(show_client), "Show a client"},
-        {"GET /v1/clients/{id}/history", kReader, use(show_history), "Show a client's history",
+        {"GET /v1/clients/{id}", kReader, use(show_client), "Show a client",
+         "{client_id! connected!:bool inbox_messages:int subscriptions:[{filter! qos!:int}]}"},
+        {"GET /v1/clients/{id}/history?limit", kReader, use(show_history), "Show a client's history",
          "{events!:[{}]}"},
         {"GET /v1/clients/{id}/why", kReader, use(show_why), "Tell why a client is away", "{why!}"},
         {"POST /v1/clients/{id}/kick", kSteer, use(kick_client), "Kick a client", "{kicked!:bool}"},
         {"POST /v1/clients/{id}/ban", api::changes(api::Area::kBans), use(ban_client),
-         "Ban a client", "{}", "{for_s:1..4294967295 reason}"},
-        {"DELETE /v1/clients/{id}/session", kSteer, use(end_session), "End a session"},
-        {"DELETE /v1/clients/{id}/inbox", kSteer, use(clear_inbox), "Clear an inbox"},
+         "Ban a client",
+         "{kind! value!}", "{for_s:1..4294967295 reason}"},
+        {"DELETE /v1/clients/{id}/session", kSteer, use(end_session), "End a session",
+         "{ended!:bool messages:int}"},
+        {"DELETE /v1/clients/{id}/inbox", kSteer, use(clear_inbox), "Clear an inbox",
+         "{cleared:int left:int}"},
         {"DELETE /v1/clients/{id}/subscriptions?filter!", kSteer, use(unsubscribe),
-         "Unsubscribe a client by query"},
+         "Unsubscribe a client by query",
+         "{unsubscribed!:bool}"},
         {"DELETE /v1/clients/{id}/subscriptions/{filter}", kSteer, use(unsubscribe),
-         "Unsubscribe a client"},
+         "Unsubscribe a client",
+         "{unsubscribed!:bool}"},
         {"GET /v1/refusals?prefix limit:1..1000", kReader, use(list_refusals), "List refusals",
          "{refusals!:[{}]}"},
         {"GET /v1/subscribers?topic! limit:1..1000 after", kReader, use(list_subscribers),
@@ -133,11 +139,13 @@ void add_client_routes(Desk& desk) {
          "List retained messages", "{retained!:[{}] next}"},
         {"DELETE /v1/retained?filter! limit:1..1000 after", kClear, use(clear_retained_page),
          "Clear retained messages", "{cleared!:int next}"},
-        {"GET /v1/retained/{topic}", kReader, use(show_retained), "Show a retained message"},
-        {"DELETE /v1/retained/{topic}", kClear, use(clear_retained), "Clear a retained message"},
+        {"GET /v1/retained/{topic}", kReader, use(show_retained), "Show a retained message",
+         "{topic! qos!:int payload encoding payload_bytes:int publisher}"},
+        {"DELETE /v1/retained/{topic}", kClear, use(clear_retained), "Clear a retained message",
+         "{cleared:int}"},
     });
     desk.parts.routes.add("alarms.md", {
-        {"GET /v1/losses", kReader, use(list_losses), "List losses", "{losses!:[{}] count!:int}"},
+        {"GET /v1/losses?limit", kReader, use(list_losses), "List losses", "{losses!:[{}] count!:int}"},
         {"DELETE /v1/losses?count:0..9007199254740991", kSteer, use(clear_losses), "Clear losses",
          "{losses!:[{}] count!:int left!:int}"},
     });
@@ -147,9 +155,7 @@ void add_client_routes(Desk& desk) {
 }  // namespace
 
 Desk::Desk(const ClientsApi::Parts& given)
-    : parts(given),
-      sets(given.loop, given.node),
-      presence(given.loop, given.questions, given.gateway) {}
+    : parts(given), sets(given.sets), presence(given.loop, given.questions, given.gateway) {}
 
 ClientsApi::ClientsApi(const Parts& parts) : desk_(std::make_unique<Desk>(parts)) {
     Desk& desk = *desk_;

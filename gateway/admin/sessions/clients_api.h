@@ -5,6 +5,9 @@
 #include <functional>
 #include <memory>
 
+namespace causeway {
+class SetClient;
+}
 namespace causeway::api {
 class Questions;
 class Routes;
@@ -36,6 +39,7 @@ public:
         api::Routes& routes;
         api::Questions& questions;
         std::function<std::shared_ptr<const rules::RuleSet>()> active_rules;  // null: none
+        std::function<SetClient&()> sets;  // of the API, and called only for its requests
     };
     // Before the loop runs.
     explicit ClientsApi(const Parts& parts);

@@ -28,7 +28,7 @@ void show_losses(api::Json& body, GroupId set, const Losses& losses) {
 
 std::uint64_t count_losses(const Reading& reading) {
     std::uint64_t count = 0;
-    for (const steer::View& view : reading.views) {
+    for (const steer::View& view : reading.parts) {
         count += view.losses.count();
     }
     return count;
@@ -55,8 +55,8 @@ struct LossClearing {
 // A set clears its losses only if they still are what was read, so none goes unseen.
 void clear_what_was_read(const SharedRequest& request, const Reading& reading) {
     const auto all = std::make_shared<LossClearing>(LossClearing{request, count_losses(reading)});
-    for (std::size_t i = 0; i < reading.views.size(); ++i) {
-        const Losses& losses = reading.views[i].losses;
+    for (std::size_t i = 0; i < reading.parts.size(); ++i) {
+        const Losses& losses = reading.parts[i].losses;
         if (losses.empty()) {
             continue;
         }
@@ -89,8 +89,8 @@ void list_losses(const SharedRequest& request) {
         if (!request->take_some(reading)) {
             return;
         }
-        for (std::size_t i = 0; i < reading.views.size(); ++i) {
-            show_losses(request->body, reading.answered[i], reading.views[i].losses);
+        for (std::size_t i = 0; i < reading.parts.size(); ++i) {
+            show_losses(request->body, reading.answered[i], reading.parts[i].losses);
         }
         request->body["count"] = count_losses(reading);
         request->answer();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/message/level.h"
 #include "gateway/access/auth/crypto.h"
 
 namespace causeway::sessions {
@@ -20,9 +21,7 @@ void Request::answer() {
 
 bool Request::take_some(const Reading& reading) {
     if (reading.below_level) {
-        refuse(409,
-               "this needs level 4, which is not in force yet: run version 1.2 on every node, then "
-               "`causeway cluster upgrade finish`");
+        refuse(409, needs_level("this", kLevelOfInsight));
         return false;
     }
     for (const GroupId set : reading.missing) {
@@ -76,12 +75,12 @@ void find_session(const SharedRequest& request, bool whole,
         if (!request->take_all(reading)) {
             return;
         }
-        if (reading.views.front().sessions.empty()) {
+        if (reading.parts.front().sessions.empty()) {
             request->refuse(404, "the client has no session; `causeway client why` tells more");
         } else {
-            request->user = reading.views.front().user;
-            request->filtered = reading.views.front().filtered;
-            take(reading.views.front().sessions.front());
+            request->user = reading.parts.front().user;
+            request->filtered = reading.parts.front().filtered;
+            take(reading.parts.front().sessions.front());
         }
     });
 }

@@ -1,9 +1,7 @@
 #include "gateway/admin/sessions/sets_link.h"
 
 #include <string>
-#include <utility>
 
-#include "cluster/node/node.h"
 #include "gateway/admin/sessions/page.h"
 
 namespace causeway::sessions {
@@ -14,69 +12,44 @@ struct SetsLink::Paging {
     Reading reading{};
 };
 
-Submitter& SetsLink::link() {
-    if (!submitter_) {
-        submitter_ = node_.link(loop_, *this);
-        hook_ = loop_.at_turn_end([this] { submitter_->flush(); });
-    }
-    return *submitter_;
+void SetsLink::ask(std::function<std::optional<steer::Query>(GroupId)> query_for, Read take) {
+    using Part = std::optional<steer::View>;
+    SetClient& sets = client_();
+    const auto ask_one = [&sets, choose = std::move(query_for)](GroupId set,
+                                                                SetClient::Tell<Part> tell) {
+        if (const auto query = choose(set)) {
+            sets.read_view<steer::View>(set, steer::record_key_of(*query), std::move(tell));
+        } else {
+            tell(Part());
+        }
+    };
+    sets.ask_all<Part>(ask_one, [told = std::move(take)](Gathered<Part> all) {
+        Reading reading{{}, {}, std::move(all.missing), all.below_level};
+        for (std::size_t i = 0; i < all.parts.size(); ++i) {
+            if (all.parts[i]) {
+                reading.parts.push_back(std::move(*all.parts[i]));
+                reading.answered.push_back(all.answered[i]);
+            }
+        }
+        told(reading);
+    });
 }
 
 void SetsLink::read(const steer::Query& query, const Read& take) {
-    std::map<GroupId, steer::Query> queries;
-    if (query.kind != steer::Query::Kind::kNamed) {
-        queries.emplace(home(query.text), query);
-    } else {
-        for (const std::string& name : query.names) {
-            steer::Query& part = queries[home(name)];
-            part.kind = query.kind;
-            part.names.push_back(name);
+    const auto query_for = [this, query](GroupId set) {
+        if (query.kind != steer::Query::Kind::kNamed) {
+            return home(query.text) == set ? std::optional(query) : std::nullopt;
         }
-    }
-    ask(queries, take, [this, query, take] { read(query, take); });
-}
-
-void SetsLink::ask(const std::map<GroupId, steer::Query>& queries, Read take,
-                   std::function<void()> again) {
-    struct Asking {
-        std::size_t left;
-        Read take;
-        Reading reading{};
-
-        void one_less() {
-            if (--left == 0) {
-                take(reading);
-            }
-        }
+        steer::Query part{query.kind};
+        std::ranges::copy_if(query.names, std::back_inserter(part.names),
+                             [&](const std::string& name) { return home(name) == set; });
+        return part.names.empty() ? std::nullopt : std::optional(part);
     };
-    Read end = [this, sets = link().sets().size(), tell = std::move(take), anew = std::move(again)](
-                   Reading& reading) { sets == link().sets().size() ? tell(reading) : anew(); };
-    const auto all = std::make_shared<Asking>(Asking{queries.size() + 1, std::move(end)});
-    for (const auto& asked : queries) {
-        const auto note = [all, set = asked.first](const RecordsFound* found) {
-            steer::View view;
-            if (found != nullptr && found->records.empty()) {
-                all->reading.below_level = true;
-            } else if (found != nullptr && decode(found->records.front().value, view)) {
-                all->reading.views.push_back(std::move(view));
-                all->reading.answered.push_back(set);
-            } else {
-                all->reading.missing.push_back(set);
-            }
-            all->one_less();
-        };
-        link().records()->read(asked.first, {steer::record_key_of(asked.second), false, {}, 1},
-                               note);
-    }
-    all->one_less();
+    ask(query_for, take);
 }
 
 void SetsLink::read_all(const steer::Query& query, const Read& take) {
-    std::map<GroupId, steer::Query> queries;
-    for (const GroupId set : link().sets()) {
-        queries.emplace(set, query);
-    }
-    ask(queries, take, [this, query, take] { read_all(query, take); });
+    ask([query](GroupId) { return query; }, take);
 }
 
 void SetsLink::read_page(const steer::Query& query, const Read& take) {
@@ -84,67 +57,37 @@ void SetsLink::read_page(const steer::Query& query, const Read& take) {
 }
 
 void SetsLink::go_on(const std::shared_ptr<Paging>& paging) {
-    std::vector<GroupId> sets = link().sets();
-    for (const GroupId set : paging->reading.missing) {
-        std::erase(sets, set);
-    }
-    const auto query = paging->page.next_round(sets.size());
-    if (!query || paging->reading.below_level) {
-        paging->reading.views.push_back(paging->page.take());
-        paging->take(paging->reading);
+    Reading& reading = paging->reading;
+    const auto query = paging->page.next_round(client_().all().size() - reading.missing.size());
+    if (!query || reading.below_level) {
+        reading.parts.push_back(paging->page.take());
+        paging->take(reading);
         return;
     }
-    std::map<GroupId, steer::Query> queries;
-    for (const GroupId set : sets) {
-        queries.emplace(set, *query);
-    }
-    const auto add = [this, paging](Reading& round) {
-        for (const GroupId set : round.missing) {
-            paging->reading.missing.push_back(set);
-        }
-        paging->reading.below_level = round.below_level;
-        paging->page.add(std::move(round.views));
-        go_on(paging);
+    const auto query_for = [query, missing = reading.missing](GroupId set) {
+        return std::ranges::count(missing, set) == 0 ? query : std::nullopt;
     };
-    ask(queries, add, [this, paging] { go_on(paging); });
+    ask(query_for, [this, paging](Reading& round) {
+        std::ranges::copy(round.missing, std::back_inserter(paging->reading.missing));
+        paging->reading.below_level = round.below_level;
+        paging->page.add(std::move(round.parts));
+        go_on(paging);
+    });
 }
 
-void SetsLink::perform(std::string_view key, const steer::Command& command, Done done) {
-    submit(home(key), slot_of(key), command, std::move(done));
-}
-
-void SetsLink::perform(GroupId set, const steer::Command& command, Done done) {
-    submit(set, std::nullopt, command, std::move(done));
-}
-
-void SetsLink::submit(GroupId set, std::optional<Slot> slot, const steer::Command& command,
-                      Done done) {
-    if (!link().available(set) || !link().has_room(set)) {
+void SetsLink::perform(Where where, const steer::Command& command, Done done) {
+    SetClient& sets = client_();
+    if (!sets.submitter.has_room(sets.set_of(where))) {
         done({std::nullopt, std::nullopt, false});
         return;
     }
     std::string bytes;
     encode(CommandHeader{}, command, bytes);
-    waiting_.emplace(next_, std::move(done));
-    const CommandTag tag{1, 1, next_++};
-    if (slot) {
-        link().submit_for(set, *slot, bytes, tag);
-    } else {
-        link().submit_to(set, bytes, tag);
-    }
-}
-
-void SetsLink::on_result(const CommandTag& tag, ResultCode code, std::string_view detail) {
-    if (auto waiting = waiting_.extract(tag.token)) {
+    sets.call(where, std::move(bytes), [told = std::move(done)](const CallResult& result) {
         steer::Answer answer;
-        waiting.mapped()({code, decode(detail, answer) ? std::optional(answer) : std::nullopt});
-    }
-}
-
-void SetsLink::on_result_lost(const CommandTag& tag, bool sent) {
-    if (auto waiting = waiting_.extract(tag.token)) {
-        waiting.mapped()({std::nullopt, std::nullopt, sent});
-    }
+        const bool has_answer = result.code && decode(result.detail, answer);
+        told({result.code, has_answer ? std::optional(answer) : std::nullopt, result.sent});
+    });
 }
 
 }  // namespace causeway::sessions

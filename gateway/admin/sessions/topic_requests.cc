@@ -37,7 +37,7 @@ void read_retained_page(const SharedRequest& request, const SetsLink::Read& take
     request->page.kind = steer::Query::Kind::kRetained;
     request->page.text = request->filter;
     request->desk.sets.read_page(request->page, [request, take](Reading& reading) {
-        request->set_next(reading.views.front().stopped_at);
+        request->set_next(reading.parts.front().stopped_at);
         take(reading);
     });
 }
@@ -53,10 +53,10 @@ void find_retained(const SharedRequest& request, steer::Query::Kind kind,
         if (!request->take_all(reading)) {
             return;
         }
-        if (reading.views.front().retained.empty()) {
+        if (reading.parts.front().retained.empty()) {
             request->refuse(404, "no message is retained under this topic");
         } else {
-            take(reading.views.front().retained.front());
+            take(reading.parts.front().retained.front());
         }
     });
 }
@@ -78,7 +78,7 @@ void forget_topics(const SharedRequest& request, const std::vector<std::string>&
                 request->answer();
             }
         };
-        request->desk.sets.perform(command.names.front(), command, done);
+        request->desk.sets.perform(slot_of(command.names.front()), command, done);
     }
 }
 
@@ -102,10 +102,10 @@ void list_subscribers(const SharedRequest& request) {
     }
     request->desk.sets.read_page(request->page, [request](const Reading& reading) {
         if (request->take_some(reading)) {
-            request->body["subscribers"] = request->show.subscribers(reading.views.front());
+            request->body["subscribers"] = request->show.subscribers(reading.parts.front());
             request->body["rules"] =
                 rules_that_read(request->desk.parts.active_rules().get(), request->page.text);
-            request->set_next(reading.views.front().stopped_at);
+            request->set_next(reading.parts.front().stopped_at);
             request->answer();
         }
     });
@@ -114,7 +114,7 @@ void list_subscribers(const SharedRequest& request) {
 void list_retained(const SharedRequest& request) {
     read_retained_page(request, [request](const Reading& reading) {
         Json& all = request->body["retained"] = Json::array();
-        for (const steer::MessageView& message : reading.views.front().retained) {
+        for (const steer::MessageView& message : reading.parts.front().retained) {
             all.push_back(request->show.message(message));
             all.back()["handle"] = request->desk.handles.show(message.topic);
         }
@@ -145,7 +145,7 @@ void clear_retained_page(const SharedRequest& request) {
     }
     read_retained_page(request, [request](const Reading& reading) {
         if (request->take_all(reading)) {
-            forget_retained(request, reading.views.front().retained);
+            forget_retained(request, reading.parts.front().retained);
         }
     });
 }

@@ -15,7 +15,7 @@ const alarms::StreamsState& Watch::look(bool in_charge) {
     if (!in_charge) {
         figures_ = {};
         next_at_ = 0;
-    } else if (client_.calls.now() >= next_at_ && !std::exchange(under_way_, true)) {
+    } else if (client_.sets.now() >= next_at_ && !std::exchange(under_way_, true)) {
         client_.catalog.list(std::bind_front(&Watch::take_streams, this));
     }
     return figures_.state;
@@ -48,7 +48,7 @@ void Watch::take_survey(const partitions::Survey& survey) {
     for (const auto& group : census_.groups.groups) {
         rows += 1 + group.positions.size();
     }
-    next_at_ = client_.calls.now() + rows / kRowsPerMs;
+    next_at_ = client_.sets.now() + rows / kRowsPerMs;
     census_ = {};
     under_way_ = false;
 }

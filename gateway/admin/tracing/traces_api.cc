@@ -167,8 +167,7 @@ void TracesApi::list(io::HttpResponder responder) const {
 
 void TracesApi::start(const Trace& trace, io::HttpResponder responder) {
     if (!in_force_) {
-        responder.respond(
-            api::error(409, "tracing needs level 4; try again when the upgrade is finished"));
+        responder.respond(api::error(409, needs_level("tracing", kLevelOfInsight)));
     } else if (running() + starting_ >= kRunningMax) {
         responder.respond(api::error(409, "16 traces are running; stop one first"));
     } else {

@@ -23,7 +23,7 @@ Tracing::Tracing(const Options& options, const Parts& parts)
     const api::Handler tell = by(messages_.get(), &MessagesApi::handle);
     // clang-format off
     parts.routes.add("trace.md", {
-        {"GET /v1/traces", kReader, by(traces_.get(), &TracesApi::list), "List traces",
+        {"GET /v1/traces?limit", kReader, by(traces_.get(), &TracesApi::list), "List traces",
          "{traces!:[{id!}]}"},
         {"POST /v1/traces", kSteer, by(traces_.get(), &TracesApi::begin), "Start a trace", "{id!}",
          "{client topic one_in:1..1000000000 for_s:1..604800}"},
@@ -32,8 +32,10 @@ Tracing::Tracing(const Options& options, const Parts& parts)
         {"DELETE /v1/traces/{id}", kSteer, by(traces_.get(), &TracesApi::show_or_stop),
          "Stop a trace", "{id!}"},
         {"GET /v1/traces/messages?trace client topic message after changed limit:1..200 "
-         "format:json|jsonl|otlp gaps_since_ms:int", kReader, tell, "List stories"},
-        {"GET /v1/traces/messages/{id}?format:json|jsonl|otlp", kReader, tell, "Tell a story"},
+         "format:json|jsonl|otlp gaps_since_ms:int", kReader, tell, "List stories",
+         "{messages:[{id! client topic state verdict steps:[{}]}]}"},
+        {"GET /v1/traces/messages/{id}?format:json|jsonl|otlp", kReader, tell, "Tell a story",
+         "{id client topic state verdict steps:[{}]}"},
     });
     // clang-format on
 }

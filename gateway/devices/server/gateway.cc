@@ -5,6 +5,7 @@
 #include <future>
 #include <utility>
 
+#include "core/base/gather.h"
 #include "core/io/thread_name.h"
 
 namespace causeway::net {
@@ -207,21 +208,12 @@ void Gateway::set_auth_settings(const std::shared_ptr<const auth::Settings>& set
 }
 
 void Gateway::status(io::Loop& loop, absl::AnyInvocable<void(ShardStatus)> take) {
-    struct Gathering {
-        ShardStatus sum;
-        std::size_t missing = 0;
-        absl::AnyInvocable<void(ShardStatus)> take;
-    };
-    auto gathering = std::make_shared<Gathering>();
-    gathering->missing = shards_.size();
-    gathering->take = std::move(take);
+    const auto gathering = gather<ShardStatus>(shards_.size(), std::move(take));
     for (auto& shard : shards_) {
         shard->loop().post([&shard, &loop, gathering] {
             loop.post([gathering, one = shard->status()] {
-                add(gathering->sum, one);
-                if (--gathering->missing == 0) {
-                    gathering->take(gathering->sum);
-                }
+                add(gathering->whole, one);
+                gathering->arrive();
             });
         });
     }

@@ -260,8 +260,9 @@ Result<> Hub::open() {
     resources_.emplace(admin_, routes_, *questions_, config_.node.data_dir);
     rebalance_.emplace(Rebalance::Parts{admin_, config_, *gateway_, *questions_, leaving_},
                        routes_);
+    const auto sets = [this]() -> SetClient& { return api_->served().streams().sets; };
     clients_.emplace(sessions::ClientsApi::Parts{admin_, *node_, *gateway_, routes_, *questions_,
-                                                 evaluated().active});
+                                                 evaluated().active, sets});
     live_ = std::make_unique<live::Live>(admin_, *node_, *gateway_, *questions_, recent_log());
     tracing_.emplace(config_.trace,
                      tracing::Parts{admin_, *node_, ring_, routes_, *questions_,
@@ -278,7 +279,7 @@ Result<> Hub::open() {
     }
     upkeep_.attach(*node_, api_ ? &api_->served() : nullptr, routes_);
     rule_watch_.attach(
-        *node_, routes_, *questions_,
+        *node_, sets, routes_, *questions_,
         {std::bind_front(&Sinks::health, &sinks_), std::bind_front(&Sinks::retry_now, &sinks_)},
         std::bind_front(&Hub::try_canary, this));
     api::add_audit_search(admin_, routes_, *questions_, directory_,

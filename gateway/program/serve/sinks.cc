@@ -14,6 +14,7 @@
 
 #include "certs/watch.h"
 #include "cluster/control/paused_sinks.h"
+#include "core/base/gather.h"
 #include "core/io/descriptors.h"
 #include "core/io/processors.h"
 #include "core/io/thread_name.h"
@@ -105,22 +106,11 @@ void Sinks::add_sets(const std::vector<GroupId>& sets) {
 
 template <typename T, typename Ask>
 void Sinks::gather(const Ask& ask, Take<T> take) {
-    struct Answers {  // admin loop
-        std::size_t missing = 0;
-        std::vector<T> all;
-        Take<T> take;
-    };
-    const auto answers = std::make_shared<Answers>();
-    answers->missing = lanes_.size();
-    answers->take = std::move(take);
+    const auto answers = causeway::gather<std::vector<T>>(lanes_.size(), std::move(take));
     const auto answer = [this, answers](std::vector<T> of_lane) {
         admin_.post([answers, some = std::move(of_lane)]() mutable {
-            std::move(some.begin(), some.end(), std::back_inserter(answers->all));
-            if (--answers->missing == 0) {
-                // What it holds must end here, and a sink loop may be the last to let go of the
-                // rest.
-                std::exchange(answers->take, nullptr)(std::move(answers->all));
-            }
+            std::move(some.begin(), some.end(), std::back_inserter(answers->whole));
+            answers->arrive();
         });
     };
     for (auto& [index, lane] : lanes_) {

@@ -20,12 +20,12 @@ public:
           rules_(rules),
           router_(config.node.name, random_number(), config.rules.limits),
           link_(node.link(loop_, *this)),
-          calls_(*link_, [this] { return loop_.now_ms(); }),
-          client_(*link_, calls_),
+          sets_(*link_, [this] { return loop_.now_ms(); }),
+          client_(sets_),
           keeper_(client_,
                   {std::bind_front(&Worker::leads, this), std::bind_front(&Worker::rule_of, this),
                    config.gateway.shard.limits.packet_bytes_max}),
-          timer_(loop_, [this] { calls_.on_timer(); }),
+          timer_(loop_, [this] { sets_.on_timer(); }),
           hook_(loop_.at_turn_end([this] { end_turn(); })) {
         router_.set_features(rules.features_of());
         link_->records()->watch(
@@ -48,14 +48,14 @@ public:
     }
 
     void on_result(const CommandTag& tag, ResultCode code, std::string_view detail) override {
-        calls_.on_result(tag, code, detail);
+        sets_.on_result(tag, code, detail);
     }
     void on_result_lost(const CommandTag& tag, bool sent) override {
-        calls_.on_result_lost(tag, sent);
+        sets_.on_result_lost(tag, sent);
     }
     void on_outputs(const StreamOutputs&) override {}
-    void on_room() override { calls_.on_room(); }
-    void on_home_lost(GroupId) override { calls_.on_room(); }
+    void on_room() override { sets_.on_room(); }
+    void on_home_lost(GroupId) override { sets_.on_room(); }
 
 private:
     [[nodiscard]] bool leads(GroupId set) const { return link_->leader_of(set) == node_.self(); }
@@ -74,7 +74,7 @@ private:
 
     void end_turn() {
         link_->flush();
-        if (const MonoMs at = calls_.deadline(); at != 0) {
+        if (const MonoMs at = sets_.deadline(); at != 0) {
             timer_.start(at - std::min(at, loop_.now_ms()));
         }
     }
@@ -84,7 +84,7 @@ private:
     io::Loop loop_;
     router::LaneRouter router_;
     std::unique_ptr<Submitter> link_;
-    queues::Calls calls_;
+    SetClient sets_;
     partitions::Client client_;
     upkeep::Keeper keeper_;
     io::Timer timer_;

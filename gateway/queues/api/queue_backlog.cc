@@ -102,7 +102,7 @@ void browse_in(const BrowsingPtr& page, GroupId set, GroupId rank) {
         if (page->views.size() != page->sets) {
             return;
         }
-        if (page->query.filter.n == 0 && page->sets != request.client.calls.sets().size()) {
+        if (page->query.filter.n == 0 && page->sets != request.client.sets.all().size()) {
             browse_all(page);
         } else if (!request.refuse_fault(fault_of_all(page->views))) {
             request.answer(page_json(page->views, page->query.max));
@@ -111,7 +111,7 @@ void browse_in(const BrowsingPtr& page, GroupId set, GroupId rank) {
 }
 
 void browse_all(const BrowsingPtr& page) {
-    const std::vector<GroupId>& sets = page->request->client.calls.sets();
+    const std::vector<GroupId>& sets = page->request->client.sets.all();
     page->views.clear();
     page->sets = sets.size();
     for (const GroupId set : sets) {
@@ -239,7 +239,7 @@ void browse(const QueueRequestPtr& request) {
                                                                    : mq::Query::Kind::kMessages);
     query.max = fields.number("max", 1, mq::kReceiveMax).value_or(10);
     query.filter = read_filter(fields, io::SystemClock().wall_ms());
-    const GroupId only = read_message_id(fields, request->client.calls.sets(), query.filter);
+    const GroupId only = read_message_id(fields, request->client.sets.all(), query.filter);
     BrowsePlace after{};
     if (const auto numbers = dotted_numbers(fields.text("after"), after.size()); !numbers.empty()) {
         after = {numbers[0], numbers[1], numbers[2]};
@@ -307,7 +307,7 @@ void redrive(const QueueRequestPtr& request) {
     mq::JobOrder order;
     order.kind = mq::JobOrder::Kind::kRedrive;
     order.filter = read_filter(filter, io::SystemClock().wall_ms());
-    const GroupId only = read_message_id(body, request->client.calls.sets(), order.filter);
+    const GroupId only = read_message_id(body, request->client.sets.all(), order.filter);
     order.rate_per_s = body.number("rate_per_s", 0, kJobRateMax).value_or(0);
     order.target = body.queue_name("to");
     if (order.target == request->queue) {

@@ -73,13 +73,13 @@ struct QueueChange {
     std::uint64_t expected = kAnyRevision;
     std::string similar{};  // a name that stands in the way of a new queue
     queues::Definition held{};
-    std::optional<QueueError> refusal{};
+    std::optional<Error> refusal{};
 
     [[nodiscard]] bool creates() const { return held.fault == mq::Fault::kNotFound; }
     [[nodiscard]] bool by_app() const { return request->who.role == access::Role::kApp; }
     [[nodiscard]] queues::Definition unless_named() const;
-    [[nodiscard]] std::optional<QueueError> check_held() const;
-    [[nodiscard]] std::optional<QueueError> check_wanted(const queues::Definition& wanted) const;
+    [[nodiscard]] std::optional<Error> check_held() const;
+    [[nodiscard]] std::optional<Error> check_wanted(const queues::Definition& wanted) const;
     bool edit(queues::Definition& definition);
     void answer(const queues::Definition& stored) const;
 };
@@ -98,48 +98,48 @@ queues::Definition QueueChange::unless_named() const {
 }
 
 // The rights again, for another may have made the queue since this request was let in.
-std::optional<QueueError> QueueChange::check_held() const {
+std::optional<Error> QueueChange::check_held() const {
     const std::string& queue = request->queue;
     if (creates() && request->http.method != "PUT") {
-        return QueueError::of(mq::Fault::kNotFound, queue);
+        return queue_error(mq::Fault::kNotFound, queue);
     }
     if (!has_queue_right(request->who, queue, held.document,
                          creates() ? queues::kMaySend : queues::kMayManage)) {
         return request->lacks(queue, queues::kMayManage);
     }
     if (expected != kAnyRevision && expected != held.revision.number) {
-        return QueueError::of(mq::Fault::kConflict, queue);
+        return queue_error(mq::Fault::kConflict, queue);
     }
     if (creates() && !similar.empty()) {
-        return QueueError{409, "similar_name",
-                          sentence({queue, " differs only in case from the queue ", similar,
-                                    ": use that one, or add ?allow_similar to have both"})};
+        return Error{409, "similar_name",
+                     sentence({queue, " differs only in case from the queue ", similar,
+                               ": use that one, or add ?allow_similar to have both"})};
     }
     return std::nullopt;
 }
 
-std::optional<QueueError> QueueChange::check_wanted(const queues::Definition& wanted) const {
+std::optional<Error> QueueChange::check_wanted(const queues::Definition& wanted) const {
     if (!request->problem.empty()) {
-        return QueueError::invalid(request->problem);
+        return Error::invalid(request->problem);
     }
     if (queues::Definition declared = wanted; take_declared(*request, declared.settings)) {
         const Json is = settings_json(declared);
         const Json asked = settings_json(wanted);
         for (const char* key : kDeclaredSettings) {
             if (is.at(key) != asked.at(key)) {
-                return QueueError{409, "declared",
-                                  sentence({key, " is ", is.at(key).dump(),
-                                            " by an active rule file that declares ",
-                                            request->queue, ": change it there"})};
+                return Error{409, "declared",
+                             sentence({key, " is ", is.at(key).dump(),
+                                       " by an active rule file that declares ", request->queue,
+                                       ": change it there"})};
             }
         }
     }
     const std::string& dead_letter = wanted.settings.dead_letter;
     if (dead_letter == request->queue) {
-        return QueueError::invalid("dead_letter must be another queue than this one");
+        return Error::invalid("dead_letter must be another queue than this one");
     }
     if (dead_letter.empty() && wanted.settings.receive_count_max != 0) {
-        return QueueError::invalid("max_receive_count needs a dead_letter queue");
+        return Error::invalid("max_receive_count needs a dead_letter queue");
     }
     if (!dead_letter.empty() && dead_letter != held.settings.dead_letter &&
         !request->may(dead_letter, queues::kMaySend)) {

@@ -1,14 +1,10 @@
 #include "gateway/queues/api/queue_errors.h"
 
-#include <utility>
-
-#include "gateway/http/fast_json.h"
-
 namespace causeway::api {
 namespace {
 
 // An @ stands for the queue.
-QueueError pattern_of(mq::Fault fault) {
+Error pattern_of(mq::Fault fault) {
     using F = mq::Fault;
     switch (fault) {
         case F::kInvalid:
@@ -16,7 +12,7 @@ QueueError pattern_of(mq::Fault fault) {
         case F::kNotFound:
             return {404, "not_found", "no such queue: @; a PUT or its first message makes it"};
         case F::kConflict:
-            return {409, "conflict", "@ has another revision by now: read it again"};
+            return Error::conflict("@");
         case F::kTooMany:
             return {507, "too_many", "there are too many queues or topics for @: delete some"};
         case F::kFull:
@@ -50,13 +46,13 @@ QueueError pattern_of(mq::Fault fault) {
         case F::kNoRewind:
             return {409, "no_rewind", "@ keeps nothing that was acknowledged: give it a rewind_s"};
         case F::kDiskFull:
-            return {507, "disk_full", "quota exceeded: the hub's disk is full; make room there"};
+            return Error::of(CallError::kDiskFull, kLevelOfQueues);
         case F::kUpgrading:
             return {503, "upgrading",
                     "nothing was done: this needs level 3, spread level 9 and standby level 10; "
                     "try again when the upgrade is finished"};
         case F::kUnavailable:
-            return {503, "unavailable", "nothing was done: the set has no leader; try again"};
+            return Error::of(CallError::kUnavailable, kLevelOfQueues);
         case F::kMoved:
             return {409, "moved",
                     "its message has moved to another set as the hub grew, and those of other "
@@ -65,43 +61,17 @@ QueueError pattern_of(mq::Fault fault) {
         case F::kUnknown:
             break;
     }
-    return {503, "unknown", "the outcome is not known: the core was lost; try again"};
+    return Error::of(CallError::kUnknown, kLevelOfQueues);
 }
 
 }  // namespace
 
-QueueError QueueError::invalid(std::string why) { return {400, "invalid", std::move(why)}; }
-
-QueueError QueueError::of(mq::Fault fault, std::string_view queue) {
-    QueueError told = pattern_of(fault);
+Error queue_error(mq::Fault fault, std::string_view queue) {
+    Error told = pattern_of(fault);
     if (const std::size_t at = told.text.find('@'); at != std::string::npos) {
         told.text.replace(at, 1, queue);
     }
     return told;
-}
-
-void QueueError::put(std::string_view before, std::string& out) const {
-    put_text(R"("error":)", text, out.append(before));
-    put_utf8(R"(,"code":)", code, out);
-    out.push_back('}');
-}
-
-io::HttpResponse QueueError::response() const {
-    std::string body;
-    put("{", body);
-    io::HttpResponse answer = json_answer(std::move(body), status);
-    if (status == 503) {
-        answer.headers.emplace_back("Retry-After", "1");
-    }
-    return answer;
-}
-
-io::HttpResponse json_answer(std::string body, int status) {
-    io::HttpResponse response;
-    response.status = status;
-    response.body = std::move(body);
-    response.body.push_back('\n');
-    return response;
 }
 
 }  // namespace causeway::api

@@ -13,12 +13,9 @@
 #include "core/base/tagged.h"
 #include "core/queue/command.h"
 #include "gateway/http/json_fields.h"
+#include "gateway/queues/client/settings.h"
 
 namespace causeway::api {
-
-inline constexpr std::uint32_t kQueueWaitMaxS = 30;
-inline constexpr std::uint32_t kQueueVisibilityMaxS = 43'200;
-inline constexpr std::uint32_t kQueueDelayMaxS = 7 * 86'400;
 
 // What it reads points into it, and into the texts of the JsonView.
 class MessageReader {

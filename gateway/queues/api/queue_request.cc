@@ -24,41 +24,15 @@ bool has_queue_right(const access::Principal& who, std::string_view queue,
 }
 
 QueueRequest::QueueRequest(const QueuesApi& of, Call& from, QueueOperation asked)
-    : api(of),
+    : Request(of.door, std::move(from)),
+      api(of),
       client(of.client),
-      http(std::move(from.request)),
-      responder(std::move(from.responder)),
-      who(std::move(from.who)),
-      peer(std::move(from.peer)),
-      route(*from.route),
       operation(asked),
-      queue(from.names.empty() ? "" : from.names.front()) {}
+      queue(names.empty() ? "" : names.front()) {}
 
-JsonFields QueueRequest::body() {
-    auto view = view_json(http.body);
-    if (!view) {
-        problem = view.error();
-    }
-    body_ = std::move(view).value_or(JsonView{});
-    JsonFields fields(body_, {}, problem);
-    return route.body_keys ? fields.only_of(*route.body_keys) : fields;
-}
-
-JsonFields QueueRequest::query() {
-    query_ = view_query(http.query, query_texts_);
-    return JsonFields(query_, {}, problem).only_of(route.query_keys);
-}
-
-bool QueueRequest::refuse_problem() {
-    if (!problem.empty()) {
-        refuse(QueueError::invalid(problem));
-    }
-    return !problem.empty();
-}
-
-bool QueueRequest::knows(const std::vector<std::string_view>& names, QueueOperation again) {
+bool QueueRequest::knows(const std::vector<std::string_view>& queues, QueueOperation again) {
     std::set<std::string> missing;
-    for (const std::string_view name : names) {
+    for (const std::string_view name : queues) {
         if (name.empty() || definitions_.contains(name)) {
             continue;
         }
@@ -70,7 +44,7 @@ bool QueueRequest::knows(const std::vector<std::string_view>& names, QueueOperat
     }
     lookups_ = missing.size();
     for (const std::string& name : missing) {
-        look_up(name, again, client.calls.now() + kLookUpMs);
+        look_up(name, again, client.sets.now() + kLookUpMs);
     }
     return missing.empty();
 }
@@ -96,10 +70,10 @@ void QueueRequest::look_up(const std::string& name, QueueOperation again, MonoMs
             if (--lookups_ == 0) {
                 again(self);
             }
-        } else if (client.calls.now() < until && !responder.gone() &&
-                   api.submitter.available(client.calls.home(name))) {
-            client.calls.after(kLookUpAgainMs,
-                               [self, name, again, until] { self->look_up(name, again, until); });
+        } else if (client.sets.now() < until && !responder.gone() &&
+                   api.submitter.available(client.sets.home(name))) {
+            client.sets.after(kLookUpAgainMs,
+                              [self, name, again, until] { self->look_up(name, again, until); });
         } else {
             refuse_fault(found.fault);
         }
@@ -116,12 +90,7 @@ bool QueueRequest::may(std::string_view name, std::uint8_t right) const {
     return has_queue_right(who, name, definition(name).document, right);
 }
 
-QueueError QueueRequest::forbidden(std::string why) {
-    api.door.note_forbidden(http, who, peer, why);
-    return {403, "forbidden", std::move(why)};
-}
-
-QueueError QueueRequest::lacks(std::string_view name, std::uint8_t right) {
+Error QueueRequest::lacks(std::string_view name, std::uint8_t right) {
     return forbidden(sentence({"the role ", access::name(who.role), " may not do this: ", who.id,
                                " lacks the right ", right_name(right), " on the queue ", name,
                                who.role == access::Role::kApp
@@ -133,12 +102,10 @@ void QueueRequest::answer(std::string json, int status) {
     responder.respond(json_answer(std::move(json), status));
 }
 
-void QueueRequest::refuse(const QueueError& error) { responder.respond(error.response()); }
-
 bool QueueRequest::refuse_fault(mq::Fault fault) {
     if (fault == mq::Fault::kNotFound) {
         find_similar([self = shared_from_this()](const std::string& similar) {
-            QueueError told = QueueError::of(mq::Fault::kNotFound, self->queue);
+            Error told = queue_error(mq::Fault::kNotFound, self->queue);
             if (!similar.empty()) {
                 told.text = sentence({"no such queue: ", self->queue,
                                       "; case matters, did you mean ", similar, "?"});
@@ -146,7 +113,7 @@ bool QueueRequest::refuse_fault(mq::Fault fault) {
             self->refuse(told);
         });
     } else if (fault != mq::Fault::kNone) {
-        refuse(QueueError::of(fault, queue));
+        refuse(queue_error(fault, queue));
     }
     return fault != mq::Fault::kNone;
 }
@@ -169,19 +136,14 @@ void QueueRequest::call(GroupId set, mq::Action action, queues::Calls::Done done
     const std::uint64_t number = api.marking.call(client.calls, set, {queue, std::move(action)},
                                                   trace_context_of(http), std::move(done));
     if (responder.gone()) {
-        client.calls.withdraw(number);
+        client.sets.withdraw(number);
     }
-    responder.on_gone([&calls = client.calls, number] { calls.withdraw(number); });
-    shrink();
+    responder.on_gone([&calls = client.calls, number] { calls.sets.withdraw(number); });
+    let_go();
 }
 
 void QueueRequest::change() {
-    api.door.change({api.loop, std::move(http), std::move(responder), peer, who},
-                    [self = shared_from_this()](Call& recorded) {
-                        self->http = std::move(recorded.request);
-                        self->responder = std::move(recorded.responder);
-                        self->operation(self);
-                    });
+    audit([self = shared_from_this()] { self->operation(self); });
 }
 
 void QueueRequest::await(std::uint64_t poll) {
@@ -189,13 +151,12 @@ void QueueRequest::await(std::uint64_t poll) {
         client.polls.cancel(poll);
     }
     responder.on_gone([&polls = client.polls, poll] { polls.cancel(poll); });
-    shrink();
+    let_go();
 }
 
-void QueueRequest::shrink() {
-    const io::HttpRequest over = std::exchange(http, {});  // assigning alone keeps the buffers
+void QueueRequest::let_go() {
+    shrink();
     who = {};
-    body_ = {};
     definitions_.clear();
 }
 

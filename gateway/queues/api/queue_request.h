@@ -3,14 +3,13 @@
 #pragma once
 
 #include <cstdint>
-#include <forward_list>
 #include <map>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "gateway/http/json_fields.h"
+#include "gateway/http/request.h"
 #include "gateway/queues/api/queue_errors.h"
 #include "gateway/queues/api/queues_api.h"
 
@@ -24,20 +23,13 @@ class QueueRequest;
 using QueueRequestPtr = std::shared_ptr<QueueRequest>;
 using QueueOperation = void (*)(const QueueRequestPtr& request);
 
-class QueueRequest : public std::enable_shared_from_this<QueueRequest> {
+class QueueRequest : public Request, public std::enable_shared_from_this<QueueRequest> {
 public:
     QueueRequest(const QueuesApi& of, Call& from, QueueOperation asked);
 
-    // Both refuse keys that the route lacks. The texts of the body live only until this or another
-    // request is read or answered.
-    JsonFields body();
-    JsonFields query();
-    // Effect: answers 400 if something that was read is wrong, and says whether.
-    bool refuse_problem();
-
     // True: definition() has these queues. False: they are looked up, and then `again` is called,
     // or the request is answered.
-    bool knows(const std::vector<std::string_view>& names, QueueOperation again);
+    bool knows(const std::vector<std::string_view>& queues, QueueOperation again);
     // For a set that this loop does not know. True: there is none such. False: the sets are asked,
     // and then `operation` is called, or the request is answered.
     bool knows_all_sets();
@@ -45,12 +37,10 @@ public:
     [[nodiscard]] const queues::Definition& definition(std::string_view name) const;
     [[nodiscard]] bool may(std::string_view name, std::uint8_t right) const;
 
-    // Effect: counts and records that the caller was refused, and returns what to answer.
-    QueueError forbidden(std::string why);
-    QueueError lacks(std::string_view name, std::uint8_t right);
+    // The same as forbidden(), for a right on a queue.
+    Error lacks(std::string_view name, std::uint8_t right);
 
     void answer(std::string json, int status = 200);
-    void refuse(const QueueError& error);
     // Effect: answers unless it is kNone, and says whether. kNotFound hints at a similar name.
     bool refuse_fault(mq::Fault fault);
     // `take` gets a queue whose name differs only in case; empty: none is known.
@@ -67,23 +57,14 @@ public:
 
     const QueuesApi& api;
     queues::Client& client;
-    io::HttpRequest http;
-    io::HttpResponder responder;
-    access::Principal who;
-    std::string peer;
-    const Route& route;
     QueueOperation operation;
     std::string queue;
-    std::string id;       // of a job or transaction in the path
-    std::string problem;  // the first in body() and query()
+    std::string id;  // of a job or transaction in the path
 
 private:
     void look_up(const std::string& name, QueueOperation again, MonoMs until);
-    void shrink();
+    void let_go();
 
-    JsonView body_;
-    JsonView query_;
-    std::forward_list<std::string> query_texts_;
     std::map<std::string, std::shared_ptr<const queues::Definition>, std::less<>> definitions_;
     std::size_t lookups_ = 0;  // that have not succeeded
     bool knows_all_sets_ = false;

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <string>
-#include <type_traits>
 #include <vector>
 
 #include <absl/strings/ascii.h>
 
-#include "gateway/queues/api/queue_json.h"
+#include "gateway/http/setting_json.h"
+#include "gateway/queues/client/settings.h"
 
 namespace causeway::api {
 namespace {
@@ -17,31 +17,6 @@ constexpr std::string_view kHiddenSecret = "(hidden)";
 constexpr std::array kQueueRights = {queues::kMaySend, queues::kMayReceive, queues::kMayManage};
 constexpr std::size_t kSettingBytesMax = 4'096;
 constexpr std::size_t kSettingEntriesMax = 256;
-
-struct SettingRange {
-    std::uint64_t min = 0;
-    std::uint64_t max = 0;
-    std::uint64_t usual = 0;  // is allowed outside the range, too
-};
-
-void each_number(auto& definition, auto visit) {
-    constexpr std::uint64_t kYearS = 31'536'000;
-    const mq::Settings usual;
-    auto& s = definition.settings;
-    visit("visibility_timeout_s", s.visibility_timeout_s,
-          SettingRange{0, kQueueVisibilityMaxS, usual.visibility_timeout_s});
-    visit("retention_s", s.retention_s, SettingRange{60, kYearS});
-    visit("max_messages", s.messages_max, SettingRange{0, 1'000'000'000});
-    visit("max_bytes", s.bytes_max, SettingRange{1'024, std::uint64_t{1} << 40});
-    visit("max_message_bytes", s.message_bytes_max, SettingRange{0, 1U << 28});
-    visit("max_receive_count", s.receive_count_max, SettingRange{0, 1'000'000});
-    visit("delay_s", s.delay_s, SettingRange{0, kQueueDelayMaxS});
-    visit("wait_s", definition.document.wait_s, SettingRange{0, kQueueWaitMaxS});
-    visit("rewind_s", s.rewind_s, SettingRange{0, kYearS});
-    visit("check_after_s", s.check_after_s, SettingRange{1, 86'400, usual.check_after_s});
-    visit("max_checks", s.checks_max, SettingRange{0, 1'000'000});
-    visit("transaction_timeout_s", s.transaction_timeout_s, SettingRange{0, kYearS});
-}
 
 // A query often holds a key.
 std::string shown_url(const std::string& url) {
@@ -98,18 +73,6 @@ std::uint8_t read_rights(JsonFields rights, std::string_view principal) {
         }
     }
     return bits;
-}
-
-std::vector<std::uint32_t> read_retries(JsonFields& body) {
-    std::vector<std::uint32_t> delays;
-    for (const JsonView& delay : body.list("retry_s", 0, mq::kRetriesMax)) {
-        if (!delay.number || *delay.number > kQueueDelayMaxS) {
-            body.refuse(item_place("retry_s", delays.size()),
-                        "must be a whole number from 0 to 604800");
-        }
-        delays.push_back(static_cast<std::uint32_t>(delay.number.value_or(0)));
-    }
-    return delays;
 }
 
 std::optional<queues::Endpoint> read_called(JsonFields& body, std::string_view key,
@@ -228,41 +191,25 @@ Json ownership_json(const queues::Document& document) {
 }
 
 void read_settings(JsonFields& body, const queues::Document& held, queues::Definition& wanted) {
+    static_assert(mq::kRetriesMax == 32, "read_setting() takes lists of this length");
+    queues::Definition defaults;
+    const std::vector<Setting> usual = table_of(defaults);
     std::vector<std::string_view> keys;
-    const auto named = [&](std::string_view key) { return body.names(keys.emplace_back(key)); };
-    each_number(wanted, [&](std::string_view key, auto& member, SettingRange range) {
-        if (named(key)) {
-            const bool usual = body.find(key) == nullptr || body.find(key)->number == range.usual;
-            member = static_cast<std::remove_reference_t<decltype(member)>>(
-                usual ? range.usual : body.wide(key, range.min, range.max).value_or(0));
+    for (const Setting& setting : table_of(wanted)) {
+        if (body.names(setting.key)) {
+            read_setting(body, setting, usual[keys.size()]);
         }
-    });
-    if (named("dead_letter")) {
-        wanted.settings.dead_letter = body.queue_name("dead_letter");
+        keys.push_back(setting.key);
     }
-    if (named("retry_s")) {
-        wanted.settings.retry_s = read_retries(body);
-    }
-    if (named("ordered")) {
-        wanted.settings.ordered = body.flag("ordered");
-    }
-    if (named("spread")) {
-        wanted.settings.spread = body.flag("spread");
-    }
-    if (named("standby")) {
-        wanted.settings.standby = body.flag("standby");
-    }
-    if (named("deduplicate_by_content")) {
-        wanted.document.deduplicate_by_content = body.flag("deduplicate_by_content");
-    }
-    if (named("push")) {
+    body.queue_name("dead_letter");
+    if (body.names("push")) {
         wanted.document.push = read_called(body, "push", held.push);
     }
-    if (named("check")) {
+    if (body.names("check")) {
         wanted.document.check = read_called(body, "check", held.check);
     }
     read_ownership(body, wanted.document);
-    keys.insert(keys.end(), {"owner", "rights", "description", "labels", "revision"});
+    keys.emplace_back("revision");
     for (const std::string_view described :
          {"name", "created_at_ms", "changed_at_ms", "declared", "topic", "counts",
           "oldest_sent_at_ms", "missing_sets"}) {
@@ -273,17 +220,10 @@ void read_settings(JsonFields& body, const queues::Document& held, queues::Defin
     body.only_of(keys);
 }
 
-Json settings_json(const queues::Definition& definition) {
+Json settings_json(queues::Definition definition) {
     const queues::Document& document = definition.document;
     Json json = ownership_json(document);
-    each_number(definition,
-                [&](const char* key, std::uint64_t value, SettingRange) { json[key] = value; });
-    json["dead_letter"] = definition.settings.dead_letter;
-    json["retry_s"] = definition.settings.retry_s;
-    json["ordered"] = definition.settings.ordered;
-    json["spread"] = definition.settings.spread;
-    json["standby"] = definition.settings.standby;
-    json["deduplicate_by_content"] = document.deduplicate_by_content;
+    json.update(json_of_table(table_of(definition)));
     json["push"] = document.push ? endpoint_json(*document.push) : Json();
     json["check"] = document.check ? endpoint_json(*document.check) : Json();
     if (document.check) {

@@ -15,7 +15,7 @@ namespace causeway::api {
 // else a description has is passed over.
 void read_settings(JsonFields& body, const queues::Document& held, queues::Definition& wanted);
 // Without secrets.
-[[nodiscard]] Json settings_json(const queues::Definition& definition);
+[[nodiscard]] Json settings_json(queues::Definition definition);
 
 // The keys of an endpoint in `fields`, which may have others. Hidden secrets are taken from `held`.
 [[nodiscard]] queues::Endpoint read_endpoint(JsonFields& fields,

@@ -22,9 +22,9 @@ std::string batch_json(const QueueRequest& request, GroupId set,
     for (const std::string& problem : problems) {
         put_comma(out);
         if (!problem.empty()) {
-            QueueError::invalid(problem).put("{", out);
+            Error::invalid(problem).put("{", out);
         } else if (const auto& outcome = outcomes.at(next++); outcome.fault != mq::Fault::kNone) {
-            QueueError::of(outcome.fault, request.queue).put("{", out);
+            queue_error(outcome.fault, request.queue).put("{", out);
         } else {
             put_sent(set, outcome, out);
         }
@@ -52,7 +52,7 @@ ReadReceipts read_receipts(const QueueRequest& request, JsonFields& body, mq::Re
     read.good.reserve(entries.size());
     for (const JsonView& entry : entries) {
         const auto one = queues::parse_receipt(entry.text);
-        const bool good = one && request.client.calls.has_set(one->set);
+        const bool good = one && request.client.sets.has(one->set);
         read.has_unknown_set = read.has_unknown_set || (one && !good);
         read.all.push_back({std::string(entry.text), good});
         if (good) {
@@ -88,10 +88,10 @@ void answer_settled(QueueRequest& request, std::string_view counted,
         put_comma(failed);
         put_text("", receipts[i].text, failed);
         put_number(errors.empty() ? R"(],"errors":[{"index":)" : R"(,{"index":)", i, errors);
-        const QueueError told =
+        const Error told =
             receipts[i].good
-                ? QueueError::of(fault, request.queue)
-                : QueueError::invalid(sentence({item_place("receipts", i), " ", kNoReceipt}));
+                ? queue_error(fault, request.queue)
+                : Error::invalid(sentence({item_place("receipts", i), " ", kNoReceipt}));
         told.put(",", errors);
     }
     request.answer(sentence(
@@ -118,7 +118,7 @@ void settle(const QueueRequestPtr& request, JsonFields& body, mq::Receipt::Actio
 void answer_atomic(QueueRequest& request, std::size_t receipts, const mq::Answer& answer) {
     for (std::size_t i = 0; i < answer.outcomes.size(); ++i) {
         if (const mq::Fault fault = answer.outcomes[i].fault; fault != mq::Fault::kNone) {
-            QueueError told = QueueError::of(fault, i < receipts ? request.queue : answer.blamed);
+            Error told = queue_error(fault, i < receipts ? request.queue : answer.blamed);
             told.text = sentence(
                 {"nothing was done because of ",
                  i < receipts ? item_place("receipts", i) : item_place("send", i - receipts), ": ",
@@ -242,7 +242,7 @@ void receive(const QueueRequestPtr& request) {
     command.consumer = body.text("consumer", mq::kConsumerBytesMax);
     const auto wait_s = body.number("wait_s", 0, kQueueWaitMaxS);
     const std::string& queue = request->queue;
-    const bool lacks_home = !request->client.calls.available(request->client.calls.home(queue));
+    const bool lacks_home = !request->client.sets.available(request->client.sets.home(queue));
     if (request->refuse_problem() ||
         ((!wait_s || lacks_home) && !request->knows({queue}, receive))) {
         return;

@@ -29,7 +29,7 @@ void decide(const QueueRequestPtr& request, bool commits) {
     if (request->refuse_problem()) {
         return;
     }
-    const GroupId set = request->client.calls.home(request->queue);
+    const GroupId set = request->client.sets.home(request->queue);
     request->call(
         set, mq::Decide{request->id, commits}, [request, commits](const mq::Answer& answer) {
             if (request->refuse_fault(answer.fault)) {
@@ -70,7 +70,7 @@ void prepare(const QueueRequestPtr& request) {
             request->answer(begin_state(*request, "prepared") + "}");
         }
     };
-    request->call(request->client.calls.home(request->queue), std::move(command), done);
+    request->call(request->client.sets.home(request->queue), std::move(command), done);
 }
 
 void commit(const QueueRequestPtr& request) { decide(request, true); }
@@ -81,7 +81,7 @@ void show_transaction(const QueueRequestPtr& request) {
     mq::Query query = request->query_of(mq::Query::Kind::kTransaction);
     query.after = request->id;
     queues::Calls& calls = request->client.calls;
-    calls.read(calls.home(request->queue), query, [request](const mq::View& view) {
+    calls.read(calls.sets.home(request->queue), query, [request](const mq::View& view) {
         const bool none = view.fault == mq::Fault::kNone && view.transactions.empty();
         if (!request->refuse_fault(none ? mq::Fault::kNoTransaction : view.fault)) {
             std::string out;
@@ -104,7 +104,7 @@ void list_transactions(const QueueRequestPtr& request) {
         return;
     }
     queues::Calls& calls = request->client.calls;
-    calls.read(calls.home(request->queue), query, [request](const mq::View& view) {
+    calls.read(calls.sets.home(request->queue), query, [request](const mq::View& view) {
         if (request->refuse_fault(view.fault)) {
             return;
         }

@@ -5,6 +5,7 @@
 #include "core/message/topic.h"
 #include "core/queue/name.h"
 #include "gateway/queues/api/queue_request.h"
+#include "gateway/queues/client/settings.h"
 
 namespace causeway::api {
 namespace {
@@ -49,8 +50,9 @@ void admit_to_queue(const QueueRequestPtr& request) {
 Handler for_queue(const QueuesApi& api, QueueOperation operation) {
     return [&api, operation](Call& call) {
         const auto request = std::make_shared<QueueRequest>(api, call, operation);
-        if (call.names.size() > 1) {
-            const std::string& id = request->id = io::percent_decode(call.names[1]).value_or("");
+        if (request->names.size() > 1) {
+            const std::string& id = request->id =
+                io::percent_decode(request->names[1]).value_or("");
             if (id.empty() || id.size() > mq::kIdBytesMax || !valid_utf8(id)) {
                 request->problem =
                     "the id in the path must be 1 to 256 bytes of UTF-8, percent-encoded";
@@ -120,11 +122,12 @@ void add_queue_traffic(const QueuesApi& api, Routes& routes) {
 void add_queue_routes(const QueuesApi& api, Routes& routes) {
     add_queue_traffic(api, routes);
     // clang-format off
-    routes.define("Queue", "{visibility_timeout_s:0..43200 retention_s:int max_messages:int "
-        "max_bytes:int max_receive_count:int dead_letter delay_s:0..604800 wait_s:0..30 "
-        "rewind_s:int ordered:bool spread:bool standby:bool "
-        "owner rights:{...} description labels:{...} "
-        "revision:int ...}");
+    queues::Definition defaults;
+    routes.define("Queue", table_of(defaults), "name revision:int created_at_ms:int changed_at_ms:int "
+        "declared:[text] topic oldest_sent_at_ms:int missing_sets:[int] counts:{messages:int ready:int "
+        "leased:int delayed:int bytes:int sent:int acknowledged:int dead_lettered:int ...} ...");
+    routes.define("QueueJob", "{id! kind! state! started_at_ms:int ended_at_ms:int total:int seen:int "
+        "done:int skipped:int to consumer since_ms:int ...}");
     routes.add("queue-api.md", {
         {"GET /v1/queues/{queue}", kQueueUser, for_queue(api, op::describe), "Describe a queue",
          "Queue"},
@@ -140,16 +143,16 @@ void add_queue_routes(const QueuesApi& api, Routes& routes) {
         {"POST /v1/queues/{queue}/purge", kQueueOwner, for_queue(api, op::purge), "Purge a queue",
          "{purged!:any}", "{confirm:bool}"},
         {"POST /v1/queues/{queue}/rewind", kQueueOwner, for_queue(api, op::rewind),
-         "Rewind a queue", "{}", "{to!:any consumer rate_per_s:int}"},
+         "Rewind a queue", "QueueJob", "{to!:any consumer rate_per_s:int}"},
         {"POST /v1/queues/{queue}/redrive", kQueueOwner, for_queue(api, op::redrive),
-         "Redrive dead letters", "{}",
+         "Redrive dead letters", "QueueJob",
          "{to id:any filter:{from:any before:any key tag reason source} rate_per_s:int}"},
-        {"GET /v1/queues/{queue}/jobs", kQueueUser, for_queue(api, op::show_jobs), "List jobs",
-         "{jobs!:[{}]}"},
+        {"GET /v1/queues/{queue}/jobs?limit", kQueueUser, for_queue(api, op::show_jobs), "List jobs",
+         "{jobs!:[QueueJob]}"},
         {"GET /v1/queues/{queue}/jobs/{id}", kQueueUser, for_queue(api, op::show_jobs),
-         "Show a job"},
+         "Show a job", "QueueJob"},
         {"DELETE /v1/queues/{queue}/jobs/{id}", kQueueOwner, for_queue(api, op::cancel_job),
-         "Cancel a job"},
+         "Cancel a job", "QueueJob"},
     }, &ApiLatencies::queues);
     // clang-format on
 }

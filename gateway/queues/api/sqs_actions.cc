@@ -37,9 +37,9 @@ void send(const SqsCallPtr& call, const Definition& queue, bool fifo) {
                 call->answer(sqs::entries_result(call->request, fifo, answer.outcomes));
             }
         });
-    call->responder.on_gone([&calls, id] { calls.withdraw(id); });
+    call->responder.on_gone([&calls, id] { calls.sets.withdraw(id); });
     if (call->responder.gone()) {  // while its queue was looked up
-        calls.withdraw(id);
+        calls.sets.withdraw(id);
     }
 }
 
@@ -105,7 +105,7 @@ void settle(const SqsCallPtr& call, bool fifo) {
     const auto receipts = sqs::receipts_of(call->request, fifo);
     queues::Calls& calls = call->api.client.calls;
     if (std::all_of(receipts.begin(), receipts.end(),
-                    [&calls](const queues::SetReceipt& one) { return calls.has_set(one.set); })) {
+                    [&calls](const queues::SetReceipt& one) { return calls.sets.has(one.set); })) {
         settle(call, fifo, receipts);
         return;
     }

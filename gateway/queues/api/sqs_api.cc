@@ -47,16 +47,16 @@ void admit_sqs(const SqsCallPtr& call, const queues::Definition& queue) {
 }
 
 void look_up_for_sqs(const SqsCallPtr& call, MonoMs until) {
-    call->api.client.catalog.find(
-        call->request.queue, [call, until](const queues::Definition& queue) {
-            queues::Calls& calls = call->api.client.calls;
-            if (queue.fault == mq::Fault::kUnavailable && calls.now() < until &&
-                !call->responder.gone()) {
-                calls.after(kSqsLookUpPauseMs, [call, until] { look_up_for_sqs(call, until); });
-            } else {
-                admit_sqs(call, queue);
-            }
-        });
+    call->api.client.catalog.find(call->request.queue, [call,
+                                                        until](const queues::Definition& queue) {
+        queues::Calls& calls = call->api.client.calls;
+        if (queue.fault == mq::Fault::kUnavailable && calls.sets.now() < until &&
+            !call->responder.gone()) {
+            calls.sets.after(kSqsLookUpPauseMs, [call, until] { look_up_for_sqs(call, until); });
+        } else {
+            admit_sqs(call, queue);
+        }
+    });
 }
 
 void answer_sqs(const QueuesApi& api, Call& from) {
@@ -86,7 +86,7 @@ void answer_sqs(const QueuesApi& api, Call& from) {
     if (call->request.action == sqs::Action::kListQueues) {
         perform_sqs(call, {});
     } else {
-        look_up_for_sqs(call, api.client.calls.now() + kSqsLookUpMs);
+        look_up_for_sqs(call, api.client.sets.now() + kSqsLookUpMs);
     }
 }
 

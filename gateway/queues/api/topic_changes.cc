@@ -64,7 +64,7 @@ void erase_queue_then(const QueueRequestPtr& asked, const std::string& queue, Qu
         if (fault == mq::Fault::kNone || fault == mq::Fault::kNotFound) {
             then(asked);
         } else {
-            asked->refuse(QueueError::of(fault, name));
+            asked->refuse(queue_error(fault, name));
         }
     });
 }
@@ -182,8 +182,8 @@ void subscribe_queue(const TopicRequestPtr& request, mq::Subscription wanted) {
     } else if (wanted.queue == own_queue(*request) ||
                !request->definition(wanted.queue).document.topic.empty()) {
         request->refuse(
-            QueueError::invalid("the queue " + wanted.queue +
-                                " is for an HTTP subscription; name another, or give a url"));
+            Error::invalid("the queue " + wanted.queue +
+                           " is for an HTTP subscription; name another, or give a url"));
     } else {
         put_subscription(*request, std::move(wanted));
         store_topic(request, erase_own_queue<show_stored_topic>);
@@ -200,8 +200,8 @@ void subscribe_endpoint(const TopicRequestPtr& request, mq::Subscription wanted,
     }
     if (!is_queue_name(own)) {
         request->refuse(
-            QueueError::invalid("the subscription's queue " + own +
-                                " would have more than 128 characters; choose shorter names"));
+            Error::invalid("the subscription's queue " + own +
+                           " would have more than 128 characters; choose shorter names"));
         return;
     }
     // If somebody deleted the queue, the topic's next message has made a plain one.
@@ -229,9 +229,9 @@ void subscribe_endpoint(const TopicRequestPtr& request, mq::Subscription wanted,
                                  "there is a queue " + own_queue(*request) +
                                      " already; delete it, or give the subscription another name"});
             } else if (made.fault == mq::Fault::kTooLarge) {
-                request->refuse(QueueError::invalid("url, secret and headers must fit in 32 KiB"));
+                request->refuse(Error::invalid("url, secret and headers must fit in 32 KiB"));
             } else {
-                request->refuse(QueueError::of(made.fault, own_queue(*request)));
+                request->refuse(queue_error(made.fault, own_queue(*request)));
             }
         });
 }

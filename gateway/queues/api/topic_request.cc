@@ -13,12 +13,12 @@ constexpr MonoMs kTopicReadAgainMs = 1'000;
 
 void TopicRequest::load(QueueOperation then, int repeats) {
     client.calls.read(
-        client.calls.home(queue), query_of(mq::Query::Kind::kTopic),
+        client.sets.home(queue), query_of(mq::Query::Kind::kTopic),
         [this, self = shared_from_this(), then, repeats](mq::View view) {
             // A command waits for the next leader, but a read is lost with the last.
             if (view.fault == mq::Fault::kUnavailable && repeats != 0 && !responder.gone()) {
-                client.calls.after(kTopicReadAgainMs,
-                                   [self, then, repeats] { of(self)->load(then, repeats - 1); });
+                client.sets.after(kTopicReadAgainMs,
+                                  [self, then, repeats] { of(self)->load(then, repeats - 1); });
                 return;
             }
             if (view.fault != mq::Fault::kNotFound && refuse_topic_fault(view.fault)) {
@@ -44,7 +44,7 @@ bool TopicRequest::refuse_topic_fault(mq::Fault fault) {
     if (fault == mq::Fault::kNone) {
         return false;
     }
-    QueueError why = QueueError::of(fault, queue);
+    Error why = queue_error(fault, queue);
     if (fault == mq::Fault::kNotFound) {
         why.text =
             sentence({"there is no topic ", queue, "; PUT /v1/topics/", queue, " creates it"});

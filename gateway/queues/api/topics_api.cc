@@ -90,8 +90,8 @@ void put_fanned_out(const mq::Outcome& outcome, std::string& out) {
 }
 
 // The answer names only the last queue that refused something, and none if the batch was too much.
-QueueError fan_out_error(mq::Fault fault, const std::string& blamed, bool the_only) {
-    QueueError why = QueueError::of(fault, blamed);
+Error fan_out_error(mq::Fault fault, const std::string& blamed, bool the_only) {
+    Error why = queue_error(fault, blamed);
     if (fault == mq::Fault::kFull && blamed.empty()) {
         why.text = "the batch makes too many copies for one step; send this message again";
     } else if (!the_only) {
@@ -111,7 +111,7 @@ std::string fan_out_results(const std::vector<std::string>& problems, const mq::
     for (const std::string& problem : problems) {
         put_comma(out);
         if (!problem.empty()) {
-            QueueError::invalid(problem).put("{", out);
+            Error::invalid(problem).put("{", out);
         } else if (const mq::Outcome& outcome = answer.outcomes.at(next++);
                    outcome.fault != mq::Fault::kNone) {
             fan_out_error(outcome.fault, answer.blamed, refused == 1).put("{", out);
@@ -130,7 +130,7 @@ void fan_out(const QueueRequestPtr& asked) {
     if (request->refuse_problem()) {
         return;
     }
-    request->call(request->client.calls.home(request->queue), mq::FanOut{std::move(batch.messages)},
+    request->call(request->client.sets.home(request->queue), mq::FanOut{std::move(batch.messages)},
                   [request, single = batch.single,
                    problems = std::move(batch.problems)](const mq::Answer& answer) {
                       if (request->refuse_topic_fault(answer.fault)) {
@@ -140,7 +140,7 @@ void fan_out(const QueueRequestPtr& asked) {
                           request->answer(fan_out_results(problems, answer));
                       } else if (const mq::Fault fault = answer.outcomes.at(0).fault;
                                  fault != mq::Fault::kNone) {
-                          request->refuse(QueueError::of(fault, answer.blamed));
+                          request->refuse(queue_error(fault, answer.blamed));
                       } else {
                           std::string out;
                           put_fanned_out(answer.outcomes.front(), out);
@@ -168,7 +168,7 @@ Handler for_topic(const QueuesApi& api, QueueOperation operation) {
         const auto request = std::make_shared<TopicRequest>(api, call, operation);
         if (!call.names.empty() && !is_queue_name(request->queue)) {
             request->problem = "a topic's name has 1 to 128 characters of A-Z a-z 0-9 - _ .";
-        } else if (call.names.size() > 1) {
+        } else if (request->names.size() > 1) {
             request->id = call.names[1];
             if (!is_queue_name(request->id) || request->id.find('.') != std::string::npos) {
                 request->problem =

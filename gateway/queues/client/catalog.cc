@@ -111,7 +111,7 @@ std::atomic<std::uint64_t>& Catalog::changes_of(std::string_view queue) const {
 
 std::shared_ptr<const Definition> Catalog::cached(std::string_view queue) const {
     const auto found = cache_.find(absl::string_view(queue.data(), queue.size()));
-    const bool fresh = found != cache_.end() && calls_.now() < found->second.until &&
+    const bool fresh = found != cache_.end() && calls_.sets.now() < found->second.until &&
                        found->second.changes == changes_of(queue);
     return fresh ? found->second.definition : nullptr;
 }
@@ -126,7 +126,7 @@ void Catalog::keep(const std::string& queue, const Definition& definition, std::
         cache_bytes_ = 0;
     }
     cache_bytes_ += sizeof(Definition) + queue.size() + 2 * definition.settings.document.size();
-    cache_[queue] = {std::make_shared<const Definition>(definition), calls_.now() + kCachedMs,
+    cache_[queue] = {std::make_shared<const Definition>(definition), calls_.sets.now() + kCachedMs,
                      changes};
 }
 
@@ -137,7 +137,7 @@ void Catalog::find(std::string_view queue, Known known) {
         known(*definition);
         return;
     }
-    calls_.read(calls_.home(queue), query_for(queue),
+    calls_.read(calls_.sets.home(queue), query_for(queue),
                 [this, name = std::string(queue), changes = changes_of(queue).load(),
                  known = std::move(known)](const mq::View& view) mutable {
                     auto tell = [this, name, changes,
@@ -145,11 +145,11 @@ void Catalog::find(std::string_view queue, Known known) {
                         keep(name, definition, changes);
                         told(definition);
                     };
-                    if (view.fault == mq::Fault::kNotFound && calls_.sets().size() > 1) {
+                    if (view.fault == mq::Fault::kNotFound && calls_.sets.all().size() > 1) {
                         describe(name, std::move(tell));
                         return;
                     }
-                    if (view.fault == mq::Fault::kUnavailable && !calls_.available(view.set)) {
+                    if (view.fault == mq::Fault::kUnavailable && !calls_.sets.available(view.set)) {
                         find_without_home(name, std::move(tell));
                         return;
                     }
@@ -179,11 +179,11 @@ void Catalog::find_without_home(std::string_view queue, Known known) {
 void Catalog::describe(std::string_view queue, absl::AnyInvocable<void(const Description&)> done) {
     calls_.read_all(query_for(queue), [this, name = std::string(queue), done = std::move(done)](
                                           const std::vector<mq::View>& views) mutable {
-        const GroupId home = calls_.home(name);
+        const GroupId home = calls_.sets.home(name);
         Description whole;
         whole.fault = mq::Fault::kNotFound;
         for (std::size_t i = 0; i < views.size(); ++i) {
-            const GroupId set = calls_.sets()[i];
+            const GroupId set = calls_.sets.all()[i];
             whole.now = std::max(whole.now, views[i].now);
             if (!views[i].queues.empty()) {
                 add_part(views[i].queues.front(), set == home, whole);
@@ -244,7 +244,7 @@ void Catalog::define(const std::shared_ptr<Change>& change) {
                         change->end(answer.fault);
                     } else {
                         change->definition.revision.number = answer.number;
-                        await_sets(change->queue, answer.number, calls_.now() + kFollowMs,
+                        await_sets(change->queue, answer.number, calls_.sets.now() + kFollowMs,
                                    [change] { change->end(mq::Fault::kNone); });
                     }
                 });
@@ -259,7 +259,7 @@ void Catalog::erase(std::string_view queue, absl::AnyInvocable<void(mq::Fault)> 
             change->end(answer.fault);
             return;
         }
-        await_sets(change->queue, 0, calls_.now() + kFollowMs, [this, change] {
+        await_sets(change->queue, 0, calls_.sets.now() + kFollowMs, [this, change] {
             ++changes_of(change->queue);
             change->end(mq::Fault::kNone);
         });
@@ -276,7 +276,7 @@ void Catalog::erase(std::string_view queue, absl::AnyInvocable<void(mq::Fault)> 
 
 void Catalog::await_sets(const std::string& queue, std::uint64_t revision, MonoMs until,
                          absl::AnyInvocable<void()> done) {
-    if (calls_.sets().size() == 1 || until <= calls_.now()) {
+    if (calls_.sets.all().size() == 1 || until <= calls_.sets.now()) {
         done();
         return;
     }
@@ -292,10 +292,10 @@ void Catalog::await_sets(const std::string& queue, std::uint64_t revision, MonoM
             done();
             return;
         }
-        calls_.after(kFollowPollMs,
-                     [this, queue, revision, until, then = std::move(done)]() mutable {
-                         await_sets(queue, revision, until, std::move(then));
-                     });
+        calls_.sets.after(kFollowPollMs,
+                          [this, queue, revision, until, then = std::move(done)]() mutable {
+                              await_sets(queue, revision, until, std::move(then));
+                          });
     });
 }
 

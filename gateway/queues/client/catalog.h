@@ -1,4 +1,5 @@
-// The queues of all sets as one: their definitions, counts and jobs. See calls.h for callbacks.
+// The queues of all sets as one: their definitions, counts and jobs. SetClient has the rules for
+// callbacks.
 #pragma once
 
 #include <array>

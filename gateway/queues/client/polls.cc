@@ -29,11 +29,11 @@ std::uint64_t Polls::receive(std::string_view queue, const mq::Receive& receive,
         ByteWriter(wish).string(tag);
     }
     // Not in turn: an app that goes round its queues could always begin with the same set.
-    std::vector<GroupId> sets = calls_.sets();
+    std::vector<GroupId> sets = calls_.sets.all();
     const auto first = static_cast<std::ptrdiff_t>(hash64(queue, last_id_) % sets.size());
     std::rotate(sets.begin(), sets.begin() + first, sets.end());
     return add({groups_.try_emplace({std::string(queue), std::move(wish)}).first,
-                encoded({queue, receive}), std::move(sets), calls_.now() + wait_ms,
+                encoded({queue, receive}), std::move(sets), calls_.sets.now() + wait_ms,
                 std::move(done)});
 }
 
@@ -41,8 +41,8 @@ std::uint64_t Polls::take_checks(std::string_view queue, std::uint32_t max, Mono
                                  Done done) {
     return add({groups_.try_emplace({std::string(mq::kChecksOf).append(queue), {}}).first,
                 encoded({queue, mq::TakeChecks{max}}),
-                {calls_.home(queue)},
-                calls_.now() + wait_ms,
+                {calls_.sets.home(queue)},
+                calls_.sets.now() + wait_ms,
                 std::move(done),
                 std::string(queue)});
 }
@@ -57,9 +57,9 @@ std::uint64_t Polls::add(Poll poll) {
 
 void Polls::take_new_sets(Poll& poll) {
     if (!poll.checks_of.empty()) {
-        poll.sets.front() = calls_.home(poll.checks_of);
-    } else if (poll.sets.size() != calls_.sets().size()) {
-        for (const GroupId set : calls_.sets()) {
+        poll.sets.front() = calls_.sets.home(poll.checks_of);
+    } else if (poll.sets.size() != calls_.sets.all().size()) {
+        for (const GroupId set : calls_.sets.all()) {
             if (std::find(poll.sets.begin(), poll.sets.end(), set) == poll.sets.end()) {
                 poll.sets.push_back(set);
             }
@@ -69,7 +69,7 @@ void Polls::take_new_sets(Poll& poll) {
 
 void Polls::begin_round(std::uint64_t id) {
     Poll& poll = polls_.at(id);
-    calls_.cancel(poll.end);
+    calls_.sets.cancel(poll.end);
     poll.group->second.waiting.erase(id);
     take_new_sets(poll);
     poll.asked = 0;
@@ -81,7 +81,7 @@ void Polls::begin_round(std::uint64_t id) {
 void Polls::ask(std::uint64_t id) {
     const Poll& poll = polls_.at(id);
     const GroupId set = poll.sets[poll.asked];
-    calls_.call_encoded(set, poll.command, false,
+    calls_.call_encoded(set, poll.command,
                         [this, id, set](const mq::Answer& answer) { on_answer(id, set, answer); });
 }
 
@@ -108,7 +108,7 @@ void Polls::on_answer(std::uint64_t id, GroupId set, const mq::Answer& answer) {
     } else if (!poll.reached) {
         wake_one(peers);
         conclude(id, set, answer);
-    } else if (poll.until <= calls_.now()) {
+    } else if (poll.until <= calls_.sets.now()) {
         conclude(id, set, {});
     } else if (poll.news != peers.news) {
         begin_round(id);
@@ -120,8 +120,8 @@ void Polls::on_answer(std::uint64_t id, GroupId set, const mq::Answer& answer) {
 void Polls::wait(std::uint64_t id) {
     Poll& poll = polls_.at(id);
     poll.group->second.waiting.insert(id);
-    poll.end = calls_.after(poll.until - std::min(poll.until, calls_.now()),
-                            [this, id] { conclude(id, {}, {}); });
+    poll.end = calls_.sets.after(poll.until - std::min(poll.until, calls_.sets.now()),
+                                 [this, id] { conclude(id, {}, {}); });
     look_again(poll.group->second, look_again_ms(groups_.size()));
 }
 
@@ -132,8 +132,8 @@ void Polls::cancel(std::uint64_t poll) {
     }
     found->second.until = 0;
     if (found->second.group->second.waiting.erase(poll) != 0) {
-        calls_.cancel(found->second.end);
-        calls_.after(0, [this, poll] { conclude(poll, {}, {}); });
+        calls_.sets.cancel(found->second.end);
+        calls_.sets.after(0, [this, poll] { conclude(poll, {}, {}); });
     }
 }
 
@@ -155,7 +155,7 @@ void Polls::conclude(std::uint64_t id, GroupId set, const mq::Answer& answer) {
     Peers& peers = poll.group->second;
     peers.waiting.erase(id);
     if (--peers.polls == 0) {
-        calls_.cancel(peers.look_again);
+        calls_.sets.cancel(peers.look_again);
         groups_.erase(poll.group);
     } else if (!peers.waiting.empty()) {
         look_again(peers, look_again_ms(groups_.size()));
@@ -173,11 +173,11 @@ void Polls::wake_one(Peers& peers) {
 }
 
 void Polls::look_again(Peers& peers, MonoMs in_ms) {
-    if (peers.look_again.first != 0 && peers.look_again.first <= calls_.now() + in_ms) {
+    if (peers.look_again.first != 0 && peers.look_again.first <= calls_.sets.now() + in_ms) {
         return;
     }
-    calls_.cancel(peers.look_again);
-    peers.look_again = calls_.after(in_ms, [this, &peers] {
+    calls_.sets.cancel(peers.look_again);
+    peers.look_again = calls_.sets.after(in_ms, [this, &peers] {
         peers.look_again = {};
         wake_one(peers);
     });

@@ -1,6 +1,7 @@
 // Receives that ask one set after the other, and wait if none has anything. A question is a command
 // in the log, and thousands may wait for one queue. So of those that wait for the same, one looks
-// when there is news, and two more whenever one leaves something behind. See calls.h for callbacks.
+// when there is news, and two more whenever one leaves something behind. SetClient has the rules
+// for callbacks.
 #pragma once
 
 #include <atomic>
@@ -45,7 +46,7 @@ private:
         std::size_t polls = 0;
         std::set<std::uint64_t> waiting;
         std::uint64_t news = 0;  // counts the wakes
-        Calls::Alarm look_again;
+        SetClient::Alarm look_again;
     };
     using Groups = std::map<std::pair<std::string, std::string>, Peers>;
     struct Poll {
@@ -55,7 +56,7 @@ private:
         MonoMs until = 0;
         Done done;
         std::string checks_of{};  // only the home of this queue is asked; empty: all sets are
-        Calls::Alarm end{};
+        SetClient::Alarm end{};
         // Of the round under way.
         std::size_t asked = 0;
         std::uint64_t news = 0;

@@ -44,7 +44,7 @@ void Lookout::look() {
                 list_soon();
             }
             if (--reads_ == 0) {
-                calls_.after(kRestMs, [this] { look(); });
+                calls_.sets.after(kRestMs, [this] { look(); });
             }
         });
     }
@@ -53,11 +53,11 @@ void Lookout::look() {
 void Lookout::list_soon() { list_in(kListSoonMs); }
 
 void Lookout::list_in(MonoMs delay_ms) {
-    if (next_list_.first != 0 && next_list_.first <= calls_.now() + delay_ms) {
+    if (next_list_.first != 0 && next_list_.first <= calls_.sets.now() + delay_ms) {
         return;
     }
-    calls_.cancel(next_list_);
-    next_list_ = calls_.after(delay_ms, [this] {
+    calls_.sets.cancel(next_list_);
+    next_list_ = calls_.sets.after(delay_ms, [this] {
         next_list_ = {};
         if (std::exchange(listing_, true)) {
             list_soon();

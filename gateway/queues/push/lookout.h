@@ -42,7 +42,7 @@ private:
     std::size_t reads_ = 0;
     bool looking_ = false;  // or resting after it
     bool listing_ = false;
-    queues::Calls::Alarm next_list_;
+    SetClient::Alarm next_list_;
 };
 
 }  // namespace causeway::push

@@ -49,8 +49,8 @@ struct Pusher::Errand {
     std::uint32_t flights = 0;
     Pool* waits_in = nullptr;
     std::uint64_t turn = 0;
-    queues::Calls::Alarm pause;
-    queues::Calls::Alarm next_check;
+    SetClient::Alarm pause;
+    SetClient::Alarm next_check;
 
     [[nodiscard]] bool wants_more() const {
         return !ended && !taking && !due.empty() && pause.first == 0 && flights < pace.window();
@@ -86,10 +86,10 @@ Pusher::Pusher(io::Loop& loop, queues::Client& client, JsonWriters json, Failure
 }
 
 void Pusher::take_new_sets() {
-    if (lookouts_.size() == calls_.sets().size()) {
+    if (lookouts_.size() == calls_.sets.all().size()) {
         return;
     }
-    for (const GroupId set : calls_.sets()) {
+    for (const GroupId set : calls_.sets.all()) {
         const auto [at, fresh] = lookouts_.try_emplace(
             set, calls_, set, [this](GroupId in, const mq::QueueView& part) { on_seen(in, part); });
         for (auto called = revisions_.begin(); fresh && called != revisions_.end(); ++called) {
@@ -124,8 +124,9 @@ void Pusher::wake(const std::vector<std::string>& names) {
         }
         const Errand& errand = *found->second;
         for (auto& [set, lookout] : lookouts_) {
-            if (errand.checks ? errand.next_check.first == 0 && set == calls_.home(errand.queue)
-                              : !errand.due.contains(set)) {
+            if (errand.checks
+                    ? errand.next_check.first == 0 && set == calls_.sets.home(errand.queue)
+                    : !errand.due.contains(set)) {
                 lookout.look_at(errand.queue);
             }
         }
@@ -142,14 +143,14 @@ void Pusher::on_changed(const std::vector<std::string>& keys) {
     for (const std::string& key : keys) {
         if (key.starts_with(mq::kQueueChanged)) {
             const std::string queue = key.substr(mq::kQueueChanged.size());
-            lookout_of(calls_.home(queue)).look_at(queue);
+            lookout_of(calls_.sets.home(queue)).look_at(queue);
             wake({queue});
         }
     }
 }
 
 void Pusher::on_seen(GroupId set, const mq::QueueView& part) {
-    if (set == calls_.home(part.name) &&
+    if (set == calls_.sets.home(part.name) &&
         std::exchange(revisions_[part.name], part.revision.number) != part.revision.number) {
         const queues::Document document = queues::document_of(part.settings.document);
         define(part, false, document.push);
@@ -179,8 +180,8 @@ void Pusher::define(const mq::QueueView& part, bool checks,
     errand->ordered = part.settings.ordered;
     errand->scheduled = !part.settings.retry_s.empty() || part.settings.receive_count_max != 0;
     errand->check_after_ms = MonoMs{std::max(part.settings.check_after_s, 1U)} * 1000;
-    calls_.cancel(std::exchange(errand->pause, {}));
-    calls_.cancel(std::exchange(errand->next_check, {}));
+    calls_.sets.cancel(std::exchange(errand->pause, {}));
+    calls_.sets.cancel(std::exchange(errand->next_check, {}));
     if (!to) {
         errand->ended = true;
         errands_.erase(name);
@@ -258,11 +259,11 @@ void Pusher::on_taken(const ErrandPtr& errand, Pool& pool, GroupId set, const mq
     } else if (errand->checks && answer.due_in_ms != 0) {
         // A message makes news when it is due, but a check-back does not. Until then the news of
         // further transactions is passed over, or each would cost a command of every node.
-        calls_.cancel(errand->next_check);
+        calls_.sets.cancel(errand->next_check);
         errand->next_check =
-            calls_.after(std::min(answer.due_in_ms, errand->check_after_ms), [this, errand] {
+            calls_.sets.after(std::min(answer.due_in_ms, errand->check_after_ms), [this, errand] {
                 errand->next_check = {};
-                lookout_of(calls_.home(errand->queue)).look_at(errand->queue);
+                lookout_of(calls_.sets.home(errand->queue)).look_at(errand->queue);
             });
     }
 }
@@ -275,7 +276,7 @@ void Pusher::start(const FlightPtr& flight, Request request) {
     ++status_.in_flight;
     if (!http_.start(request.call, flight->body,
                      [this, flight](const curl::Reply& reply) { on_reply(flight, reply); })) {
-        calls_.after(0, [this, flight] {
+        calls_.sets.after(0, [this, flight] {
             curl::Reply none;
             none.error = "the request cannot be made";
             on_reply(flight, none);
@@ -328,16 +329,16 @@ void Pusher::judge(const ErrandPtr& errand, const std::string& failure, bool out
         errand->pause.first != 0) {  // It was under way with the one that began the pause.
         return;
     }
-    calls_.cancel(std::exchange(errand->pause, {}));
+    calls_.sets.cancel(std::exchange(errand->pause, {}));
     if (failure.empty()) {
         errand->pace.succeeded(errand->endpoint.max_in_flight);
         if (std::exchange(errand->logged, false)) {
             log_.recovered(errand->subject);
         }
     } else {
-        errand->logged = log_.failed(errand->subject, failure, calls_.now()) || errand->logged;
+        errand->logged = log_.failed(errand->subject, failure, calls_.sets.now()) || errand->logged;
         if (const MonoMs pause_ms = errand->pace.failed(outage)) {
-            errand->pause = calls_.after(pause_ms, [this, errand] {
+            errand->pause = calls_.sets.after(pause_ms, [this, errand] {
                 errand->pause = {};
                 advance(errand);
             });
@@ -359,7 +360,7 @@ void Pusher::record(const FlightPtr& flight, mq::Action outcome) {
                 log_.failed(errand.subject + " for " + one_line(flight->transaction),
                             "the transaction was decided the other way before; compare the "
                             "producer's records with the queue",
-                            calls_.now());
+                            calls_.sets.now());
             }
             if (errand.ordered && !errand.checks) {
                 errand.due.insert(answer.set);  // the next of its key need not wait for the news

@@ -1,2 +1,2 @@
 causeway_library(gateway_streams_api WARM
-  DEPS core_streaming gateway_http gateway_queues_api gateway_streams_client rules_engine)
+  DEPS core_streaming gateway_http gateway_streams_client rules_engine)

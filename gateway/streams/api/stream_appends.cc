@@ -65,7 +65,7 @@ void Appending::answer() {
         }
     }
     json.append("]}");
-    request->answer(json_answer(std::move(json), alike ? 201 : 207));
+    request->respond(json_answer(std::move(json), alike ? 201 : 207));
 }
 
 void append_to_stream(const StreamRequestPtr& request) {

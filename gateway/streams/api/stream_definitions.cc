@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "core/message/level.h"
+#include "core/streaming/settings.h"
 #include "gateway/http/json_body.h"
+#include "gateway/http/setting_json.h"
 #include "gateway/streams/api/stream_request.h"
 #include "gateway/streams/client/lag.h"
 #include "rules/engine/stream_settings.h"
@@ -15,22 +17,7 @@ using partitions::StreamPtr;
 using partitions::Survey;
 using streaming::Fault;
 
-Json json_of(const streaming::Settings& settings) {
-    const auto limit = [](std::optional<std::uint64_t> one) { return one ? Json(*one) : Json(); };
-    return {{"partitions", settings.partitions},
-            {"delete", settings.deletes},
-            {"compact", settings.compacts},
-            {"retention_ms", limit(settings.retention_ms)},
-            {"retention_bytes", limit(settings.retention_bytes)},
-            {"compaction_lag_ms", settings.compaction_lag_ms},
-            {"tombstone_retention_ms", settings.tombstone_retention_ms},
-            {"max_batch_bytes", settings.batch_bytes_max},
-            {"captures", settings.captures},
-            {"publish_topic", settings.publish_topic},
-            {"publish_qos", settings.publish_qos},
-            {"partition_by",
-             streaming::kPartitionByNames.at(static_cast<std::size_t>(settings.partition_by))}};
-}
+Json json_of(streaming::Settings settings) { return json_of_table(table_of(settings)); }
 
 Json json_of(const streaming::RecordCounts& c) {
     return {{"appended", c.appended},   {"retained", c.retained}, {"expired", c.expired},
@@ -83,7 +70,7 @@ Json description_json(const StreamRequest& request, const Survey& survey,
     }
     for (const auto& group : groups.groups) {
         const auto lags = partitions::lag_by_stream(group, survey);
-        if (!lags.empty() && access::may_see_group(request.call.who, group.name)) {
+        if (!lags.empty() && access::may_see_group(request.who, group.name)) {
             json["groups"].push_back({{"name", group.name},
                                       {"state", name_of(group.phase)},
                                       {"members", group.member_count},
@@ -97,7 +84,7 @@ void describe_stream(const StreamRequestPtr& request) {
     request->client.groups.list(true, [request](partitions::GroupList listed) {
         request->client.catalog.survey(
             request->stream->id, [request, groups = std::move(listed)](const Survey& survey) {
-                request->answer(ok(description_json(*request, survey, groups)));
+                request->respond(ok(description_json(*request, survey, groups)));
             });
     });
 }
@@ -108,9 +95,9 @@ struct StreamChange : std::enable_shared_from_this<StreamChange> {
     std::string wanted;  // the settings in the body
     std::optional<std::uint64_t> expected;
     std::optional<streaming::Settings> held;  // none: the stream is new
-    std::optional<QueueError> refusal;
+    std::optional<Error> refusal;
 
-    [[nodiscard]] bool replaces() const { return request->call.route->method == "PUT"; }
+    [[nodiscard]] bool replaces() const { return request->route.method == "PUT"; }
     bool edit(streaming::Settings& settings);
     void begin(Fault fault, const StreamPtr& found);
     void change();
@@ -118,7 +105,7 @@ struct StreamChange : std::enable_shared_from_this<StreamChange> {
 };
 
 bool StreamChange::edit(streaming::Settings& settings) {
-    const bool may_link = access::may_link_streams(request->call.who);
+    const bool may_link = access::may_link_streams(request->who);
     const auto links_of = [](auto& one) {
         return std::tie(one.captures, one.publish_topic, one.publish_qos);
     };
@@ -130,16 +117,14 @@ bool StreamChange::edit(streaming::Settings& settings) {
         }
     }
     if (std::string problem = rules::read_stream_settings(wanted, settings); !problem.empty()) {
-        refusal = QueueError::invalid(std::move(problem));
+        refusal = Error::invalid(std::move(problem));
     } else if (held && settings.partitions < before.partitions) {
-        refusal = QueueError::invalid(sentence({"partitions cannot be lowered, and ", request->name,
-                                                " has ", std::to_string(before.partitions)}));
+        refusal = Error::invalid(sentence({"partitions cannot be lowered, and ", request->name,
+                                           " has ", std::to_string(before.partitions)}));
     } else if (settings.partition_by != streaming::PartitionBy::kUnset &&
                settings.partition_by != streaming::PartitionBy::kPrefix &&
                request->api.level() < kLevelOfLeaps) {
-        refusal = {409, "upgrading",
-                   "partition_by needs level 15: run version 1.14 on every node, then `causeway "
-                   "cluster upgrade finish`"};
+        refusal = {409, "upgrading", needs_level("partition_by", kLevelOfLeaps)};
     } else if (!may_link && links_of(settings) != links_of(before)) {
         refusal = request->forbidden(
             "captures, publish_topic and publish_qos reach MQTT's topics: ask an operator who may "
@@ -177,7 +162,7 @@ void StreamChange::change() {
     request->client.catalog.change(
         request->name,
         [this](streaming::Settings& settings) {
-            if (!access::may_manage_stream(request->call.who, request->name)) {
+            if (!access::may_manage_stream(request->who, request->name)) {
                 refusal = request->lacks("manage the stream", request->name);
             } else if (expected && held != settings) {  // somebody came between
                 refusal = stream_error(Fault::kConflict, request->name);
@@ -196,7 +181,7 @@ void StreamChange::answer(Fault fault, const StreamPtr& stored) const {
         response.notes = {
             {"revision", std::to_string(stored->revision)},
             {"changed", changes_of(held ? json_of(*held) : Json(), json_of(stored->settings))}};
-        request->answer(std::move(response));
+        request->respond(std::move(response));
     }
 }
 
@@ -209,21 +194,20 @@ void truncate_at(const StreamRequestPtr& request, const std::vector<std::uint32_
     }
     const auto json = std::make_shared<Json>(Json{{"truncated", confirmed}, {"offsets", starts}});
     if (!confirmed) {
-        request->answer(ok(*json));
+        request->respond(ok(*json));
         return;
     }
-    const auto missing = std::make_shared<std::size_t>(indexes.size());
+    const auto all = after_all(indexes.size(), [request, json] { request->respond(ok(*json)); });
     partitions::Calls& calls = request->client.calls;
     for (std::size_t i = 0; i < indexes.size(); ++i) {
         calls.call(request->stream->slots[indexes[i]],
                    streaming::Truncate{{request->stream->id, indexes[i]}, offsets[i]},
-                   [request, json, missing, i](const streaming::Answer& done) {
+                   [request, json, all, i](const streaming::Answer& done) {
                        (*json)["offsets"][i].update({{"start", done.start}, {"end", done.end}});
                        // Other partitions may have been truncated.
                        const bool partly = done.fault == Fault::kUnavailable;
-                       if (!request->refuse_fault(partly ? Fault::kUnknown : done.fault) &&
-                           --*missing == 0) {
-                           request->answer(ok(*json));
+                       if (!request->refuse_fault(partly ? Fault::kUnknown : done.fault)) {
+                           all->arrive();
                        }
                    });
     }
@@ -246,7 +230,7 @@ void truncate_stream(const StreamRequestPtr& request) {
 void erase_stream(const StreamRequestPtr& request) {
     request->client.catalog.erase(request->name, [request](Fault fault) {
         if (!request->refuse_fault(fault)) {
-            request->answer(ok(Json{{"deleted", request->name}}));
+            request->respond(ok(Json{{"deleted", request->name}}));
         }
     });
 }
@@ -271,7 +255,7 @@ void list(const StreamRequestPtr& request) {
     request->client.catalog.list([request](Fault fault, const std::vector<StreamPtr>& streams) {
         if (!request->refuse_fault(fault)) {
             request->client.catalog.survey(0, [request, streams](const Survey& survey) {
-                request->answer(ok(list_json(request->call.who, streams, survey)));
+                request->respond(ok(list_json(request->who, streams, survey)));
             });
         }
     });
@@ -286,10 +270,10 @@ void define(const StreamRequestPtr& request) {
     if (request->refuse_problem() || refuse_declared(*request)) {
         return;
     }
-    const std::string& text = request->call.request.body;
+    const std::string& text = request->http.body;
     Json settings = text.empty() ? Json::object() : parse_json(text);
     if (!settings.is_object()) {
-        request->refuse(QueueError::invalid("the body must be a JSON object with settings"));
+        request->refuse(Error::invalid("the body must be a JSON object with settings"));
         return;
     }
     for (const char* described : {"name", "id", "revision", "created_at_ms", "declared", "counts",
@@ -307,7 +291,7 @@ void erase(const StreamRequestPtr& request) {
     if (refuse_declared(*request)) {
         return;
     }
-    if (access::may_link_streams(request->call.who)) {
+    if (access::may_link_streams(request->who)) {
         erase_stream(request);
         return;
     }

@@ -24,7 +24,7 @@ bool refuse_for_group(StreamRequest& request, Fault fault, Refusal refusal = Ref
     } else if (refusal == Refusal::kFull || refusal == Refusal::kOffsetsFull) {
         request.refuse_fault(Fault::kTooMany);
     } else if (refusal == Refusal::kInvalid || refusal == Refusal::kInvalidName) {
-        request.refuse(QueueError::invalid("a consumer group cannot have this name"));
+        request.refuse(Error::invalid("a consumer group cannot have this name"));
     } else if (refusal != Refusal::kNone) {
         request.refuse({409, "not_empty",
                         sentence({"the consumer group ", request.group,
@@ -86,7 +86,7 @@ void describe_with_lag(const StreamRequestPtr& request, const Description& group
     request->client.catalog.list([request, group](Fault fault, const std::vector<StreamPtr>& all) {
         if (!request->refuse_fault(fault)) {
             request->client.catalog.survey(0, [request, group, all](const Survey& survey) {
-                request->answer(ok(group_json(request->call.who, group, all, survey)));
+                request->respond(ok(group_json(request->who, group, all, survey)));
             });
         }
     });
@@ -102,14 +102,14 @@ void reset_to(const StreamRequestPtr& request, const std::vector<std::uint32_t>&
     }
     io::HttpResponse response = ok({{"reset", confirmed}, {"offsets", rows}});
     if (!confirmed) {
-        request->answer(std::move(response));
+        request->respond(std::move(response));
         return;
     }
     response.notes = {{"stream", request->name}};
     request->client.groups.call({request->group, std::move(commit)},
                                 [request, response](Fault fault, const auto& answer) {
                                     if (!refuse_for_group(*request, fault, answer.refusal)) {
-                                        request->answer(response);
+                                        request->respond(response);
                                     }
                                 });
 }
@@ -136,11 +136,11 @@ void list_groups(const StreamRequestPtr& request) {
         request->client.catalog.survey(0, [request, all = std::move(listed)](const Survey& survey) {
             Json rows = Json::array();
             for (const Description& group : all.groups) {
-                if (access::may_see_group(request->call.who, group.name)) {
+                if (access::may_see_group(request->who, group.name)) {
                     rows.push_back(summary_json(group, survey));
                 }
             }
-            request->answer(ok(
+            request->respond(ok(
                 {{"groups", rows}, {"missing_sets", missing_sets(survey.missing, all.missing)}}));
         });
     });
@@ -164,7 +164,7 @@ void reset_group(const StreamRequestPtr& request) {
     if (request->refuse_problem()) {
         return;
     }
-    if (access::may_read_stream(request->call.who, request->name)) {
+    if (access::may_read_stream(request->who, request->name)) {
         request->find_stream(true, reset_in_stream);
     } else {
         request->refuse(request->lacks("read the stream", request->name));
@@ -175,7 +175,7 @@ void erase_group(const StreamRequestPtr& request) {
     request->client.groups.call({request->group, streaming::group::Erase{}},
                                 [request](Fault fault, const auto& answer) {
                                     if (!refuse_for_group(*request, fault, answer.refusal)) {
-                                        request->answer(ok(Json{{"deleted", request->group}}));
+                                        request->respond(ok(Json{{"deleted", request->group}}));
                                     }
                                 });
 }

@@ -58,7 +58,7 @@ private:
     std::size_t passed_bytes_ = 0;  // of records before the cursor, which had to be inflated too
     bool more_ = false;
     std::set<std::uint32_t> overtaken_;
-    std::optional<QueueError> error_;  // it is told if there is no record to give
+    std::optional<Error> error_;  // it is told if there is no record to give
 };
 
 void Page::fetch() {
@@ -70,16 +70,16 @@ void Page::fetch() {
         wanted.fetch.partitions.push_back({{cursor_.stream, index}, cursor_.offset(index)});
         wanted.slots.push_back(request_->stream->slots[index]);
     }
-    const MonoMs wait_ms = wanted.wait_ms = until_ - std::min(until_, client.calls.now());
+    const MonoMs wait_ms = wanted.wait_ms = until_ - std::min(until_, client.sets.now());
     fetch_ = client.fetches.fetch(
         std::move(wanted), [self = shared_from_this()](const auto& all) { self->take(all); });
     if (wait_ms != 0) {
         StreamsApi& api = request_->api;
         api.polls[fetch_] = [self = shared_from_this()] { self->answer(); };
-        if (api.stopping || request_->call.responder.gone()) {
+        if (api.stopping || request_->responder.gone()) {
             api.end_poll(fetch_);
         }
-        request_->call.responder.on_gone([&api, poll = fetch_] { api.end_poll(poll); });
+        request_->responder.on_gone([&api, poll = fetch_] { api.end_poll(poll); });
     }
 }
 
@@ -146,7 +146,7 @@ void Page::answer() {
     }
     put_utf8(R"(],"next":)", cursor_.text(), json_);
     json_.append(more_ ? R"(,"more":true})" : R"(,"more":false})");
-    request_->answer(json_answer(std::move(json_)));
+    request_->respond(json_answer(std::move(json_)));
 }
 
 void go_on(StreamRequest& request, RecordCursor cursor, Page& page) {
@@ -163,7 +163,7 @@ void go_on(StreamRequest& request, RecordCursor cursor, Page& page) {
 }
 
 void read_stream(const StreamRequestPtr& request) {
-    JsonFields fields = request->call.route->method == "GET" ? request->query() : request->body();
+    JsonFields fields = request->route.method == "GET" ? request->query() : request->body();
     const std::uint32_t max = fields.number("max", 1, kRecordsOfRequestMax).value_or(100);
     const MonoMs wait_ms = fields.wide("wait_s", 0, 30).value_or(0) * 1000;
     const std::vector<std::uint32_t> indexes = request->chosen_partitions(fields);
@@ -177,7 +177,7 @@ void read_stream(const StreamRequestPtr& request) {
         return;
     }
     request->shrink();
-    const auto page = std::make_shared<Page>(request, max, request->client.calls.now() + wait_ms);
+    const auto page = std::make_shared<Page>(request, max, request->client.sets.now() + wait_ms);
     if (after) {
         go_on(*request, std::move(*after), *page);
         return;

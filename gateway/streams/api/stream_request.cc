@@ -8,7 +8,7 @@
 
 namespace causeway::api {
 
-QueueError stream_error(streaming::Fault fault, std::string_view stream) {
+Error stream_error(streaming::Fault fault, std::string_view stream) {
     using F = streaming::Fault;
     switch (fault) {
         case F::kNotFound:
@@ -16,9 +16,9 @@ QueueError stream_error(streaming::Fault fault, std::string_view stream) {
                     sentence({"no such stream: ", stream, "; create it, or let a rule fill it"})};
         case F::kExists:
         case F::kConflict:
-            return QueueError::of(mq::Fault::kConflict, stream);
+            return Error::conflict(stream);
         case F::kInvalid:
-            return QueueError::invalid(sentence({"this does not fit the settings of ", stream}));
+            return Error::invalid(sentence({"this does not fit the settings of ", stream}));
         case F::kTooMany:
             return {507, "too_many",
                     "the hub has too many streams, partitions, groups or offsets: delete some"};
@@ -35,26 +35,14 @@ QueueError stream_error(streaming::Fault fault, std::string_view stream) {
                     sentence({"a partition of ", stream,
                               " has no such offset: its description has each start and end"})};
         case F::kDiskFull:
-            return QueueError::of(mq::Fault::kDiskFull, stream);
+            return Error::of(CallError::kDiskFull, kLevelOfStreaming);
         case F::kUpgrading:
-            return {503, "upgrading",
-                    "nothing was done: this needs level 8; try again when the upgrade is finished"};
+            return Error::of(CallError::kUpgrading, kLevelOfStreaming);
         case F::kUnavailable:
-            return QueueError::of(mq::Fault::kUnavailable, stream);
+            return Error::of(CallError::kUnavailable, kLevelOfStreaming);
         default:
-            return QueueError::of(mq::Fault::kUnknown, stream);
+            return Error::of(CallError::kUnknown, kLevelOfStreaming);
     }
-}
-
-std::set<std::uint64_t> missing_sets(const std::vector<GroupId>& some,
-                                     const std::vector<GroupId>& more) {
-    std::set<std::uint64_t> numbers;
-    for (const auto* sets : {&some, &more}) {
-        for (const GroupId set : *sets) {
-            numbers.insert(set.value());
-        }
-    }
-    return numbers;
 }
 
 StreamPlace StreamPlace::read(JsonFields& fields, std::string_view key) {
@@ -75,21 +63,6 @@ StreamPlace StreamPlace::read(JsonFields& fields, std::string_view key) {
         fields.refuse(key, "must be start, end or an offset; a time is given as since");
     }
     return {Kind::kEnd};
-}
-
-JsonFields StreamRequest::body() {
-    auto view = view_json(call.request.body);
-    if (!view) {
-        problem = view.error();
-    }
-    body_ = std::move(view).value_or(JsonView{});
-    JsonFields fields(body_, {}, problem);
-    return call.route->body_keys ? fields.only_of(*call.route->body_keys) : fields;
-}
-
-JsonFields StreamRequest::query() {
-    query_ = view_query(call.request.query, query_texts_);
-    return JsonFields(query_, {}, problem).only_of(call.route->query_keys);
 }
 
 std::vector<std::uint32_t> StreamRequest::chosen_partitions(JsonFields& fields) const {
@@ -148,41 +121,24 @@ void StreamRequest::locate(const std::vector<std::uint32_t>& indexes, StreamPlac
 
 void StreamRequest::seek(const std::vector<std::uint32_t>& indexes, std::uint64_t time_ms,
                          Located then) {
-    struct Search {
-        std::vector<streaming::Offset> offsets;
-        std::size_t missing = 0;
-        Located then;
-    };
-    const auto search = std::make_shared<Search>(
-        Search{std::vector<streaming::Offset>(indexes.size()), indexes.size(), std::move(then)});
+    const auto search = gather<std::vector<streaming::Offset>>(indexes.size(), std::move(then));
+    search->whole.resize(indexes.size());
     for (std::size_t i = 0; i < indexes.size(); ++i) {
         client.fetches.seek(stream->slots[indexes[i]], {stream->id, indexes[i]}, time_ms,
                             [self = shared_from_this(), search, i](
                                 streaming::Fault fault, streaming::Offset offset, std::int64_t) {
-                                search->offsets[i] = offset;
-                                if (!self->refuse_fault(fault) && --search->missing == 0) {
-                                    search->then(search->offsets);
+                                search->whole[i] = offset;
+                                if (!self->refuse_fault(fault)) {
+                                    search->arrive();
                                 }
                             });
     }
 }
 
-QueueError StreamRequest::forbidden(std::string why) {
-    api.door.note_forbidden(call.request, call.who, call.peer, why);
-    return {403, "forbidden", std::move(why)};
-}
-
-QueueError StreamRequest::lacks(std::string_view right_to, std::string_view object) {
+Error StreamRequest::lacks(std::string_view right_to, std::string_view object) {
     return forbidden(
-        sentence({"the role ", access::name(call.who.role), " may not do this: ", call.who.id,
+        sentence({"the role ", access::name(who.role), " may not do this: ", who.id,
                   " lacks the right to ", right_to, " ", object, "; use a token that has it"}));
-}
-
-bool StreamRequest::refuse_problem() {
-    if (!problem.empty()) {
-        refuse(QueueError::invalid(problem));
-    }
-    return !problem.empty();
 }
 
 bool StreamRequest::refuse_fault(streaming::Fault fault) {
@@ -193,11 +149,6 @@ bool StreamRequest::refuse_fault(streaming::Fault fault) {
         refuse(stream_error(fault, name));
     }
     return fault != streaming::Fault::kNone;
-}
-
-void StreamRequest::shrink() {
-    const io::HttpRequest over = std::exchange(call.request, {});  // assigning keeps the buffers
-    body_ = {};
 }
 
 }  // namespace causeway::api

@@ -3,22 +3,18 @@
 #pragma once
 
 #include <cstdint>
-#include <forward_list>
 #include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "gateway/http/json_fields.h"
-#include "gateway/queues/api/queue_errors.h"
+#include "gateway/http/request.h"
 #include "gateway/streams/api/streams_api.h"
 
 namespace causeway::api {
 
 // `fault` is not kNone.
-[[nodiscard]] QueueError stream_error(streaming::Fault fault, std::string_view stream);
-[[nodiscard]] std::set<std::uint64_t> missing_sets(const std::vector<GroupId>& some,
-                                                   const std::vector<GroupId>& more = {});
+[[nodiscard]] Error stream_error(streaming::Fault fault, std::string_view stream);
 
 // Where in a partition a request wants to be.
 struct StreamPlace {
@@ -34,16 +30,13 @@ class StreamRequest;
 using StreamRequestPtr = std::shared_ptr<StreamRequest>;
 using StreamOperation = void (*)(const StreamRequestPtr& request);
 
-class StreamRequest : public std::enable_shared_from_this<StreamRequest> {
+class StreamRequest : public Request, public std::enable_shared_from_this<StreamRequest> {
 public:
     using Located = absl::AnyInvocable<void(const std::vector<streaming::Offset>& offsets)>;
 
-    StreamRequest(StreamsApi& of, Call from) : api(of), client(of.client), call(std::move(from)) {}
+    StreamRequest(StreamsApi& of, Call from)
+        : Request(of.door, std::move(from)), api(of), client(of.client) {}
 
-    // Both refuse keys that the route lacks. The texts of the body live only until this or another
-    // request is read or answered.
-    JsonFields body();
-    JsonFields query();
     // The one that "partition" names, or else all of `stream`.
     std::vector<std::uint32_t> chosen_partitions(JsonFields& fields) const;
 
@@ -51,31 +44,19 @@ public:
     void find_stream(bool fresh, StreamOperation then);
     void locate(const std::vector<std::uint32_t>& indexes, StreamPlace place, Located then);
 
-    // Effect: counts and records that the caller was refused, and returns what to answer.
-    QueueError forbidden(std::string why);
-    QueueError lacks(std::string_view right_to, std::string_view object);
-    void answer(io::HttpResponse response) { call.responder.respond(std::move(response)); }
-    void refuse(const QueueError& error) { answer(error.response()); }
-    // Each answers if something is wrong, and says whether.
-    bool refuse_problem();
+    // The same as forbidden(), for a right on a stream or a group.
+    Error lacks(std::string_view right_to, std::string_view object);
+    // Effect: answers unless it is kNone, and says whether.
     bool refuse_fault(streaming::Fault fault);
-    // Effect: lets go of the HTTP request, for thousands may wait.
-    void shrink();
 
     StreamsApi& api;
     partitions::Client& client;
-    Call call;
     std::string name;  // of the stream
     std::string group;
     partitions::StreamPtr stream;
-    std::string problem;  // the first in body() and query()
 
 private:
     void seek(const std::vector<std::uint32_t>& indexes, std::uint64_t time_ms, Located then);
-
-    JsonView body_;
-    JsonView query_;
-    std::forward_list<std::string> query_texts_;
 };
 
 // Each is called for somebody who has the right of its route in streams_api.cc.

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/streaming/settings.h"
 #include "gateway/access/auth/repeated_key.h"
 #include "gateway/streams/api/stream_request.h"
 
@@ -28,8 +29,8 @@ constexpr Right kStreamUser{access::Need::kStream, Area::kStreams};
 
 // Effect: sets the request's stream or group. Returns that name.
 std::string_view take_name(StreamRequest& request) {
-    const std::string& given = request.call.names.front();
-    if (request.call.route->segments[1] == "streams") {
+    const std::string& given = request.names.front();
+    if (request.route.segments[1] == "streams") {
         if (!streaming::is_stream_name(given)) {
             request.problem = "a stream's name is 1 to 249 of A-Z a-z 0-9 - _ . and not . or ..";
         }
@@ -53,28 +54,21 @@ void admit_to_stream(const StreamRequestPtr& request, const StreamRight& right,
     if (request->refuse_problem()) {
         return;
     }
-    if (right.holds != nullptr && !right.holds(request->call.who, name)) {
+    if (right.holds != nullptr && !right.holds(request->who, name)) {
         request->refuse(request->lacks(right.to, name));
     } else if (!right.audited) {
         operation(request);
-    } else if (const auto twice = auth::repeated_key(request->call.request.body); !twice.empty()) {
-        request->refuse(QueueError::invalid(sentence({"the key ", twice, " is given twice"})));
+    } else if (const auto twice = auth::repeated_key(request->http.body); !twice.empty()) {
+        request->refuse(Error::invalid(sentence({"the key ", twice, " is given twice"})));
     } else {
-        Call& call = request->call;
-        request->api.door.change(
-            {call.loop, std::move(call.request), std::move(call.responder), call.peer, call.who},
-            [request, operation](Call& recorded) {
-                request->call.request = std::move(recorded.request);
-                request->call.responder = std::move(recorded.responder);
-                operation(request);
-            });
+        request->audit([request, operation] { operation(request); });
     }
 }
 
 }  // namespace
 
 void StreamsApi::end_poll(std::uint64_t fetch) {
-    client.calls.after(0, [this, fetch] {
+    client.sets.after(0, [this, fetch] {
         if (auto poll = polls.extract(fetch)) {
             client.fetches.cancel(fetch);
             poll.mapped()();
@@ -98,15 +92,15 @@ void add_stream_routes(StreamsApi& api, Routes& routes) {
         };
     };
     // clang-format off
-    routes.define("Stream", "{partitions:1..1024 delete:bool compact:bool retention_ms:any "
-        "retention_bytes:any compaction_lag_ms:int tombstone_retention_ms:int max_batch_bytes:int "
-        "captures:[text] publish_topic publish_qos:int partition_by:publisher|topic|prefix "
-        "revision:int ...}");
+    streaming::Settings defaults;
+    routes.define("Stream", table_of(defaults), "name id revision:int created_at_ms:int declared:bool "
+        "missing_sets:[int] counts:{appended:int retained:int bytes:int ...} "
+        "offsets:[{partition:int start:int end:int ...}] groups:[{name lag:int ...}] ...");
     routes.define("Record", "{partition:0..1023 offset:int timestamp_ms:number key:any key_base64 "
         "value:any value_base64 headers:[{name name_base64 value:any value_base64}]}");
     routes.define("Records", "{records!:[Record] next! more!:bool overtaken!:[int] ...}");
     routes.add("stream-api.md", {
-        {"GET /v1/streams", kAnyToken, with(kListing, does::list), "List streams",
+        {"GET /v1/streams?limit", kAnyToken, with(kListing, does::list), "List streams",
          "{streams!:[{name! partitions!:int counts!:{}}] missing_sets!:[int]}"},
         {"GET /v1/streams/{stream}", kAnyToken, with(kSeeStream, does::describe),
          "Describe a stream", "Stream"},
@@ -127,7 +121,7 @@ void add_stream_routes(StreamsApi& api, Routes& routes) {
         {"POST /v1/streams/{stream}/read", kStreamUser, with(kReadStream, does::read),
          "Read records with a long cursor", "Records",
          "{partition:0..1023 from:any since:any after max:1..10000 wait_s:0..30}"},
-        {"GET /v1/consumer-groups", kAnyToken, with(kListing, does::list_groups),
+        {"GET /v1/consumer-groups?limit", kAnyToken, with(kListing, does::list_groups),
          "List consumer groups",
          "{groups!:[{name! state! members!:int lag!:int}] missing_sets!:[int]}"},
         {"GET /v1/consumer-groups/{group}", kAnyToken, with(kSeeGroup, does::describe_group),

@@ -1,2 +1,2 @@
 causeway_library(gateway_streams_client WARM
-  DEPS core_base core_message core_streaming gateway_calls gateway_queues_client)
+  DEPS core_base core_message core_streaming gateway_calls)

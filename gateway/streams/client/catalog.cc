@@ -31,9 +31,9 @@ void Catalog::on_changed(GroupId /*set*/, const std::vector<std::string>& keys) 
 }
 
 Where Catalog::reachable(Where preferred) const {
-    const auto other =
-        std::ranges::find_if(calls_.sets(), [this](GroupId set) { return calls_.available(set); });
-    return calls_.available(calls_.set_of(preferred)) || other == calls_.sets().end()
+    const auto other = std::ranges::find_if(
+        calls_.sets.all(), [this](GroupId set) { return calls_.sets.available(set); });
+    return calls_.sets.available(calls_.sets.set_of(preferred)) || other == calls_.sets.all().end()
                ? preferred
                : Where(*other);
 }
@@ -62,7 +62,7 @@ void Catalog::find_fresh(std::string_view name, Known known) {
 }
 
 void Catalog::list(Listed listed) {
-    list_from(reachable(calls_.sets().front()), {}, std::move(listed));
+    list_from(reachable(calls_.sets.all().front()), {}, std::move(listed));
 }
 
 void Catalog::list_from(Where set, std::vector<StreamPtr> streams, Listed listed) {
@@ -84,32 +84,24 @@ void Catalog::list_from(Where set, std::vector<StreamPtr> streams, Listed listed
 }
 
 void Catalog::survey(streaming::Id stream, absl::AnyInvocable<void(const Survey&)> done) {
-    struct Surveying {
-        std::size_t left = 0;
-        absl::AnyInvocable<void(const Survey&)> done;
-        Survey whole{};
+    using streaming::View;
+    const auto ask = [this, stream](GroupId set, SetClient::Tell<View> tell) {
+        calls_.read(set, streaming::ListPartitions{stream}, std::move(tell));
     };
-    const auto all = std::make_shared<Surveying>(Surveying{calls_.sets().size(), std::move(done)});
-    for (const GroupId set : calls_.sets()) {
-        calls_.read(
-            set, streaming::ListPartitions{stream},
-            [this, all, set, stream, asked = calls_.sets().size()](const streaming::View& view) {
-                Survey& whole = all->whole;
-                whole.now = std::max(whole.now, view.now);
-                whole.partitions.insert(whole.partitions.end(), view.partitions.begin(),
-                                        view.partitions.end());
-                if (view.fault != Fault::kNone) {
-                    whole.missing.push_back(set);
-                }
-                if (--all->left == 0 && asked != calls_.sets().size()) {
-                    survey(stream, std::move(all->done));
-                } else if (all->left == 0) {
-                    std::ranges::sort(whole.partitions, {}, &streaming::PartitionStatus::id);
-                    std::sort(whole.missing.begin(), whole.missing.end());
-                    all->done(whole);
-                }
-            });
-    }
+    calls_.sets.ask_all<View>(ask, [told = std::move(done)](const Gathered<View>& all) mutable {
+        Survey whole;
+        for (std::size_t i = 0; i < all.parts.size(); ++i) {
+            const View& view = all.parts[i];
+            whole.now = std::max(whole.now, view.now);
+            whole.partitions.insert(whole.partitions.end(), view.partitions.begin(),
+                                    view.partitions.end());
+            if (view.fault != Fault::kNone) {
+                whole.missing.push_back(all.answered[i]);
+            }
+        }
+        std::ranges::sort(whole.partitions, {}, &streaming::PartitionStatus::id);
+        told(whole);
+    });
 }
 
 void Catalog::create(std::string_view name, const streaming::Settings& settings, Known done) {
@@ -139,7 +131,8 @@ void Catalog::change(std::string_view name, Edit edit, Known done) {
 void Catalog::define(const streaming::Define& command, Known done) {
     // Settings that are refused may also be too large for an entry.
     if (!streaming::is_stream_name(command.name) || !problem_of(command.settings).empty()) {
-        calls_.after(0, [told = std::move(done)]() mutable { told(Fault::kInvalid, nullptr); });
+        calls_.sets.after(0,
+                          [told = std::move(done)]() mutable { told(Fault::kInvalid, nullptr); });
         return;
     }
     // It is defined by then, so a read that fails must not say that nothing was done.
@@ -155,7 +148,7 @@ void Catalog::define(const streaming::Define& command, Known done) {
                         told(answer.fault, nullptr);
                         return;
                     }
-                    await_sets(name, answer.number, false, {}, calls_.now() + kFollowMs,
+                    await_sets(name, answer.number, false, {}, calls_.sets.now() + kFollowMs,
                                [read_back, name, last = std::move(told)]() mutable {
                                    read_back(name, std::move(last));
                                });
@@ -171,15 +164,15 @@ void Catalog::erase(std::string_view name, absl::AnyInvocable<void(Fault)> done)
                         told(answer.fault);
                         return;
                     }
-                    await_sets(erased, answer.number, true, {}, calls_.now() + kFollowMs,
+                    await_sets(erased, answer.number, true, {}, calls_.sets.now() + kFollowMs,
                                [last = std::move(told)]() mutable { last(Fault::kNone); });
                 });
 }
 
 void Catalog::await_sets(const std::string& name, std::uint64_t revision, bool erased,
                          GroupId after, MonoMs until, absl::AnyInvocable<void()> done) {
-    const auto next = std::upper_bound(calls_.sets().begin(), calls_.sets().end(), after);
-    if (next == calls_.sets().end() || calls_.now() >= until) {
+    const auto next = std::upper_bound(calls_.sets.all().begin(), calls_.sets.all().end(), after);
+    if (next == calls_.sets.all().end() || calls_.sets.now() >= until) {
         done();
         return;
     }
@@ -191,7 +184,7 @@ void Catalog::await_sets(const std::string& name, std::uint64_t revision, bool e
                         await_sets(name, revision, erased, set, until, std::move(told));
                         return;
                     }
-                    calls_.after(kAskSetAgainMs, [=, this, last = std::move(told)]() mutable {
+                    calls_.sets.after(kAskSetAgainMs, [=, this, last = std::move(told)]() mutable {
                         await_sets(name, revision, erased, after, until, std::move(last));
                     });
                 });

@@ -1,4 +1,5 @@
-// The streams of all sets as one: their definitions and partitions. See calls.h for callbacks.
+// The streams of all sets as one: their definitions and partitions. SetClient has the rules for
+// callbacks.
 #pragma once
 
 #include <cstdint>

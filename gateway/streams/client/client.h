@@ -1,5 +1,5 @@
-// What one loop does with streams, whichever protocol asks for it. Its owner drives the calls of
-// queues underneath, and gives `news` what Node::watch_queues() tells.
+// What one loop does with streams, whichever protocol asks for it. Its owner drives the SetClient,
+// and gives `news` what Node::watch_queues() tells.
 #pragma once
 
 #include "gateway/calls/news.h"
@@ -12,18 +12,16 @@ namespace causeway::partitions {
 
 struct Client {
     // It watches the submitter's records, and must live while that has events.
-    Client(Submitter& submitter, queues::Calls& underneath) : calls(submitter, underneath) {
-        submitter.records()->watch(
+    explicit Client(SetClient& over) : sets(over) {
+        sets.submitter.records()->watch(
             [this](GroupId set, const auto& keys) { catalog.on_changed(set, keys); });
-        submitter.watch_splits([this, &underneath](GroupId parent, GroupId /*child*/) {
-            underneath.follow_slots(parent);
-            news.wake({});
-        });
+        sets.submitter.watch_splits([this](GroupId, GroupId) { news.wake({}); });
     }
     Client(const Client&) = delete;
     Client& operator=(const Client&) = delete;
 
-    Calls calls;
+    SetClient& sets;
+    Calls calls{sets};
     News news;
     Catalog catalog{calls};
     Fetches fetches{calls, news};

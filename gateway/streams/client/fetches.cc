@@ -21,7 +21,7 @@ constexpr MonoMs kTooFewBytesMs = 25;  // between reads of what is not yet enoug
 
 std::uint64_t Fetches::fetch(FetchRequest request, Done done) {
     const std::uint64_t id = ++last_;
-    const MonoMs until = calls_.now() + request.wait_ms;
+    const MonoMs until = calls_.sets.now() + request.wait_ms;
     polls_.emplace(id, Poll{std::move(request), std::move(done), until});
     look(id);
     return id;
@@ -30,7 +30,7 @@ std::uint64_t Fetches::fetch(FetchRequest request, Done done) {
 void Fetches::cancel(std::uint64_t fetch) {
     if (const auto over = polls_.extract(fetch)) {
         news_.cancel(over.mapped().wait);
-        calls_.cancel(over.mapped().alarm);
+        calls_.sets.cancel(over.mapped().alarm);
     }
 }
 
@@ -41,7 +41,7 @@ Fetches::Poll* Fetches::current(std::uint64_t id, std::uint64_t round) {
 
 void Fetches::look(std::uint64_t id) {
     Poll& poll = polls_.at(id);
-    calls_.cancel(std::exchange(poll.alarm, {}));
+    calls_.sets.cancel(std::exchange(poll.alarm, {}));
     const streaming::Fetch& whole = poll.request.fetch;
     std::map<GroupId, Part> parts;
     std::vector<std::string> names;
@@ -49,7 +49,7 @@ void Fetches::look(std::uint64_t id) {
     for (std::size_t i = 0; i < whole.partitions.size(); ++i) {
         poll.fetched[i].fault = Fault::kUnavailable;
         poll.fetched[i].next = whole.partitions[i].offset;
-        parts[calls_.set_of(poll.request.slots[i])].places.push_back(i);
+        parts[calls_.sets.set_of(poll.request.slots[i])].places.push_back(i);
         if (poll.wait == 0) {
             names.push_back(news_of(whole.partitions[i].partition));
         }
@@ -64,9 +64,9 @@ void Fetches::look(std::uint64_t id) {
         });
     }
     poll.missing = parts.size();
-    poll.sets = calls_.sets().size();
+    poll.sets = calls_.sets.all().size();
     if (parts.empty()) {
-        poll.alarm = calls_.after(poll.request.wait_ms, [this, id] { end_round(id); });
+        poll.alarm = calls_.sets.after(poll.request.wait_ms, [this, id] { end_round(id); });
     }
     for (auto& [set, part] : parts) {
         part.poll = id;
@@ -121,8 +121,9 @@ void Fetches::take(const Part& part, streaming::View view) {
             !CAUSEWAY_BUG(kDeposedEndBelieved)) {
             confirm_end(part.poll, *poll, part.places[i]);
         }
-        if (!fetched.batches.empty() && poll->alarm == Calls::Alarm{} && poll->missing > 1) {
-            poll->alarm = calls_.after(kStragglerMs, [this, id = part.poll] { end_round(id); });
+        if (!fetched.batches.empty() && poll->alarm == SetClient::Alarm{} && poll->missing > 1) {
+            poll->alarm =
+                calls_.sets.after(kStragglerMs, [this, id = part.poll] { end_round(id); });
         }
     }
     count_answer(part.poll, *poll);
@@ -161,13 +162,13 @@ void Fetches::end_round(std::uint64_t id) {
     Poll& poll = polls_.at(id);
     ++poll.round;
     poll.missing = 0;
-    calls_.cancel(poll.alarm);
-    if (poll.sets != calls_.sets().size()) {
+    calls_.sets.cancel(poll.alarm);
+    if (poll.sets != calls_.sets.all().size()) {
         look(id);
         return;
     }
     std::size_t bytes = 0;
-    bool at_once = calls_.now() >= poll.until;
+    bool at_once = calls_.sets.now() >= poll.until;
     bool advanced = false;
     for (std::size_t i = 0; i < poll.fetched.size(); ++i) {
         const streaming::Fetched& one = poll.fetched[i];
@@ -183,14 +184,14 @@ void Fetches::end_round(std::uint64_t id) {
         done(std::move(fetched));
         return;
     }
-    const MonoMs left = poll.until - calls_.now();
+    const MonoMs left = poll.until - calls_.sets.now();
     if (poll.wait == 0 && !advanced) {
         look(id);
     } else if (poll.wait != 0 && left <= kNewsMayBeLostMs) {
-        poll.alarm = calls_.after(left, [this, id] { end_round(id); });
+        poll.alarm = calls_.sets.after(left, [this, id] { end_round(id); });
     } else {
         const MonoMs pause = poll.wait == 0 ? kTooFewBytesMs : kNewsMayBeLostMs;
-        poll.alarm = calls_.after(std::min(left, pause), [this, id] { look(id); });
+        poll.alarm = calls_.sets.after(std::min(left, pause), [this, id] { look(id); });
     }
 }
 

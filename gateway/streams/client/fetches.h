@@ -1,4 +1,4 @@
-// Reading partitions from any sets, with long polls. See calls.h for callbacks.
+// Reading partitions from any sets, with long polls. SetClient has the rules for callbacks.
 #pragma once
 
 #include <cstdint>
@@ -46,7 +46,7 @@ private:
         std::uint64_t round = 0;
         std::size_t missing = 0;  // answers of this round
         std::uint64_t wait = 0;   // for news; 0: some has come
-        Calls::Alarm alarm{};
+        SetClient::Alarm alarm{};
         std::size_t sets = 0;  // that there were when this round began
     };
     // What one round of a poll asks of one set.

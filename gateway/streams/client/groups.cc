@@ -29,38 +29,30 @@ bool may_be_pending(const group::Command& command) {
 
 }  // namespace
 
-struct Groups::Listing {
-    bool with_positions = false;
-    std::size_t sets = 0;
-    std::size_t sets_left = 0;
-    Listed listed{};
-    GroupList list{};
-};
-
 std::uint64_t Groups::call(group::Command command, Done done, MonoMs patience_ms) {
     const std::uint64_t id = ++last_;
     const group::Refusal refusal = group::refusal_of(command);
     Request& request = requests_[id];
-    request = {std::move(command), std::move(done), patience_ms, calls_.now()};
+    request = {std::move(command), std::move(done), patience_ms, calls_.sets.now()};
     if (refusal == group::Refusal::kNone) {
         ask(id);
     } else {
         request.alarm =
-            calls_.after(0, [this, id, refusal] { finish(id, Fault::kNone, {refusal}); });
+            calls_.sets.after(0, [this, id, refusal] { finish(id, Fault::kNone, {refusal}); });
     }
     return id;
 }
 
 void Groups::cancel(std::uint64_t call) {
     if (const auto over = requests_.extract(call)) {
-        calls_.cancel(over.mapped().alarm);
+        calls_.sets.cancel(over.mapped().alarm);
         news_.cancel(over.mapped().wait);
     }
 }
 
 void Groups::ask(std::uint64_t id) {
     Request& request = requests_.at(id);
-    calls_.cancel(request.alarm);
+    calls_.sets.cancel(request.alarm);
     if (request.wait == 0 && may_be_pending(request.command)) {
         request.wait = news_.await({group::news_of(request.command.group)}, [this, id] {
             if (const auto found = requests_.find(id); found != requests_.end()) {
@@ -96,8 +88,8 @@ void Groups::take(std::uint64_t id, Fault fault, std::string_view bytes) {
     fault = fault == Fault::kDiskFull ? Fault::kUnavailable : fault;
     const bool may_retry = fault == Fault::kUnavailable ||
                            (fault == Fault::kUnknown && is_repeatable(request.command));
-    if (may_retry && calls_.now() < request.answered_at + request.patience_ms) {
-        request.alarm = calls_.after(kRetryGroupMs, [this, id] { ask(id); });
+    if (may_retry && calls_.sets.now() < request.answered_at + request.patience_ms) {
+        request.alarm = calls_.sets.after(kRetryGroupMs, [this, id] { ask(id); });
         return;
     }
     if (!answer.pending) {
@@ -109,8 +101,9 @@ void Groups::take(std::uint64_t id, Fault fault, std::string_view bytes) {
     } else if (auto* sync = std::get_if<group::Sync>(&request.command.what)) {
         sync->shares.clear();  // only followers wait, and theirs mean nothing
     }
-    request.answered_at = calls_.now();
-    request.alarm = calls_.after(request.wait == 0 ? 0 : kAskGroupAgainMs, [this, id] { ask(id); });
+    request.answered_at = calls_.sets.now();
+    request.alarm =
+        calls_.sets.after(request.wait == 0 ? 0 : kAskGroupAgainMs, [this, id] { ask(id); });
 }
 
 void Groups::finish(std::uint64_t id, Fault fault, const group::Answer& answer) {
@@ -122,51 +115,51 @@ void Groups::finish(std::uint64_t id, Fault fault, const group::Answer& answer) 
 void Groups::describe(std::string_view name, bool with_positions, Described described) {
     // No group has a longer name, and so a query stays small.
     const std::string bounded(name.substr(0, group::kIdBytesMax + 1));
-    calls_.read_encoded(slot_of(name), group::record_key_of({bounded, false, true, with_positions}),
-                        [told = std::move(described)](Fault fault, std::string_view bytes) mutable {
-                            group::Page page;
-                            if (fault != Fault::kNone || !group::decode(bytes, page)) {
-                                told(fault == Fault::kNone ? Fault::kUnavailable : fault, {});
-                            } else if (page.groups.empty()) {
-                                told(Fault::kNotFound, {});
-                            } else {
-                                told(Fault::kNone, page.groups.front());
-                            }
-                        });
+    calls_.sets.read_view<group::Page>(
+        slot_of(name), group::record_key_of({bounded, false, true, with_positions}),
+        [told = std::move(described)](const Called<group::Page>& page) mutable {
+            if (!page || page->groups.empty()) {
+                told(page ? Fault::kNotFound : fault_of(page.error()), {});
+            } else {
+                told(Fault::kNone, page->groups.front());
+            }
+        });
 }
 
 void Groups::list(bool with_positions, Listed listed) {
-    const std::size_t sets = calls_.sets().size();
-    const auto listing =
-        std::make_shared<Listing>(Listing{with_positions, sets, sets, std::move(listed)});
-    for (const GroupId set : calls_.sets()) {
-        list_from(set, {}, listing);
-    }
+    const auto ask = [this, with_positions](GroupId set, SetClient::Tell<GroupList> tell) {
+        list_from(set, {{}, true, false, with_positions}, {}, std::move(tell));
+    };
+    calls_.sets.ask_all<GroupList>(ask, [told = std::move(listed)](Gathered<GroupList> of) mutable {
+        GroupList all;
+        for (GroupList& part : of.parts) {
+            std::ranges::move(part.groups, std::back_inserter(all.groups));
+            std::ranges::copy(part.missing, std::back_inserter(all.missing));
+        }
+        std::ranges::sort(all.groups, {}, &group::Description::name);
+        told(std::move(all));
+    });
 }
 
-void Groups::list_from(GroupId set, const std::string& name,
-                       const std::shared_ptr<Listing>& listing) {
-    const auto seen = [this, set, listing](Fault fault, std::string_view bytes) {
-        GroupList& all = listing->list;
-        group::Page page;
-        if (fault == Fault::kNone && group::decode(bytes, page)) {
-            std::move(page.groups.begin(), page.groups.end(), std::back_inserter(all.groups));
-        } else if (fault != Fault::kUpgrading) {
-            all.missing.push_back(set);
-        }
-        if (!page.next.empty()) {
-            list_from(set, page.next, listing);
-        } else if (--listing->sets_left == 0 && listing->sets != calls_.sets().size()) {
-            list(listing->with_positions, std::move(listing->listed));
-        } else if (listing->sets_left == 0) {
-            std::sort(all.missing.begin(), all.missing.end());
-            std::sort(all.groups.begin(), all.groups.end(),
-                      [](const auto& a, const auto& b) { return a.name < b.name; });
-            listing->listed(std::move(all));
-        }
-    };
-    calls_.read_encoded(set, group::record_key_of({name, true, false, listing->with_positions}),
-                        seen);
+void Groups::list_from(GroupId set, group::Query query, GroupList found,
+                       SetClient::Tell<GroupList> tell) {
+    const std::string key = group::record_key_of(query);
+    calls_.sets.read_view<group::Page>(
+        set, key,
+        [this, set, next = std::move(query), all = std::move(found),
+         told = std::move(tell)](Called<group::Page> page) mutable {
+            if (page) {
+                std::ranges::move(page->groups, std::back_inserter(all.groups));
+            } else if (page.error() != CallError::kUpgrading) {
+                all.missing.push_back(set);
+            }
+            if (!page || page->next.empty()) {
+                told(std::move(all));
+                return;
+            }
+            next.name = page->next;
+            list_from(set, std::move(next), std::move(all), std::move(told));
+        });
 }
 
 }  // namespace causeway::partitions

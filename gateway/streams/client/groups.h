@@ -1,4 +1,4 @@
-// The consumer groups of all sets as one. See calls.h for callbacks.
+// The consumer groups of all sets as one. SetClient has the rules for callbacks.
 #pragma once
 
 #include <cstdint>
@@ -48,14 +48,14 @@ private:
         MonoMs answered_at = 0;  // or when it began
         bool under_way = false;
         std::uint64_t wait = 0;  // for news; 0: some has come
-        Calls::Alarm alarm{};
+        SetClient::Alarm alarm{};
     };
-    struct Listing;
 
     void ask(std::uint64_t id);
     void take(std::uint64_t id, Fault fault, std::string_view bytes);
     void finish(std::uint64_t id, Fault fault, const group::Answer& answer);
-    void list_from(GroupId set, const std::string& name, const std::shared_ptr<Listing>& listing);
+    void list_from(GroupId set, group::Query query, GroupList found,
+                   SetClient::Tell<GroupList> tell);
 
     Calls& calls_;
     News& news_;

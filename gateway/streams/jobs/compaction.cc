@@ -78,14 +78,15 @@ void Compaction::choose(SetMs now, const Statuses& partitions,
             wake_in(std::max(left, options().compaction_rest_ms));
         }
         if (period_of(settings) && std::max(status.start, status.clean) < status.end) {
-            const MonoMs left = less_by(due_at_[status.id.index], calls().now());
+            const MonoMs left = less_by(due_at_[status.id.index], calls().sets.now());
             plan.is_due = left == 0;
             wake_in(std::max(left, options().compaction_rest_ms));
         }
         if (plan.tombstones == 0 && !plan.is_due && !Pass::pays(status.dirty_bytes, status)) {
             continue;
         }
-        if (const MonoMs left = less_by(not_before_[status.id.index], calls().now()); left != 0) {
+        if (const MonoMs left = less_by(not_before_[status.id.index], calls().sets.now());
+            left != 0) {
             wake_in(left);
             continue;
         }
@@ -135,14 +136,14 @@ void Compaction::conclude() {
     calls().call(set(), pass_->conclusion(), [this](const auto&) {
         if (!pass_->ran_out_of_keys()) {
             due_at_[pass_->plan().status.id.index] =
-                calls().now() + period_of(stream_->settings).value_or(0);
+                calls().sets.now() + period_of(stream_->settings).value_or(0);
         }
         end_pass(pass_->stuck() ? kStuckRestMs : options().compaction_rest_ms);
     });
 }
 
 void Compaction::end_pass(MonoMs rest_ms) {
-    not_before_[pass_->plan().status.id.index] = calls().now() + rest_ms;
+    not_before_[pass_->plan().status.id.index] = calls().sets.now() + rest_ms;
     pass_.reset();
     wake_in(0);
     rest();

@@ -18,7 +18,7 @@ void Feed::work(const partitions::StreamPtr& stream) {
         load();
         return;
     }
-    began_at_ = calls().now();
+    began_at_ = calls().sets.now();
     if (!is_backfill()) {
         await_growth(*stream, 0);
     } else if (options().rule_of) {
@@ -125,7 +125,7 @@ void Feed::send(Place& place, cursor::Advance advance) {
 
 // The other partitions go on meanwhile.
 void Feed::hold(Place& place) {
-    place.not_before = calls().now() + kRetryMs;
+    place.not_before = calls().sets.now() + kRetryMs;
     first_ = static_cast<std::size_t>(&place - places_.data()) + 1;
     wake_in(0);
 }

@@ -25,22 +25,19 @@ void call(partitions::Calls& calls, GroupId set, const cursor::Command& command,
 
 void read_jobs(partitions::Calls& calls, GroupId set, const cursor::Query& query,
                absl::AnyInvocable<void(Fault fault, std::vector<cursor::Job> jobs)> seen) {
-    calls.read_encoded(set, cursor::record_key_of(query),
-                       [tell = std::move(seen)](Fault fault, std::string_view bytes) mutable {
-                           cursor::View view;
-                           if (fault == Fault::kNone && decode(bytes, view)) {
-                               tell(fault, std::move(view.jobs));
-                           } else {
-                               // An older program has no jobs.
-                               tell(fault == Fault::kUpgrading ? Fault::kNone : Fault::kUnavailable,
-                                    {});
-                           }
-                       });
+    calls.sets.read_view<cursor::View>(set, cursor::record_key_of(query),
+                                       [tell = std::move(seen)](Called<cursor::View> view) mutable {
+                                           // An older program has no jobs.
+                                           const bool is_known =
+                                               view || view.error() == CallError::kUpgrading;
+                                           tell(is_known ? Fault::kNone : Fault::kUnavailable,
+                                                std::move(view).value_or(cursor::View{}).jobs);
+                                       });
 }
 
 Lookout::Lookout(partitions::Calls& calls, Cares cares, Seen seen)
     : calls_(calls), cares_(std::move(cares)), seen_(std::move(seen)) {
-    for (const GroupId set : calls_.sets()) {
+    for (const GroupId set : calls_.sets.all()) {
         on_changed(set, {});
     }
 }
@@ -51,7 +48,7 @@ void Lookout::on_changed(GroupId set, const std::vector<std::string>& keys) {
     };
     if ((keys.empty() || std::any_of(keys.begin(), keys.end(), of_stream)) &&
         looking_.insert_or_assign(set, true).second) {
-        calls_.after(kGatherChangesMs, [this, set] { look(set); });
+        calls_.sets.after(kGatherChangesMs, [this, set] { look(set); });
     }
 }
 
@@ -64,7 +61,7 @@ void Lookout::look(GroupId set) {
     looking_[set] = false;
     read_jobs(calls_, set, {}, [this, set](Fault fault, std::vector<cursor::Job> jobs) {
         if (fault != Fault::kNone) {
-            calls_.after(kRetryMs, [this, set] { look(set); });
+            calls_.sets.after(kRetryMs, [this, set] { look(set); });
             return;
         }
         if (looking_.extract(set).mapped()) {

@@ -16,7 +16,7 @@ Keeper::Keeper(partitions::Client& client, Options options)
       feeds_{kFeedsAtOnce},
       lookout_(client.calls, options_.leads, std::bind_front(&Keeper::take, this)) {
     // The parent's tasks know cursors that have moved, so they are made anew.
-    client.calls.watch_splits([this](GroupId parent, GroupId /*child*/) {
+    client.sets.submitter.watch_splits([this](GroupId parent, GroupId /*child*/) {
         take(parent, {});
         lookout_.on_changed(parent, {});
     });

@@ -8,22 +8,22 @@ namespace causeway::upkeep {
 
 void Task::wake_in(MonoMs delay_ms) {
     constexpr MonoMs kDayMs = 86'400'000;  // A setting can be so large that a sum would wrap.
-    const MonoMs at = calls().now() + std::min(delay_ms, kDayMs);
+    const MonoMs at = calls().sets.now() + std::min(delay_ms, kDayMs);
     due_ = std::min(due_.value_or(at), at);
     set_alarm();
 }
 
 void Task::stop() {
     stopped_ = true;
-    calls().cancel(alarm_);
+    calls().sets.cancel(alarm_);
     client().news.cancel(wait_);
     std::erase(parts_.turns.waiting, shared_from_this());
 }
 
 void Task::set_alarm() {
-    calls().cancel(alarm_);
+    calls().sets.cancel(alarm_);
     if (due_ && !busy_ && !stopped_) {
-        alarm_ = calls().after(*due_ - std::min(*due_, calls().now()), [this] {
+        alarm_ = calls().sets.after(*due_ - std::min(*due_, calls().sets.now()), [this] {
             busy_ = true;
             parts_.turns.waiting.push_back(shared_from_this());
             give_turns();
@@ -57,7 +57,7 @@ void Task::begin() {
 }
 
 void Task::rest() {
-    calls().after(0, [this] {
+    calls().sets.after(0, [this] {
         const std::shared_ptr<Task> self = shared_from_this();
         std::erase(parts_.turns.working, self);
         busy_ = false;

@@ -67,7 +67,7 @@ private:
     Parts parts_;
     cursor::Job job_;
     std::optional<MonoMs> due_;
-    partitions::Calls::Alarm alarm_;
+    SetClient::Alarm alarm_;
     std::uint64_t wait_ = 0;  // for news
     bool busy_ = false;       // It has a turn, or waits for one.
     bool stopped_ = false;

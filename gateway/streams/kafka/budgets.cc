@@ -7,7 +7,7 @@ namespace causeway::broker {
 namespace {
 
 constexpr MonoMs kCrowdedEveryMs = 20;
-constexpr partitions::Calls::Alarm kNoAlarm{};
+constexpr SetClient::Alarm kNoAlarm{};
 
 }  // namespace
 
@@ -19,7 +19,7 @@ std::uint64_t Room::enter(Tenant& tenant) {
 bool Room::ask(std::size_t bytes) {
     const bool fits = *held_ + bytes <= bytes_max_;
     if (!fits && alarm_ == kNoAlarm) {
-        alarm_ = calls_.after(kCrowdedEveryMs, [this] { tell_tenants(); });
+        alarm_ = calls_.sets.after(kCrowdedEveryMs, [this] { tell_tenants(); });
     }
     return fits;
 }
@@ -50,7 +50,7 @@ void Turns::schedule() {
     if (alarm_ != kNoAlarm || waiting_.empty()) {
         return;
     }
-    alarm_ = calls_.after(0, [this] {
+    alarm_ = calls_.sets.after(0, [this] {
         alarm_ = kNoAlarm;
         spent_ = 0;
         while (!waiting_.empty() && !exhausted()) {

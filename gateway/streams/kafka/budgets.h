@@ -42,7 +42,7 @@ public:
     };
 
     Room(partitions::Calls& calls, std::size_t bytes_max) : calls_(calls), bytes_max_(bytes_max) {}
-    ~Room() { calls_.cancel(alarm_); }
+    ~Room() { calls_.sets.cancel(alarm_); }
     Room(const Room&) = delete;
     Room& operator=(const Room&) = delete;
 
@@ -62,7 +62,7 @@ private:
     std::map<std::uint64_t, Tenant*> tenants_;
     std::uint64_t last_ = 0;
     std::size_t rounds_ = 0;
-    partitions::Calls::Alarm alarm_{};
+    SetClient::Alarm alarm_{};
 };
 
 // The work that is done before the loop turns to others, in bytes that were looked at.
@@ -71,7 +71,7 @@ public:
     static constexpr std::size_t kBytesPerTurn = 4U << 20;
 
     explicit Turns(partitions::Calls& calls) : calls_(calls) {}
-    ~Turns() { calls_.cancel(alarm_); }
+    ~Turns() { calls_.sets.cancel(alarm_); }
     Turns(const Turns&) = delete;
     Turns& operator=(const Turns&) = delete;
 
@@ -86,7 +86,7 @@ private:
     partitions::Calls& calls_;
     std::size_t spent_ = 0;
     std::deque<absl::AnyInvocable<void()>> waiting_;  // at most two for each connection
-    partitions::Calls::Alarm alarm_{};
+    SetClient::Alarm alarm_{};
 };
 
 }  // namespace causeway::broker

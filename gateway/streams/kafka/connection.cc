@@ -51,7 +51,7 @@ void Connection::on_left() {
 }
 
 void Connection::on_crowded() {
-    if (awaited_since_ && broker_.streams.calls.now() - *awaited_since_ >= Room::kPatienceMs) {
+    if (awaited_since_ && broker_.streams.sets.now() - *awaited_since_ >= Room::kPatienceMs) {
         close(Ending::kTooSlow,
               "it was too slow to send or to read while others waited for memory");
     }
@@ -197,7 +197,7 @@ void Connection::settle() {
     share_.resize((large ? frames_.open_bytes() : 0) + (unread ? peer_.unsent_bytes() : 0));
     if (unread || (large && frames_.partial()) ||
         (polls && calls_.front()->share_.size() > kOwnBytesMax)) {
-        awaited_since_ = awaited_since_.value_or(broker_.streams.calls.now());
+        awaited_since_ = awaited_since_.value_or(broker_.streams.sets.now());
     } else {
         awaited_since_.reset();
     }
@@ -213,7 +213,7 @@ void Connection::dispatch(const kafka::RequestHeader& header, std::string frame)
         client_ = first_words(header.client_id.value_or(""), kClientBytesMax);
     }
     // Before its first answer, so that a client with the addresses of both campuses tries another.
-    if (broker_.streams.calls.other_campus_serves()) {
+    if (broker_.streams.sets.submitter.elsewhere() != nullptr) {
         return close(Ending::kUnanswerable, "the other campus serves");
     }
     const auto all = served_apis();

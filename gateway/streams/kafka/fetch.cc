@@ -72,7 +72,7 @@ void deliver(Delivery delivery, std::vector<streaming::Fetched> fetched) {
                 partition.records = SharedBytes::take(std::move(fetched[i].batches));
             }
         } else if (fault != Fault::kUnavailable ||
-                   !broker.streams.calls.available(broker.streams.calls.set_of(place.slot))) {
+                   !broker.streams.sets.available(broker.streams.sets.set_of(place.slot))) {
             // A set that is only late gives no error, at which clients would pause or rebalance.
             partition.error = refusal_of(fault).error;
         }
@@ -84,7 +84,7 @@ void deliver(Delivery delivery, std::vector<streaming::Fetched> fetched) {
         broker.counters.fetched_bytes += bytes;
         delivery.call->answer(delivery.response);
     } else {
-        broker.streams.calls.after(
+        broker.streams.sets.after(
             kCrowdedPauseMs, [empty = std::move(delivery)] { empty.call->answer(empty.response); });
     }
 }

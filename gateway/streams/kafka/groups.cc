@@ -95,7 +95,7 @@ void serve(const CallPtr& call, const kafka::FindCoordinatorRequest& request) {
         response = {Error::kGroupAuthorizationFailed,
                     "the token may not use this group: make one with --group"};
     } else {
-        const std::int32_t hint = call->cluster().hint(call->streams().calls.home(request.key));
+        const std::int32_t hint = call->cluster().hint(call->streams().sets.home(request.key));
         for (const kafka::Node& node : call->cluster().brokers()) {
             if (node.id == hint) {
                 response = {.node = node};
@@ -208,7 +208,7 @@ void serve(const CallPtr& call, const kafka::ListGroupsRequest& request) {
             if (call->gone()) {
                 return;
             }
-            std::vector<GroupId> own = call->streams().calls.sets();
+            std::vector<GroupId> own = call->streams().sets.all();
             const Cluster& cluster = call->cluster();
             std::erase_if(own, [&](GroupId set) { return cluster.hint(set) != cluster.self(); });
             const auto is_own = [&](GroupId set) {
@@ -224,7 +224,7 @@ void serve(const CallPtr& call, const kafka::ListGroupsRequest& request) {
                     states.empty() || std::ranges::any_of(states, [&](const auto& one) {
                         return absl::EqualsIgnoreCase(one, state);
                     });
-                if (wanted && is_own(call->streams().calls.home(group.name)) &&
+                if (wanted && is_own(call->streams().sets.home(group.name)) &&
                     call->may(Right::kUseGroup, group.name)) {
                     response.groups.push_back({group.name, group.protocol_type, state});
                 }

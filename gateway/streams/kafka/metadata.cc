@@ -51,7 +51,7 @@ void answer_inquiry(const Inquiry& inquiry) {
         response.operations = kMayDescribe | kMayWriteIdempotently;
     }
     std::map<GroupId, std::int32_t> hints;
-    for (const GroupId set : calls.sets()) {
+    for (const GroupId set : calls.sets.all()) {
         hints[set] = cluster.hint(set);
     }
     for (std::size_t place = 0; place < inquiry.names.size(); ++place) {
@@ -96,7 +96,7 @@ void create_if_missing(const InquiryPtr& inquiry, std::size_t place, Next next) 
         return;
     }
     Broker& broker = inquiry->call->broker();
-    if (broker.streams.calls.now() < broker.no_creation_until) {
+    if (broker.streams.sets.now() < broker.no_creation_until) {
         inquiry->found[place].fault = Fault::kTooMany;
         next();
         return;
@@ -107,7 +107,7 @@ void create_if_missing(const InquiryPtr& inquiry, std::size_t place, Next next) 
         [&broker, inquiry, place, then = std::move(next)](Fault fault, const auto& stream) mutable {
             constexpr MonoMs kPauseMs = 10'000;
             if (fault == Fault::kTooMany) {
-                broker.no_creation_until = broker.streams.calls.now() + kPauseMs;
+                broker.no_creation_until = broker.streams.sets.now() + kPauseMs;
             }
             inquiry->found[place] = {stream, false, fault};
             then();

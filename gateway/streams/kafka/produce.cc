@@ -234,9 +234,9 @@ void serve(const CallPtr& call, const kafka::InitProducerIdRequest& request) {
         return;
     }
     partitions::Calls& calls = call->streams().calls;
-    const std::vector<GroupId>& sets = calls.sets();
-    const auto led =
-        std::find_if(sets.begin(), sets.end(), [&](GroupId set) { return calls.available(set); });
+    const std::vector<GroupId>& sets = calls.sets.all();
+    const auto led = std::find_if(sets.begin(), sets.end(),
+                                  [&](GroupId set) { return calls.sets.available(set); });
     // An id that nobody hears of does no harm, so an unknown outcome may be tried again too.
     calls.call(
         led == sets.end() ? sets.front() : *led, streaming::NewProducer{},

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/hash.h"
+#include "core/message/level.h"
 #include "core/message/topic.h"
 #include "rules/engine/date_text.h"
 #include "rules/engine/functions.h"
@@ -177,14 +178,9 @@ void observe_inputs(Machine& machine, const Keeping& keeping, keyed::Observation
 void require_level(Machine& machine, const Keeping& keeping) {
     const std::uint32_t level = machine.context().level;
     if (level < kLevelOfRuleState) {
-        machine.fail(FailReason::kType,
-                     "rules have memory once the upgrade to version 1.3 is finished: `causeway "
-                     "cluster upgrade finish`");
+        machine.fail(FailReason::kType, awaits_upgrade("a rule with memory", kLevelOfRuleState));
     } else if (level < kLevelOfDeviceTime && !keeping.new_in_1_5.empty()) {
-        machine.fail(FailReason::kType,
-                     keeping.new_in_1_5 +
-                         " can be used once the upgrade to version 1.5 is finished: `causeway "
-                         "cluster upgrade finish`");
+        machine.fail(FailReason::kType, awaits_upgrade(keeping.new_in_1_5, kLevelOfDeviceTime));
     }
 }
 

@@ -81,23 +81,23 @@ void SimApp::ask(GroupId set, std::string command, Answer answer) {
     if (to.gateway == nullptr) {
         return;
     }
-    to.host->soon(world_.delay(100, 3 * kMs),
-                  [this, gateway = to.gateway, set, command = std::move(command),
-                   answer = std::move(answer)]() mutable {
-                      if (!gateway->calls().has_set(set)) {
-                          return;
-                      }
-                      gateway->ask(set, command,
-                                   [this, gateway, set, answer = std::move(answer)](
-                                       ResultCode code, std::string_view detail) mutable {
-                                       world_.after(world_.delay(100, 3 * kMs),
-                                                    [answer = std::move(answer), code,
-                                                     at_home = gateway->calls().home(kQueue) == set,
-                                                     kept = std::string(detail)]() mutable {
-                                                        answer(code, kept, at_home);
-                                                    });
-                                   });
-                  });
+    to.host->soon(
+        world_.delay(100, 3 * kMs), [this, gateway = to.gateway, set, command = std::move(command),
+                                     answer = std::move(answer)]() mutable {
+            if (!gateway->calls().sets.has(set)) {
+                return;
+            }
+            gateway->ask(set, command,
+                         [this, gateway, set, answer = std::move(answer)](
+                             ResultCode code, std::string_view detail) mutable {
+                             world_.after(world_.delay(100, 3 * kMs),
+                                          [answer = std::move(answer), code,
+                                           at_home = gateway->calls().sets.home(kQueue) == set,
+                                           kept = std::string(detail)]() mutable {
+                                              answer(code, kept, at_home);
+                                          });
+                         });
+        });
 }
 
 void SimApp::receive() {

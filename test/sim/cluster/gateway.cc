@@ -33,7 +33,7 @@ session::Admission admission_of_device(std::string_view key) {
 }  // namespace
 
 struct SimGateway::Streaming {
-    Streaming(Submitter& submitter, queues::Calls& calls) : client(submitter, calls) {}
+    explicit Streaming(SetClient& sets) : client(sets) {}
 
     partitions::Client client;
     upkeep::Keeper keeper{
@@ -57,7 +57,7 @@ SimGateway::SimGateway(World& world, GatewayHost& host, const node::StreamsOptio
 SimGateway::~SimGateway() = default;
 
 void SimGateway::serve_streams() {
-    streaming_ = std::make_unique<Streaming>(streams_, calls_);
+    streaming_ = std::make_unique<Streaming>(sets_);
     streams_.records()->watch(
         [this](GroupId set, const auto& keys) { streaming_->keeper.on_changed(set, keys); });
 }
@@ -85,7 +85,7 @@ void SimGateway::tick() {
         }
     }
     streams_.on_tick(now);
-    calls_.on_timer();
+    sets_.on_timer();
     flush();
 }
 
@@ -387,8 +387,8 @@ void SimGateway::release_if_done(Connection& connection) {
 // --- SubmitterEvents ---------------------------------------------------------------------------
 
 void SimGateway::on_result(const CommandTag& tag, ResultCode code, std::string_view detail) {
-    if (tag.slot == queues::Calls::kSlot) {
-        calls_.on_result(tag, code, detail);
+    if (tag.slot == SetClient::kSlot) {
+        sets_.on_result(tag, code, detail);
         return;
     }
     if (tag.slot == kApplications) {
@@ -419,8 +419,8 @@ void SimGateway::resume_if_ready(Connection& connection) {
 }
 
 void SimGateway::on_result_lost(const CommandTag& tag, bool sent) {
-    if (tag.slot == queues::Calls::kSlot) {
-        calls_.on_result_lost(tag, sent);
+    if (tag.slot == SetClient::kSlot) {
+        sets_.on_result_lost(tag, sent);
         return;
     }
     if (tag.slot == kApplications) {
@@ -466,7 +466,7 @@ void SimGateway::on_outputs(const StreamOutputs& outputs) {
 
 void SimGateway::on_room() {
     ++windows_reopened_;
-    calls_.on_room();
+    sets_.on_room();
     for (const std::uint64_t nonce : std::exchange(paused_, {})) {
         Connection* connection = find(nonce);
         if (connection == nullptr) {
@@ -505,7 +505,7 @@ void SimGateway::on_home_covered(GroupId home) {
 }
 
 void SimGateway::on_home_lost(GroupId home) {
-    calls_.on_room();
+    sets_.on_room();
     for (std::size_t i = 0; i < slots_.size(); ++i) {
         Connection* connection = slots_[i].connection.get();
         if (connection != nullptr && streams_.home(connection->session.client_id()) == home) {

@@ -147,7 +147,8 @@ private:
     World& world_;
     GatewayHost& host_;
     node::Streams streams_;
-    queues::Calls calls_{streams_, [this] { return host_.now_ms(); }};
+    SetClient sets_{streams_, [this] { return host_.now_ms(); }};
+    queues::Calls calls_{sets_};
     queues::Polls polls_{calls_};
     std::unique_ptr<Streaming> streaming_;
     session::Limits limits_;

@@ -238,7 +238,7 @@ void QueueRequests::ask(QueueRequest request, Then then) {
 void QueueRequests::arrive(SimGateway& gateway, QueueRequest request, Then then) {
     if (std::ranges::all_of(request.operations, [&gateway](const QueueOp& op) {
             return op.set == 0 ||
-                   gateway.calls().has_set(GroupId(static_cast<std::uint32_t>(op.set)));
+                   gateway.calls().sets.has(GroupId(static_cast<std::uint32_t>(op.set)));
         })) {
         submit(gateway, request, std::move(then));
         return;
@@ -269,7 +269,8 @@ void QueueRequests::submit(SimGateway& gateway, const QueueRequest& request, The
     }
     queues::Calls& calls = gateway.calls();
     const auto set_of = [&](const QueueOp& op) {
-        return op.set == 0 ? calls.home(op.queue) : GroupId(static_cast<std::uint32_t>(op.set));
+        return op.set == 0 ? calls.sets.home(op.queue)
+                           : GroupId(static_cast<std::uint32_t>(op.set));
     };
     queues::Calls::Done done = [this, number = first.request,
                                 then = std::move(then)](const mq::Answer& heard) mutable {

@@ -58,8 +58,7 @@ void ShadowApps::submit(const std::string& key, std::string command, bool takes_
     }
     to.host->soon(world_.delay(100, 3 * kMs), [gateway = to.gateway, key, takes_space,
                                                bytes = std::move(command), then = std::move(done)] {
-        queues::Calls& calls = gateway->calls();
-        calls.call_foreign(calls.home(key), bytes, takes_space, then, slot_of(key));
+        gateway->calls().sets.call(slot_of(key), bytes, then, {takes_space});
         gateway->flush();
     });
 }
@@ -70,9 +69,8 @@ void ShadowApps::request(const std::string& subject, std::string_view name,
     std::string command;
     encode(CommandHeader{}, asked, command);
     submit(subject, std::move(command), takes_space(asked),
-           [then = std::move(answered)](const mq::Answer& given) {
-               if (shadow::Answer answer;
-                   given.fault == mq::Fault::kNone && decode(given.messages, answer)) {
+           [then = std::move(answered)](const CallResult& given) {
+               if (shadow::Answer answer; given.answer() && decode(given.detail, answer)) {
                    then(answer);
                }
            });
@@ -84,8 +82,8 @@ void ShadowApps::act() {
         if (!registered_.contains(key) && world_.random.chance(1, 3)) {
             std::string command;
             encode(CommandHeader{}, RecordPut{key, kAnyRevision, "{}"}, command);
-            submit(key, std::move(command), true, [this, key](const mq::Answer& answer) {
-                if (answer.fault == mq::Fault::kNone) {
+            submit(key, std::move(command), true, [this, key](const CallResult& answer) {
+                if (answer.answer()) {
                     registered_.insert(key);
                 }
             });
@@ -151,12 +149,12 @@ void ShadowApps::ask(const std::string& device, const ShadowNotes::Drawn& drawn,
     std::string command;
     encode(CommandHeader{}, asked, command);
     submit(device, std::move(command), takes_space(asked),
-           [this, id = drawn.id, is_last](const mq::Answer& given) {
+           [this, id = drawn.id, is_last](const CallResult& given) {
                shadow::Answer answer;
-               if (given.fault == mq::Fault::kUnknown) {
+               if (given.answer() == tl::unexpected(CallError::kUnknown)) {
                    return;
                }
-               if (given.fault != mq::Fault::kNone || !decode(given.messages, answer) ||
+               if (!given.answer() || !decode(given.detail, answer) ||
                    answer.status == shadow::Answer::kMoved) {
                    notes_.refused(id);
                    return;

@@ -15,6 +15,7 @@
 #include "core/message/router.h"
 #include "core/shadow/model.h"
 #include "core/state/machine.h"
+#include "gateway/calls/set_client.h"
 #include "test/sim/cluster/shadow_notes.h"
 
 namespace causeway::sim {
@@ -63,7 +64,7 @@ private:
         ShadowHistory::CommandName name;
         shadow::Order order;
     };
-    using Done = std::function<void(const mq::Answer& answer)>;
+    using Done = std::function<void(const CallResult& result)>;
     using Answered = std::function<void(const shadow::Answer& answer)>;
 
     void submit(const std::string& key, std::string command, bool takes_space, Done done);

@@ -61,7 +61,7 @@ void StreamConsumer::ask(What what, const std::function<void(const Answer&)>& th
         [done, command = cg::Command{options_.group, std::move(what)}](partitions::Client& client) {
             const std::uint64_t call = client.groups.call(command, done, 500);
             // The client gives up, and closes its connection.
-            client.calls.after(3'000, [&client, call] { client.groups.cancel(call); });
+            client.sets.after(3'000, [&client, call] { client.groups.cancel(call); });
         });
 }
 

@@ -40,7 +40,7 @@ void StreamProducer::ask_for_id() {
     }
     part_.index = static_cast<std::uint32_t>(world_.random.below(part_.stream->slots.size()));
     requests_.visit([this](partitions::Client& client) {
-        const auto& sets = client.calls.sets();
+        const auto& sets = client.sets.all();
         client.calls.call(sets[world_.random.below(sets.size())], streaming::NewProducer{},
                           [this](const streaming::Answer& answer) {
                               if (answer.fault == streaming::Fault::kNone && stamp_.producer < 0) {

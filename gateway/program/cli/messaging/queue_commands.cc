@@ -1,34 +1,15 @@
 // The command lines of `causeway queue` and `causeway topic`. queue_call.h does what they say.
 #include <memory>
-#include <sstream>
 
 #include <CLI/CLI.hpp>
 
 #include "core/queue/name.h"
+#include "gateway/program/cli/messaging/setting_flags.h"
 #include "gateway/program/cli/shared/commands.h"
-#include "gateway/program/cli/shared/verb.h"
+#include "gateway/queues/client/settings.h"
 
 namespace causeway::root::queue_cli {
 namespace {
-
-std::vector<std::string> between_commas(const std::string& text) {
-    std::vector<std::string> parts;
-    std::istringstream in(text);
-    for (std::string part; std::getline(in, part, ',');) {
-        parts.push_back(part);
-    }
-    return parts;
-}
-
-bool put_durations(const std::string& text, Json& member) {
-    member = Json::array();
-    for (const std::string& one : between_commas(text)) {
-        if (!put_duration(one, member.emplace_back())) {
-            return false;
-        }
-    }
-    return true;
-}
 
 bool put_pair(const std::string& text, Json& member) {
     const std::size_t at = text.find('=');
@@ -49,19 +30,10 @@ bool put_removal(const std::string& text, Json& member) {
     return true;
 }
 
-bool put_endpoint(const std::string& text, Json& member) {
-    member = text.empty() ? Json() : Json{{"url", text}};
-    return true;
-}
-
-constexpr Form kDuration{"DURATION", "seconds, or a duration such as 90s, 1h30m or 7d",
-                         put_duration};
-constexpr Form kDurations{"DURATION,...", "durations such as 10s,1m,1h", put_durations};
 constexpr Form kPairs{"NAME=VALUE", "NAME=VALUE", put_pair, true};
 constexpr Form kGrants{"WHO=RIGHTS", "WHO=RIGHTS, such as token:0a1b2c3d4e5f=send,receive",
                        put_grant, true};
 constexpr Form kRemovals{"NAME", "", put_removal, true};
-constexpr Form kEndpoint{"URL", "", put_endpoint};
 
 struct Family {
     CLI::App* app;
@@ -87,43 +59,14 @@ struct Family {
     }
 };
 
-void add_queue_settings(const Verb& verb) {
-    verb.option("--description", "description", kText, "What the queue is for");
-    verb.option("--visibility-timeout", "visibility_timeout_s", kDuration,
-                "How long a receive leases a message");
-    verb.option("--retention", "retention_s", kDuration, "When a message is dropped; 0: never");
-    verb.option("--delay", "delay_s", kDuration, "For a send that names none");
-    verb.option("--wait", "wait_s", kDuration, "For a receive that names none");
-    verb.option("--rewind", "rewind_s", kDuration, "How long acknowledged messages are kept");
-    verb.option("--retry", "retry_s", kDurations, "The delay of each retry; the last repeats");
-    verb.option("--max-receives", "max_receive_count", kNumber, "Then it is a dead letter");
-    verb.option("--dead-letter", "dead_letter", kText, "The queue for messages that are given up");
-    verb.option("--max-messages", "max_messages", kNumber, "In each set; 0: the hub's limit");
-    verb.option("--max-bytes", "max_bytes", kNumber, "In each set; 0: the hub's limit");
-    verb.option("--max-message-bytes", "max_message_bytes", kNumber, "The largest payload");
-    verb.toggle("--ordered,!--no-ordered", "ordered", "One message of a key at a time");
-    verb.toggle("--spread,!--no-spread", "spread",
-                "Sends without order or deduplication go to any set that has a leader");
-    verb.toggle("--standby,!--no-standby", "standby",
-                "Another set takes the sends while the queue's own has no leader");
-    verb.toggle("--deduplicate-by-content,!--no-deduplicate-by-content", "deduplicate_by_content",
-                "Store the same payload once in five minutes");
-    verb.option("--check-after", "check_after_s", kDuration,
-                "The time before each check-back of a transaction");
-    verb.option("--max-checks", "max_checks", kNumber, "How many check-backs; 0: no limit");
-    verb.option("--transaction-timeout", "transaction_timeout_s", kDuration,
-                "When an undecided transaction is rolled back; 0: never");
-    verb.option("--check-url", "check", kEndpoint, "The endpoint for check-backs; '': none");
-    verb.option("--push-url", "push", kEndpoint, "The endpoint that gets the messages; '': none");
-}
-
 void add_definition_verbs(const Family& family) {
     const std::string kind = family.app->get_name();
     const Verb creating = family.add("create", "Create a " + kind, create);
     const Verb updating = family.add("update", "Change the settings that are named", update);
     for (const Verb& verb : {creating, updating}) {
         if (kind == "queue") {
-            add_queue_settings(verb);
+            queues::Definition defaults;
+            add_setting_flags(verb, table_of(defaults));
         }
         verb.option("--owner", "owner", kText, "Who has all rights, such as token:0a1b2c3d4e5f");
         verb.option("--grant", "rights", kGrants, "Set somebody's rights: send,receive,manage");

@@ -5,6 +5,7 @@
 #include "gateway/program/cli/shared/queue_call.h"
 
 #include "gateway/program/cli/shared/table.h"
+#include "gateway/queues/client/settings.h"
 
 namespace causeway::root::queue_cli {
 namespace {
@@ -40,27 +41,15 @@ void print_queue(const Json& queue) {
                                           "transactions", "prepared"}));
     print_section("So far", rows_of(counts, {"sent", "duplicates", "acknowledged", "expired",
                                              "dead_lettered", "redriven", "rewound", "purged"}));
-    print_section("Settings", rows_of(shown, {"visibility_timeout_s",
-                                              "retention_s",
-                                              "delay_s",
-                                              "wait_s",
-                                              "rewind_s",
-                                              "retry_s",
-                                              "max_receive_count",
-                                              "dead_letter",
-                                              "max_messages",
-                                              "max_bytes",
-                                              "max_message_bytes",
-                                              "ordered",
-                                              "spread",
-                                              "standby",
-                                              "deduplicate_by_content",
-                                              "check_after_s",
-                                              "max_checks",
-                                              "transaction_timeout_s",
-                                              "check",
-                                              "push",
-                                              "set_by_a_rule_file"}));
+    queues::Definition defaults;
+    std::vector<std::string> names;
+    for (const Setting& setting : table_of(defaults)) {
+        if (setting.group != "Ownership") {
+            names.emplace_back(setting.key);
+        }
+    }
+    names.emplace_back("set_by_a_rule_file");
+    print_section("Settings", rows_of(shown, names));
 }
 
 void print_topic(const Json& topic) {

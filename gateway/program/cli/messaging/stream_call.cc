@@ -4,6 +4,7 @@
 #include <iostream>
 
 #include "core/base/one_line.h"
+#include "core/streaming/settings.h"
 
 namespace causeway::root::stream_cli {
 namespace {
@@ -41,19 +42,15 @@ std::string span_text(const Json& span) {
 }
 
 void print_settings(Json stream) {
-    for (const char* span : {"retention_ms", "compaction_lag_ms", "tombstone_retention_ms"}) {
-        stream[span] = span_text(stream.at(span));
-    }
-    std::vector<std::string> names{"partitions", "partition_by", "delete", "compact"};
-    if (stream.value("delete", false)) {
-        names.insert(names.end(), {"retention_ms", "retention_bytes"});
-    }
-    if (stream.value("compact", false)) {
-        names.insert(names.end(), {"compaction_lag_ms", "tombstone_retention_ms"});
-    }
-    names.insert(names.end(), {"max_batch_bytes", "captures"});
-    if (!stream.value("publish_topic", "").empty()) {
-        names.insert(names.end(), {"publish_topic", "publish_qos"});
+    streaming::Settings defaults;
+    std::vector<std::string> names;
+    for (const Setting& setting : table_of(defaults)) {
+        const std::string key(setting.key);
+        const Json condition = stream.value(std::string(setting.applies), Json(true));
+        if (stream.contains(key) && condition != Json(false) && condition != Json("")) {
+            names.push_back(key);
+            stream[key] = key.ends_with("_ms") ? Json(span_text(stream[key])) : stream[key];
+        }
     }
     print_facts(stream.value("declared", false) ? "Settings, from a rule file" : "Settings", stream,
                 names);

@@ -3,10 +3,10 @@
 
 #include <CLI/CLI.hpp>
 
-#include "core/streaming/model.h"
+#include "core/streaming/settings.h"
+#include "gateway/program/cli/messaging/setting_flags.h"
 #include "gateway/program/cli/messaging/stream_call.h"
 #include "gateway/program/cli/shared/commands.h"
-#include "gateway/program/cli/shared/verb.h"
 
 namespace causeway::root::stream_cli {
 namespace {
@@ -16,19 +16,6 @@ using queue_cli::kNumber;
 using queue_cli::kText;
 using queue_cli::kTime;
 using queue_cli::Verb;
-
-bool put_span(const std::string& text, Json& member) {
-    const auto seconds = display::seconds_of(text);
-    member = std::uint64_t{seconds.value_or(0)} * 1000;
-    // Whoever says 30 for a month must not lose all records after 30 seconds.
-    return seconds && (*seconds == 0 || text.find_first_not_of("0123456789") != std::string::npos);
-}
-
-// The member stays null.
-template <auto Put>
-bool put_limit(const std::string& text, Json& member) {
-    return text == "unlimited" || Put(text, member);
-}
 
 bool put_place(const std::string& text, Json& member) {
     member = text;
@@ -41,9 +28,6 @@ bool put_header(const std::string& text, Json& member) {
     return at != std::string::npos;
 }
 
-constexpr Form kSpan{"DURATION", "a duration such as 90s, 1h30m or 7d", put_span};
-constexpr Form kSpanLimit{"DURATION", "a duration such as 7d, or unlimited", put_limit<put_span>};
-constexpr Form kSizeLimit{"UINT", "a whole number, or unlimited", put_limit<queue_cli::put_number>};
 constexpr Form kPlace{"PLACE", "start, end or an offset", put_place};
 constexpr Form kHeaders{"NAME=VALUE", "NAME=VALUE", put_header, true};
 
@@ -79,29 +63,8 @@ struct Family {
 };
 
 void add_settings(const Verb& verb) {
-    verb.option("--partitions", "partitions", kNumber, "How many; they can only become more");
-    verb.option("--partition-by", "partition_by", kText,
-                "What chooses a captured record's partition: publisher, topic or prefix");
-    verb.option("--retention", "retention_ms", kSpanLimit, "How long records stay, or unlimited");
-    verb.option("--retention-bytes", "retention_bytes", kSizeLimit,
-                "How much a partition keeps, or unlimited");
-    verb.toggle("--delete,!--no-delete", "delete", "Whether those two limits apply");
-    verb.toggle("--compact,!--no-compact", "compact",
-                "Keep only the newest record of each key; for ever only with --no-delete");
-    verb.option("--compaction-lag", "compaction_lag_ms", kSpan, "Younger records are left alone");
-    verb.option("--tombstone-retention", "tombstone_retention_ms", kSpan,
-                "How long compaction keeps a record without a value");
-    verb.option("--max-batch-bytes", "max_batch_bytes", kNumber, "The largest batch of a producer");
-    CLI::Option* captures = verb.option("--capture", "captures", queue_cli::kItems,
-                                        "Store what MQTT publishes to this filter; name all");
-    verb.app
-        ->add_flag_callback(
-            "--no-capture", [to = verb.call] { to->body["captures"] = Json::array(); },
-            "Capture nothing")
-        ->excludes(captures);
-    verb.option("--publish-topic", "publish_topic", kText,
-                "Publish what producers append to this MQTT topic; '': do not");
-    verb.option("--publish-qos", "publish_qos", kNumber, "The QoS of that");
+    streaming::Settings defaults;
+    add_setting_flags(verb, table_of(defaults));
     verb.app->add_option("--settings", verb.call->settings,
                          "The same in the JSON of the API, or @FILE with it");
 }

@@ -63,8 +63,8 @@ struct Verb {
     CLI::App* app;
     Call* call;  // the callback of `app` owns it
 
-    CLI::Option* into(Json& object, const char* flag, const char* key, Form form,
-                      const char* help) const {
+    CLI::Option* into(Json& object, const std::string& flag, const std::string& key, Form form,
+                      const std::string& help) const {
         const auto put = [&object, flag, key, form](const CLI::results_t& texts) {
             for (const std::string& text : texts) {
                 if (!form.put(text, object[key])) {
@@ -79,10 +79,11 @@ struct Verb {
         return form.repeats ? added->expected(1, -1)->allow_extra_args(flag[0] != '-')->take_all()
                             : added;
     }
-    CLI::Option* option(const char* flag, const char* key, Form form, const char* help) const {
+    CLI::Option* option(const std::string& flag, const std::string& key, Form form,
+                        const std::string& help) const {
         return into(call->body, flag, key, form, help);
     }
-    void toggle(const char* flags, const char* key, const char* help) const {
+    void toggle(const std::string& flags, const std::string& key, const std::string& help) const {
         app->add_flag_function(
             flags, [to = call, key](std::int64_t count) { to->body[key] = count > 0; }, help);
     }

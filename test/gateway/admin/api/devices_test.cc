@@ -208,7 +208,7 @@ TEST_F(DevicesTest, OlderNodesGetOnlyScrypt) {
     directory_.set_level(kLevelOfForeignHashes - 1);
     const std::string bcrypt = "$2b$05$" + std::string(53, '.');
     const Json line{{"product", "gate"}, {"name", "g"}, {"passwords", {bcrypt}}};
-    EXPECT_EQ(ask("PUT", "gate/g", "", line.dump())["error"], std::string(kHashNeedsLevel));
+    EXPECT_EQ(ask("PUT", "gate/g", "", line.dump())["error"], hash_needs_level());
     for (const char* query : {"mode=create", "mode=replace"}) {
         EXPECT_EQ(ask("POST", "import", query, line.dump())["failed"], 1);
     }

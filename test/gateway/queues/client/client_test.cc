@@ -57,19 +57,19 @@ protected:
         for (; !sets.reads.empty(); sets.reads.pop_front()) {
             sets.reads.front()(&found);
         }
-        client.calls.on_timer();
+        client.sets.on_timer();
         std::string empty;
         mq::encode(mq::Answer{}, empty);
         int commands = 0;
         for (; !sets.commands.empty(); sets.commands.pop_front(), ++commands) {
-            client.calls.on_result(sets.commands.front(), ResultCode::kOk, empty);
+            client.sets.on_result(sets.commands.front(), ResultCode::kOk, empty);
         }
         return commands;
     }
     void answer(const mq::Answer& said) {
         std::string bytes;
         mq::encode(said, bytes);
-        client.calls.on_result(sets.commands.at(0), ResultCode::kOk, bytes);
+        client.sets.on_result(sets.commands.at(0), ResultCode::kOk, bytes);
         sets.commands.pop_front();
     }
     void poll(const std::string& queue) {
@@ -79,7 +79,8 @@ protected:
     MonoMs now = 1'000;
     int ended = 0;
     TwoSets sets;
-    Client client{sets, [this] { return now; }};
+    SetClient set_client{sets, [this] { return now; }};
+    Client client{set_client};
 };
 
 TEST_F(QueueClient, NothingIsCreatedOrDeniedWhileASetMayHideTheQueue) {
@@ -135,7 +136,7 @@ TEST_F(QueueClient, NewsSendsOneOfManyPollsToLook) {
     now += 30'000;
     answer_with_nothing();
     EXPECT_EQ(ended, 100);
-    EXPECT_EQ(client.calls.deadline(), 0U);
+    EXPECT_EQ(client.sets.deadline(), 0U);
 }
 
 TEST_F(QueueClient, NewsDuringAQuestionIsNotMissed) {

@@ -135,8 +135,8 @@ private:
 public:
     MonoMs now = 1'000'000;
     state::Machine machine{kv_};
-    queues::Calls calls{*this, [this] { return now; }};
-    partitions::Client client{*this, calls};
+    SetClient calls{*this, [this] { return now; }};
+    partitions::Client client{calls};
     std::list<Keeper> keepers;
     bool loses_answers = false;
     std::string made_by_rules;  // of each message

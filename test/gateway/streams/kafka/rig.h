@@ -185,8 +185,8 @@ protected:
     MonoMs now = 1'000;
     std::string batch;
     ManualSet set;
-    queues::Calls calls{set, [this] { return now; }};
-    partitions::Client streams{set, calls};
+    SetClient calls{set, [this] { return now; }};
+    partitions::Client streams{calls};
     Broker broker{streams, {}};
     ManualClient client{broker, set};
 };

@@ -1,61 +1,21 @@
-// The settings of a queue: one table says how each is shown, edited and sent.
+// The settings of a queue: how each kind is shown, edited and sent.
 import { change } from "../../hub/request";
+import { type Setting, QUEUE_SETTINGS } from "../../hub/settings";
 import { go } from "../../route";
 import { bytes, duration } from "../../text/format";
 import { type Field, type Question, type Values, Action, Card, Facts, Notice, jsonOf, listOf } from "../../ui";
 import { type Queue, linkOf, mayOn, pathOf } from "./model";
 
-type Kind = "seconds" | "bytes" | "count" | "text" | "flag" | "schedule" | "json";
-type Setting = [name: string, label: string, kind: Kind, unset: string, hint?: string];
-
-const DELIVERY: Setting[] = [
-  ["visibility_timeout_s", "Lease", "seconds", "0 s", "How long a received message stays hidden. Empty means 30."],
-  ["delay_s", "Delay", "seconds", "none"],
-  ["wait_s", "Long poll", "seconds", "none"],
-  ["ordered", "In order by key", "flag", "no"],
-  ["deduplicate_by_content", "Deduplicate by content", "flag", "no"],
-  ["spread", "Spread over the sets", "flag", "no"],
-  ["standby", "Standby set", "flag", "no"],
-];
-
-const RETRIES: Setting[] = [
-  [
-    "retry_s",
-    "Retry schedule",
-    "schedule",
-    "1, 2, 4 … 512 s",
-    "The waits after each attempt, with commas. The last repeats.",
-  ],
-  ["max_receive_count", "Attempts at most", "count", "no limit"],
-  ["dead_letter", "Dead letters go to", "text", "nowhere"],
-];
-
-const GROUPS: Record<string, Setting[]> = {
-  Delivery: DELIVERY,
-  Retries: RETRIES,
-  Storage: [
-    ["retention_s", "Retention", "seconds", "until acknowledged"],
-    ["rewind_s", "Keep for a rewind", "seconds", "nothing"],
-    ["max_messages", "Messages in each set", "count", "the hub's limit"],
-    ["max_bytes", "Size in each set", "bytes", "the hub's limit"],
-    ["max_message_bytes", "Largest payload", "bytes", "any"],
-  ],
-  Transactions: [
-    ["check_after_s", "Check back after", "seconds", "30 s"],
-    ["max_checks", "Check-backs at most", "count", "no limit"],
-    ["transaction_timeout_s", "Roll back after", "seconds", "never"],
-  ],
-  Endpoints: [
-    ["push", "Push to", "json", "nowhere", 'Such as {"url": "https://example.com/jobs"}.'],
-    ["check", "Check back at", "json", "nowhere"],
-  ],
-  Ownership: [
-    ["description", "Description", "text", "none"],
-    ["owner", "Owner", "text", "nobody"],
-    ["rights", "Rights of apps", "json", "none", 'Such as {"token:0a1b2c3d4e5f": ["receive"]}.'],
-    ["labels", "Labels", "json", "none"],
-  ],
+const HINTS: Record<string, string> = {
+  visibility_timeout_s: "How long a received message stays hidden. Empty means 30.",
+  retry_s: "The waits after each attempt, with commas. The last repeats.",
+  push: 'Such as {"url": "https://example.com/jobs"}.',
+  rights: 'Such as {"token:0a1b2c3d4e5f": ["receive"]}.',
 };
+
+const GROUPS = ["Delivery", "Retries", "Storage", "Transactions", "Endpoints", "Ownership"];
+
+const settingsOf = (group: string) => QUEUE_SETTINGS.filter((setting) => setting[4] === group);
 
 /** As it stands in a field; empty if it is not set. */
 function textOf(value: unknown): string {
@@ -65,27 +25,20 @@ function textOf(value: unknown): string {
 }
 
 function display([, , kind, unset]: Setting, value: unknown) {
-  if (!textOf(value)) return <span class="muted">{unset}</span>;
+  if (!textOf(value)) return <span class="muted">{kind === "flag" ? "no" : unset}</span>;
   if (kind === "seconds" || kind === "schedule") return [value as number].flat().map(duration).join(", ");
   if (kind === "bytes") return bytes(value as number);
   return kind === "flag" ? "yes" : kind === "count" ? (value as number) : textOf(value);
 }
 
-function fieldOf([name, label, kind, unset, hint]: Setting, queue?: Queue): Field {
-  const types = {
-    seconds: "number",
-    bytes: "number",
-    count: "number",
-    flag: "checkbox",
-    json: "lines",
-    text: undefined,
-    schedule: undefined,
-  } as const;
+function fieldOf([name, label, kind, unset]: Setting, queue?: Queue): Field {
+  const hint = HINTS[name];
+  const isNumber = kind === "seconds" || kind === "bytes" || kind === "count";
   const unit = kind === "bytes" ? " in bytes" : name.endsWith("_s") ? " in seconds" : "";
   return {
     name,
     label: label + unit,
-    type: types[kind],
+    type: isNumber ? "number" : kind === "flag" ? "checkbox" : kind === "json" ? "lines" : undefined,
     hint,
     example: hint ? "" : unset,
     value: textOf(queue?.[name]),
@@ -109,7 +62,7 @@ function changesOf(settings: Setting[], values: Values, queue?: Queue) {
 }
 
 export function createQueue(): Question {
-  const settings = [...RETRIES, ...DELIVERY];
+  const settings = ["Retries", "Delivery"].flatMap(settingsOf);
   return {
     title: "New queue",
     body: "Only the name is needed. The queue's page has these settings and more.",
@@ -141,17 +94,17 @@ export function Settings({ queue }: { queue: Queue }) {
           "A rule file declares this queue. The settings that it has can only be changed there."}
       </Notice>
       <div class="columns">
-        {Object.entries(GROUPS).map(([group, settings]) => (
+        {GROUPS.map((group) => (
           <Card
             title={group}
             actions={
               mayOn(queue, "manage") && (
-                <Action label={`Edit ${group.toLowerCase()}`} ask={() => edit(queue, group, settings)} />
+                <Action label={`Edit ${group.toLowerCase()}`} ask={() => edit(queue, group, settingsOf(group))} />
               )
             }
           >
             <Facts
-              of={Object.fromEntries(settings.map((setting) => [setting[1], display(setting, queue[setting[0]])]))}
+              of={Object.fromEntries(settingsOf(group).map((setting) => [setting[1], display(setting, queue[setting[0]])]))}
             />
           </Card>
         ))}

@@ -11,28 +11,17 @@ export interface GroupRow {
   lag: number;
 }
 
-export interface Settings {
+export interface Stream {
   partitions: number;
-  partition_by: string;
-  delete: boolean;
   compact: boolean;
-  retention_ms: number | null;
-  retention_bytes: number | null;
-  compaction_lag_ms: number;
-  tombstone_retention_ms: number;
-  max_batch_bytes: number;
-  captures: string[];
   publish_topic: string;
-  publish_qos: number;
-}
-
-export interface Stream extends Settings {
   name: string;
   revision: number;
   declared: boolean;
   counts: Counts;
   offsets: (Record<"partition" | "set" | "start" | "end" | "oldest_at_ms", number> & { counts: Counts })[];
   groups: GroupRow[];
+  [setting: string]: unknown;
 }
 
 export const pathOf = (name: string) => `/v1/streams/${encode(name)}`;

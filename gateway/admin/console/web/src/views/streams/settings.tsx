@@ -1,31 +1,25 @@
 import { change } from "../../hub/request";
 import { may } from "../../hub/session";
+import { STREAM_SETTINGS } from "../../hub/settings";
 import { go } from "../../route";
 import { bytes, duration } from "../../text/format";
 import { type Field, type Question, type Values, Action, Card, Facts } from "../../ui";
-import { type Settings, type Stream, linkOf, pathOf } from "./model";
+import { type Stream, linkOf, pathOf } from "./model";
 
 const NO_LIMIT = "no limit";
 
-const FIELDS: (Field & { name: keyof Settings })[] = [
-  { name: "partitions", label: "Partitions", type: "number" },
-  { name: "partition_by", label: "Partition by", example: "publisher, topic or prefix" },
-  { name: "retention_ms", label: "Retention", type: "number", example: NO_LIMIT },
-  { name: "retention_bytes", label: "Size of a partition", type: "number", example: NO_LIMIT },
-  { name: "max_batch_bytes", label: "Largest batch", type: "number" },
-  { name: "delete", label: "Delete by age and size", type: "checkbox" },
-  { name: "compact", label: "Compact by key", type: "checkbox" },
-  { name: "compaction_lag_ms", label: "Compact after", type: "number" },
-  { name: "tombstone_retention_ms", label: "Keep tombstones", type: "number" },
-  { name: "captures", label: "Captures", type: "lines", hint: "One topic filter a line." },
-  { name: "publish_topic", label: "Publish to topic" },
-  { name: "publish_qos", label: "QoS", type: "number" },
-];
+const FIELDS: Field[] = STREAM_SETTINGS.map(([name, label, kind, unset]) => ({
+  name,
+  label,
+  type: kind === "flag" ? "checkbox" : kind === "lines" ? "lines" : kind === "text" ? undefined : "number",
+  example: name === "partition_by" ? "publisher, topic or prefix" : unset || undefined,
+  hint: name === "captures" ? "One topic filter a line." : undefined,
+}));
 
 const isTime = (name: string) => name.endsWith("_ms");
 const isSize = (name: string) => name.endsWith("_bytes");
 
-function typed(name: string, value?: Settings[keyof Settings]): string {
+function typed(name: string, value?: unknown): string {
   if (typeof value === "number" && isTime(name)) return String(Math.ceil(value / 1000));
   return [value || value === 0 ? value : ""].flat().join("\n");
 }
@@ -38,7 +32,7 @@ function parsed({ name, type, example }: Field, text = "") {
   return Number(text) * (isTime(name) ? 1000 : 1);
 }
 
-function fieldsOf(settings: Partial<Settings>): Field[] {
+function fieldsOf(settings: Record<string, unknown>): Field[] {
   return FIELDS.map(({ name, label, ...field }) => ({
     ...field,
     name,
@@ -84,7 +78,7 @@ function edit(stream: Stream): Question {
   };
 }
 
-function told(name: string, value: Settings[keyof Settings]) {
+function told(name: string, value: unknown) {
   if (typeof value === "boolean") return value ? "yes" : "no";
   if (typeof value !== "number") return [value ?? NO_LIMIT].flat().join(", ");
   return isTime(name) ? duration(value / 1000) : isSize(name) ? bytes(value) : value;

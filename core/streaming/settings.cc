@@ -1,0 +1,45 @@
+#include "core/streaming/settings.h"
+
+#include "core/message/level.h"
+
+namespace causeway::streaming {
+
+std::vector<Setting> table_of(Settings& settings) {
+    Settings& s = settings;
+    const Setting::Choice by{reinterpret_cast<std::uint8_t*>(&s.partition_by), kPartitionByNames};
+    // clang-format off
+    return {
+        {"partitions", &s.partitions, "Partitions",
+         "You can raise the number, but not lower it. Keys then go to other partitions than before.",
+         {1, kPartitionsMax}},
+        {.key = "partition_by", .member = by, .label = "Partition by",
+         .meaning = "It [chooses the partition](stream-rules.md#partitions) of a captured record.",
+         .unset = "publisher, or topic if it compacts", .level = kLevelOfLeaps},
+        {"delete", &s.deletes, "Delete by age and size", "The two limits of retention apply."},
+        {"compact", &s.compacts, "Compact by key",
+         "Older records of a key are removed. Its newest one still expires, unless `delete` is off."},
+        {.key = "retention_ms", .member = &s.retention_ms, .label = "Retention",
+         .meaning = "How long a record stays after it was appended.", .unset = "no limit",
+         .applies = "delete"},
+        {.key = "retention_bytes", .member = &s.retention_bytes, .label = "Size of a partition",
+         .meaning = "How much each partition keeps.", .unset = "no limit", .applies = "delete"},
+        {.key = "compaction_lag_ms", .member = &s.compaction_lag_ms, .label = "Compact after",
+         .meaning = "Compaction leaves younger records alone.", .applies = "compact"},
+        {.key = "tombstone_retention_ms", .member = &s.tombstone_retention_ms,
+         .label = "Keep tombstones", .meaning = "How long compaction keeps a record without a value.",
+         .applies = "compact"},
+        {"max_batch_bytes", &s.batch_bytes_max, "Largest batch", "The largest batch of a producer.",
+         {1, kBatchBytesMax}},
+        {.key = "captures", .member = &s.captures, .label = "Captures",
+         .meaning = "Up to 16 topic filters whose messages [are stored](stream-rules.md).",
+         .flag = "capture"},
+        {.key = "publish_topic", .member = &s.publish_topic, .label = "Publish to topic",
+         .meaning = "What producers append is published to this MQTT topic.",
+         .applies = "publish_topic"},
+        {.key = "publish_qos", .member = &s.publish_qos, .label = "QoS",
+         .meaning = "The QoS of those publishes.", .range = {0, 2}, .applies = "publish_topic"},
+    };
+    // clang-format on
+}
+
+}  // namespace causeway::streaming

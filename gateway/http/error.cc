@@ -1,0 +1,56 @@
+#include "gateway/http/error.h"
+
+#include <utility>
+
+#include "gateway/http/fast_json.h"
+
+namespace causeway::api {
+
+Error Error::of(CallError error, std::uint32_t level) {
+    switch (error) {
+        case CallError::kDiskFull:
+            return {507, "disk_full", "quota exceeded: the hub's disk is full; make room there"};
+        case CallError::kUpgrading:
+            return {503, "upgrading",
+                    sentence({"nothing was done: this needs level ", std::to_string(level),
+                              "; try again when the upgrade is finished"})};
+        case CallError::kUnavailable:
+        case CallError::kMoved:
+            return {503, "unavailable", "nothing was done: the set has no leader; try again"};
+        case CallError::kUnknown:
+            break;
+    }
+    return {503, "unknown", "the outcome is not known: the core was lost; try again"};
+}
+
+Error Error::conflict(std::string_view name) {
+    return {409, "conflict", sentence({name, " has another revision by now: read it again"})};
+}
+
+Error Error::invalid(std::string why) { return {400, "invalid", std::move(why)}; }
+
+void Error::put(std::string_view before, std::string& out) const {
+    put_text(R"("error":)", text, out.append(before));
+    put_utf8(R"(,"code":)", code, out);
+    out.push_back('}');
+}
+
+io::HttpResponse Error::response() const {
+    std::string body;
+    put("{", body);
+    io::HttpResponse answer = json_answer(std::move(body), status);
+    if (status == 503) {
+        answer.headers.emplace_back("Retry-After", "1");
+    }
+    return answer;
+}
+
+io::HttpResponse json_answer(std::string body, int status) {
+    io::HttpResponse response;
+    response.status = status;
+    response.body = std::move(body);
+    response.body.push_back('\n');
+    return response;
+}
+
+}  // namespace causeway::api

@@ -1,0 +1,32 @@
+// An error as the API answers it (docs/api.md, "Errors"). Pure; any thread.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "core/io/http_message.h"
+#include "core/message/level.h"
+#include "gateway/calls/set_client.h"
+
+namespace causeway::api {
+
+struct Error {
+    int status = 0;
+    std::string_view code;  // a literal
+    std::string text;
+
+    [[nodiscard]] static Error invalid(std::string why);
+    // `level` is the one that the request needs.
+    [[nodiscard]] static Error of(CallError error, std::uint32_t level);
+    // Another revision of `name` is there than the request expects.
+    [[nodiscard]] static Error conflict(std::string_view name);
+
+    [[nodiscard]] io::HttpResponse response() const;
+    // Appends `before`, the members "error" and "code", and the brace that ends their object.
+    void put(std::string_view before, std::string& out) const;
+};
+
+// Of a body that is JSON already.
+[[nodiscard]] io::HttpResponse json_answer(std::string body, int status = 200);
+
+}  // namespace causeway::api

@@ -1,0 +1,53 @@
+// A request of an app on its way to the answer. Queues, streams and shadows derive theirs from it.
+// Its loop only.
+#pragma once
+
+#include <forward_list>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "gateway/http/door.h"
+#include "gateway/http/error.h"
+#include "gateway/http/json_fields.h"
+
+namespace causeway::api {
+
+class Request {
+public:
+    Request(Door& door, Call call);
+
+    // Both refuse keys that the route lacks. The texts of the body live only until this or another
+    // request is read or answered.
+    JsonFields body();
+    JsonFields query();
+
+    void respond(io::HttpResponse response) { responder.respond(std::move(response)); }
+    void refuse(const Error& error) { respond(error.response()); }
+    // Effect: answers 400 if something that was read is wrong, and says whether.
+    bool refuse_problem();
+    // Effect: counts and records that the caller was refused, and returns what to answer.
+    Error forbidden(std::string why);
+
+    // Effect: calls `then` when the audit log has the request. `then` must keep this alive.
+    void audit(std::function<void()> then);
+    // Effect: lets go of the HTTP request, because thousands may wait for their answers.
+    void shrink();
+
+    io::HttpRequest http;
+    io::HttpResponder responder;
+    access::Principal who;
+    std::string peer;
+    const Route& route;
+    std::vector<std::string> names;  // as in Call
+    std::string problem;             // the first in body() and query()
+
+private:
+    Door& door_;
+    io::Loop& loop_;
+    JsonView body_;
+    JsonView query_;
+    std::forward_list<std::string> query_texts_;
+};
+
+}  // namespace causeway::api
