@@ -5,6 +5,7 @@
 
 #include "certs/authority.h"
 #include "certs/files.h"
+#include "core/base/digits.h"
 
 namespace causeway::certs {
 namespace {
@@ -14,12 +15,11 @@ constexpr char kRevokedFile[] = "/revoked.tsv";
 
 // A CN may hold a tab or a line end.
 std::string escaped(std::string_view text) {
-    constexpr char kDigits[] = "0123456789abcdef";
     std::string out;
     for (const char c : text) {
         const auto byte = static_cast<unsigned char>(c);
         if (byte < 0x20 || byte == 0x7F || c == '%') {
-            out += {'%', kDigits[byte >> 4], kDigits[byte & 15]};
+            out += {'%', hex_digit(byte >> 4U), hex_digit(byte)};
         } else {
             out += c;
         }

@@ -9,6 +9,7 @@
 
 #include "certs/files.h"
 #include "core/base/check.h"
+#include "core/base/digits.h"
 
 namespace causeway::certs {
 namespace {
@@ -119,14 +120,8 @@ std::string to_pem(X509_CRL* crl) {
 }
 
 std::string serial_text(const ASN1_INTEGER* serial) {
-    constexpr char kDigits[] = "0123456789abcdef";
-    const unsigned char* bytes = ASN1_STRING_get0_data(serial);
-    std::string text;
-    for (int i = 0; i < ASN1_STRING_length(serial); ++i) {
-        text += kDigits[bytes[i] >> 4];
-        text += kDigits[bytes[i] & 15];
-    }
-    return text;
+    return to_hex({reinterpret_cast<const char*>(ASN1_STRING_get0_data(serial)),
+                   static_cast<std::size_t>(ASN1_STRING_length(serial))});
 }
 
 Fingerprint fingerprint_of(const X509* certificate) {

@@ -3,73 +3,27 @@
 #include <algorithm>
 #include <type_traits>
 
-#include "cluster/control/fields.h"
+#include "cluster/control/archives.h"
 #include "cluster/control/model.h"
 
 namespace causeway::node {
-namespace {
 
-template <typename T>
-concept CutList = std::is_same_v<T, std::vector<typename T::value_type>>;
-
+// For the records that name their members in each().
 template <typename Record>
-std::string cut_bytes(const Record& record);
-template <typename Record>
-bool read_cut_bytes(std::string_view bytes, Record& out);
-
-template <typename T>
-void put_member(control::FieldWriter& out, std::uint64_t tag, const T& member) {
-    if constexpr (std::is_scalar_v<T>) {
-        out.number(tag, static_cast<std::uint64_t>(member));
-    } else if constexpr (std::is_same_v<T, std::string>) {
-        out.text(tag, member);
-    } else if constexpr (CutList<T>) {
-        for (const auto& one : member) {
-            put_member(out, tag, one);
+requires requires(Record& record) {
+    Record::each(record, [](auto&&...) {});
+}
+void fields(auto& a, Record& record) {
+    Record::each(record, [&a]<typename T>(std::uint64_t tag, const char* name, T& member) {
+        if constexpr (requires { member.front(); } && !std::is_convertible_v<T, std::string>) {
+            a.repeated(tag, name, member, SIZE_MAX);
+        } else {
+            a.field(tag, name, member);
         }
-    } else {
-        out.text(tag, cut_bytes(member));
-    }
-}
-
-template <typename T>
-bool take_member(const control::Field& field, T& member) {
-    if constexpr (std::is_scalar_v<T>) {
-        std::uint64_t number = 0;
-        const bool sound = field.number(number);
-        member = static_cast<T>(number);
-        return sound && static_cast<std::uint64_t>(member) == number;
-    } else if constexpr (std::is_same_v<T, std::string>) {
-        member = field.bytes;
-        return true;
-    } else if constexpr (CutList<T>) {
-        return take_member(field, member.emplace_back());
-    } else {
-        return read_cut_bytes(field.bytes, member);
-    }
-}
-
-template <typename Record>
-std::string cut_bytes(const Record& record) {
-    control::FieldWriter out;
-    Record::each(record, [&out](std::uint64_t tag, const char*, const auto& member) {
-        put_member(out, tag, member);
-    });
-    return out.take();
-}
-
-template <typename Record>
-bool read_cut_bytes(std::string_view bytes, Record& out) {
-    return control::read_fields(bytes, nullptr, [&out](const control::Field& field) {
-        control::Took took = control::Took::kUnknown;
-        Record::each(out, [&](std::uint64_t tag, const char*, auto& member) {
-            if (tag == field.tag) {
-                took = control::took(take_member(field, member));
-            }
-        });
-        return took;
     });
 }
+
+namespace {
 
 CutStream stream_with(const CutSet& set, const CutSet& other) {
     const auto& streams = set.content.streams;
@@ -80,10 +34,10 @@ CutStream stream_with(const CutSet& set, const CutSet& other) {
 
 }  // namespace
 
-std::string encode(const Cut& cut) { return cut_bytes(cut); }
-std::string encode(const CutRequest& request) { return cut_bytes(request); }
-bool decode(std::string_view bytes, Cut& out) { return read_cut_bytes(bytes, out); }
-bool decode(std::string_view bytes, CutRequest& out) { return read_cut_bytes(bytes, out); }
+std::string encode(const Cut& cut) { return control::tagged_bytes(cut); }
+std::string encode(const CutRequest& request) { return control::tagged_bytes(request); }
+bool decode(std::string_view bytes, Cut& out) { return control::read_tagged(bytes, out); }
+bool decode(std::string_view bytes, CutRequest& out) { return control::read_tagged(bytes, out); }
 
 const CutSet* find_set(const Cut& cut, std::uint64_t set) {
     const auto found = std::ranges::find(cut.sets, set, &CutSet::set);

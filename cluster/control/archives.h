@@ -1,6 +1,6 @@
 // The archives for records of tagged fields (fields.h). As in core/base/flat.h, a record has one
 // description; here each field has a tag, and its form follows from its type: a number, a flag,
-// text or another record. Names are for docs/formats only. For cluster/control and cluster/campus.
+// text or another record. Names are for docs/formats only. For all modules of cluster/.
 #pragma once
 
 #include <cstddef>
@@ -39,6 +39,12 @@ public:
     void unless_zero(std::uint64_t tag, const char* name, std::uint64_t value) {
         if (value != 0) {
             field(tag, name, value);
+        }
+    }
+    // An optional that is left out when it is empty.
+    void maybe(std::uint64_t tag, const char* name, const auto& value) {
+        if (value) {
+            field(tag, name, *value);
         }
     }
     // Bytes of another codec: encode(value) gives them, decode(bytes, value) may refuse them.
@@ -95,6 +101,12 @@ void write_tagged(const auto& record, std::string& out) {
     TaggedWriter<flat::Append>(sink).content(record);
 }
 
+[[nodiscard]] std::string tagged_bytes(const auto& record) {
+    std::string bytes;
+    write_tagged(record, bytes);
+    return bytes;
+}
+
 // Effect: fills the members whose tags are in `bytes`. False: damaged.
 template <typename T>
 bool read_tagged(std::string_view bytes, T& record);
@@ -112,6 +124,11 @@ public:
         }
     }
     void unless_zero(std::uint64_t tag, const char* name, auto& value) { field(tag, name, value); }
+    void maybe(std::uint64_t tag, const char*, auto& value) {
+        if (tag == field_.tag) {
+            took_ = took(take(value.emplace()));
+        }
+    }
     void embedded(std::uint64_t tag, const char*, auto& value, auto /*encode*/, auto decode) {
         if (tag == field_.tag) {
             took_ = took(decode(field_.bytes, value));

@@ -1,33 +1,32 @@
 #include "cluster/members/admission.h"
 
-#include "cluster/control/fields.h"
+#include "cluster/control/archives.h"
 #include "cluster/members/control_image.h"
 
 namespace causeway::node {
 
+struct AdmissionRecord {
+    NodeId id;
+    std::string state;
+};
+
+void fields(auto& a, flat::Is<AdmissionRecord> auto& v) {
+    a.field(1, "id", v.id);
+    a.field(2, "state", v.state);
+}
+
 std::string encode(const Admission& admission) {
-    control::FieldWriter out;
-    out.number(1, admission.id.value());
-    out.text(2, admission.machine.snapshot());
-    return out.take();
+    return control::tagged_bytes(AdmissionRecord{admission.id, admission.machine.snapshot()});
 }
 
 std::optional<Admission> decode_admission(std::string_view bytes) {
+    AdmissionRecord record;
     Admission given;
-    std::string_view state;
-    const bool sound = control::read_fields(bytes, nullptr, [&](const auto& field) {
-        if (field.tag == 1) {
-            return control::took(field.id(given.id));
-        }
-        if (field.tag == 2) {
-            state = field.bytes;
-            return control::Took::kYes;
-        }
-        return control::Took::kUnknown;
-    });
-    if (!sound || !given.id || !given.machine.restore(state)) {
+    if (!control::read_tagged(bytes, record) || !record.id ||
+        !given.machine.restore(record.state)) {
         return std::nullopt;
     }
+    given.id = record.id;
     return given;
 }
 

@@ -4,18 +4,29 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/control/fields.h"
+#include "cluster/control/archives.h"
 
 namespace causeway::node {
 
+struct RelayedCall {
+    NodeId to;
+    std::string method;
+    std::string body;
+    MonoMs limit_ms = 0;
+};
+
+void fields(auto& a, flat::Is<RelayedCall> auto& v) {
+    a.field(1, "to", v.to);
+    a.field(2, "method", v.method);
+    a.field(3, "body", v.body);
+    a.field(4, "limit ms", v.limit_ms);
+}
+
 void Calls::call(NodeId to, std::string method, std::string body, MonoMs limit_ms, Done done) {
     if (const NodeId via = via_(to); via != to) {
-        control::FieldWriter out;
-        out.number(1, std::exchange(to, via).value());
-        out.text(2, std::exchange(method, kRelayMethod));
-        out.text(3, body);
-        out.number(4, limit_ms);
-        body = out.take();
+        body = control::tagged_bytes(RelayedCall{std::exchange(to, via),
+                                                 std::exchange(method, kRelayMethod),
+                                                 std::move(body), limit_ms});
     }
     const std::uint64_t id = next_++;
     pending_.emplace(id, Pending{to, clock_.mono_ms() + limit_ms, std::move(done)});
@@ -25,33 +36,14 @@ void Calls::call(NodeId to, std::string method, std::string body, MonoMs limit_m
 void Calls::relay(std::string_view body, absl::FunctionRef<bool(NodeId)> hears, Done done) {
     constexpr std::size_t kPendingMax = 16'384;
     constexpr MonoMs kLimitMsMax = 60'000;
-    NodeId to;
-    std::string_view method;
-    std::string_view question;
-    std::uint64_t limit_ms = 0;
-    const bool sound = control::read_fields(body, nullptr, [&](const control::Field& field) {
-        switch (field.tag) {
-            case 1:
-                return control::took(field.id(to));
-            case 2:
-                method = field.bytes;
-                return control::Took::kYes;
-            case 3:
-                question = field.bytes;
-                return control::Took::kYes;
-            case 4:
-                return control::took(field.number(limit_ms));
-            default:
-                return control::Took::kUnknown;
-        }
-    });
-    if (!sound || !to || method == kRelayMethod) {
+    RelayedCall asked;
+    if (!control::read_tagged(body, asked) || !asked.to || asked.method == kRelayMethod) {
         done(false, "a malformed call to relay");
-    } else if (!hears(to) || pending_.size() >= kPendingMax) {
+    } else if (!hears(asked.to) || pending_.size() >= kPendingMax) {
         done(false, "");
     } else {
-        call(to, std::string(method), std::string(question), std::min(limit_ms, kLimitMsMax),
-             std::move(done));
+        call(asked.to, std::move(asked.method), std::move(asked.body),
+             std::min(asked.limit_ms, kLimitMsMax), std::move(done));
     }
 }
 

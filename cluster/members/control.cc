@@ -5,6 +5,7 @@
 
 #include "cluster/members/address.h"
 #include "cluster/members/upgrade.h"
+#include "core/base/digits.h"
 #include "core/base/seeded_bug.h"
 
 namespace causeway::node {
@@ -26,14 +27,7 @@ bool waits_for_record(const placement::Step& step, const control::Model& model) 
 
 }  // namespace
 
-std::string uuid_text(std::uint64_t uuid) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    std::string text;
-    for (int shift = 60; shift >= 0; shift -= 4) {
-        text.push_back(kDigits[uuid >> shift & 0xF]);
-    }
-    return text;
-}
+std::string uuid_text(std::uint64_t uuid) { return hex_of(uuid); }
 
 Control::Control(const ControlOptions& options, Core& core, Clock& clock, NodePorts& ports,
                  ControlPorts& control)

@@ -3,11 +3,21 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/control/fields.h"
+#include "cluster/control/archives.h"
 #include "cluster/control/growth.h"
 #include "cluster/members/admission.h"
 #include "cluster/members/control.h"
 #include "core/base/gather.h"
+
+namespace causeway::control {
+
+void fields(auto& a, flat::Is<Outcome> auto& v) {
+    a.field(1, "code", v.code);
+    a.field(2, "node", v.node);
+    a.field(3, "version", v.version);
+}
+
+}  // namespace causeway::control
 
 namespace causeway::node {
 namespace {
@@ -15,32 +25,6 @@ namespace {
 constexpr MonoMs kAnswerMs = 1'000;
 constexpr MonoMs kProposeMs = 5'000;
 constexpr std::size_t kForwardedMax = 256;
-
-std::string encode_outcome(const control::Outcome& outcome) {
-    control::FieldWriter out;
-    out.number(1, static_cast<std::uint64_t>(outcome.code));
-    out.number(2, outcome.node.value());
-    out.number(3, outcome.version);
-    return out.take();
-}
-
-bool decode_outcome(std::string_view bytes, control::Outcome& out) {
-    std::uint8_t code = 0;
-    const bool sound = control::read_fields(bytes, nullptr, [&](const control::Field& field) {
-        switch (field.tag) {
-            case 1:
-                return control::took(field.integer(code));
-            case 2:
-                return control::took(field.id(out.node));
-            case 3:
-                return control::took(field.number(out.version));
-            default:
-                return control::Took::kUnknown;
-        }
-    });
-    out.code = static_cast<control::Code>(code);
-    return sound;
-}
 
 Answer refuse(std::string why) { return Answer{false, true, {}, std::move(why)}; }
 
@@ -122,7 +106,7 @@ void Control::try_proposal(std::uint64_t id) {
                 [this, id](bool ok, std::string_view body) {
                     control::Outcome outcome;
                     const auto again = proposals_.find(id);
-                    if (ok && decode_outcome(body, outcome)) {
+                    if (ok && control::read_tagged(body, outcome)) {
                         finish(id, answer_of(outcome));
                     } else if (again != proposals_.end()) {
                         again->second.under_way = false;
@@ -368,12 +352,12 @@ void Control::on_call(std::uint64_t connection, NodeId from, std::string_view na
             reply(connection, call.id, refuse(command ? "not the leader" : "a malformed command"));
             return;
         }
-        decide(*command,
-               [this, connection, id = call.id](const std::optional<control::Outcome>& outcome) {
-                   control_.reply(connection,
-                                  wire::Reply{id, outcome.has_value(),
-                                              outcome ? encode_outcome(*outcome) : "not known"});
-               });
+        decide(*command, [this, connection,
+                          id = call.id](const std::optional<control::Outcome>& outcome) {
+            control_.reply(connection,
+                           wire::Reply{id, outcome.has_value(),
+                                       outcome ? control::tagged_bytes(*outcome) : "not known"});
+        });
     } else {
         reply(connection, call.id, refuse("no such method: " + call.method));
     }

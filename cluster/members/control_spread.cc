@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/control/fields.h"
+#include "cluster/control/archives.h"
 #include "cluster/control/growth.h"
 #include "cluster/members/control.h"
 #include "core/base/gather.h"
@@ -76,12 +76,16 @@ void Control::decide(const control::Command& command, ControlGroup::Done done) {
     });
 }
 
+struct AwaitedIndex {
+    Index index;
+};
+
+void fields(auto& a, flat::Is<AwaitedIndex> auto& v) { a.field(1, "index", v.index); }
+
 void Control::spread(Index index, absl::AnyInvocable<void()> done) {
     const auto all = after_all(1, std::move(done));
     const auto one_less = [all](bool) { all->arrive(); };
-    control::FieldWriter out;
-    out.number(1, index.value());
-    const std::string body = out.take();
+    const std::string body = control::tagged_bytes(AwaitedIndex{index});
     for (const auto& [id, node] : model().nodes) {
         if (id != options_.self && core_.hears(id)) {
             all->expect_another();
@@ -93,15 +97,12 @@ void Control::spread(Index index, absl::AnyInvocable<void()> done) {
 }
 
 void Control::on_await(std::uint64_t connection, NodeId from, const wire::Call& call) {
-    std::uint64_t index = 0;
-    const bool sound = control::read_fields(call.body, nullptr, [&](const control::Field& field) {
-        return field.tag == 1 ? control::took(field.number(index)) : control::Took::kUnknown;
-    });
-    if (!sound) {
+    AwaitedIndex awaited;
+    if (!control::read_tagged(call.body, awaited)) {
         control_.reply(connection, wire::Reply{call.id, false, "a malformed index"});
         return;
     }
-    await(Index(index), from, [this, connection, id = call.id](bool known) {
+    await(awaited.index, from, [this, connection, id = call.id](bool known) {
         control_.reply(connection, wire::Reply{id, known, known ? "" : "not known here yet"});
     });
 }

@@ -6,7 +6,7 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "cluster/control/fields.h"
+#include "cluster/control/archives.h"
 #include "cluster/members/problems.h"
 #include "core/message/level.h"
 
@@ -395,32 +395,19 @@ std::string_view text_of(GiveUp why) {
     return "";
 }
 
-std::string encode(const SplitOrder& order) {
-    control::FieldWriter out;
-    out.number(1, order.node.value());
-    out.number(2, static_cast<std::uint64_t>(order.kind));
-    out.number(3, order.parent.value());
-    out.number(4, order.child.value());
-    return out.take();
+void fields(auto& a, flat::Is<SplitOrder> auto& v) {
+    a.field(1, "node", v.node);
+    a.field(2, "kind", v.kind);
+    a.field(3, "parent", v.parent);
+    a.field(4, "child", v.child);
 }
+
+std::string encode(const SplitOrder& order) { return control::tagged_bytes(order); }
 
 std::optional<SplitOrder> decode_split_order(std::string_view bytes) {
     SplitOrder out;
-    const bool sound = control::read_fields(bytes, nullptr, [&](const control::Field& field) {
-        switch (field.tag) {
-            case 1:
-                return control::took(field.id(out.node));
-            case 2:
-                return control::took(field.choice(out.kind));
-            case 3:
-                return control::took(field.id(out.parent));
-            case 4:
-                return control::took(field.id(out.child));
-            default:
-                return control::Took::kUnknown;
-        }
-    });
-    if (!sound || out.kind > SplitOrder::Kind::kAbandon || !out.parent || out.child <= out.parent) {
+    if (!control::read_tagged(bytes, out) || out.kind > SplitOrder::Kind::kAbandon || !out.parent ||
+        out.child <= out.parent) {
         return std::nullopt;
     }
     return out;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/control/fields.h"
+#include "cluster/control/archives.h"
 #include "core/message/level.h"
 
 namespace causeway::node {
@@ -48,43 +48,22 @@ bool erase(Ids& ids, NodeId id) {
 
 }  // namespace
 
-std::string encode(const Order& order) {
-    control::FieldWriter out;
-    out.number(1, order.leader.value());
-    out.number(2, order.term.value());
-    out.number(3, order.configuration_at.value());
-    out.number(4, order.step.group.value());
-    out.number(5, static_cast<std::uint64_t>(order.step.kind));
-    out.number(6, order.step.node.value());
-    return out.take();
+void fields(auto& a, flat::Is<Order> auto& v) {
+    a.field(1, "leader", v.leader);
+    a.field(2, "term", v.term);
+    a.field(3, "configuration at", v.configuration_at);
+    a.field(4, "step group", v.step.group);
+    a.field(5, "step kind", v.step.kind);
+    a.field(6, "step node", v.step.node);
 }
+
+std::string encode(const Order& order) { return control::tagged_bytes(order); }
 
 std::optional<Order> decode_order(std::string_view bytes) {
     Order out{};
-    std::uint8_t kind = 0;
-    const bool sound = control::read_fields(bytes, nullptr, [&](const control::Field& field) {
-        switch (field.tag) {
-            case 1:
-                return control::took(field.id(out.leader));
-            case 2:
-                return control::took(field.id(out.term));
-            case 3:
-                return control::took(field.id(out.configuration_at));
-            case 4:
-                return control::took(field.id(out.step.group));
-            case 5:
-                return control::took(field.integer(kind));
-            case 6:
-                return control::took(field.id(out.step.node));
-            default:
-                return control::Took::kUnknown;
-        }
-    });
-    if (!sound || kind > static_cast<std::uint8_t>(placement::StepKind::kTransfer)) {
-        return std::nullopt;
-    }
-    out.step.kind = static_cast<placement::StepKind>(kind);
-    return out;
+    const bool sound =
+        control::read_tagged(bytes, out) && out.step.kind <= placement::StepKind::kTransfer;
+    return sound ? std::optional(out) : std::nullopt;
 }
 
 const GroupReport* leading(const Reports& reports, GroupId group) {

@@ -1,2 +1,2 @@
 causeway_library(core_base
-  PRIVATE_DEPS PkgConfig::xxhash)
+  PRIVATE_DEPS PkgConfig::xxhash ZLIB::ZLIB)

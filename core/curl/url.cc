@@ -6,6 +6,8 @@
 #include <ctime>
 #include <memory>
 
+#include "core/base/digits.h"
+
 namespace causeway::curl {
 namespace {
 
@@ -66,17 +68,8 @@ std::string shown_url(const std::string& text, bool path_hidden) {
 }
 
 std::string escape(std::string_view text) {
-    constexpr char kHex[] = "0123456789ABCDEF";
     std::string escaped;
-    for (const char c : text) {
-        const auto byte = static_cast<unsigned char>(c);
-        if ((c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-            c == '-' || c == '.' || c == '_' || c == '~') {
-            escaped += c;
-        } else {
-            escaped.append({'%', kHex[byte >> 4], kHex[byte & 0xF]});
-        }
-    }
+    append_percent_encoded(text, escaped);
     return escaped;
 }
 

@@ -8,18 +8,13 @@
 #include <algorithm>
 #include <memory>
 
+#include "core/base/digits.h"
+
 namespace causeway::io {
 namespace {
 
 std::string hex(const unsigned char* bytes, std::size_t size) {
-    constexpr char kDigits[] = "0123456789abcdef";
-    std::string text;
-    text.reserve(2 * size);
-    for (std::size_t i = 0; i < size; ++i) {
-        text += kDigits[bytes[i] >> 4];
-        text += kDigits[bytes[i] & 15];
-    }
-    return text;
+    return to_hex({reinterpret_cast<const char*>(bytes), size});
 }
 
 // Two names are a riddle and a zero byte is a trick («good.example\0.evil.example»): neither is a

@@ -1,14 +1,13 @@
 #include "core/io/udp_listener.h"
 
 #include <openssl/crypto.h>
-#include <openssl/hmac.h>
-#include <openssl/rand.h>
 
 #include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
 #include "core/base/encoding.h"
+#include "core/crypto/crypto.h"
 #include "core/io/dtls.h"
 
 namespace causeway::io {
@@ -278,7 +277,7 @@ UdpListener::UdpListener(Loop& loop, const DatagramGate& gate, Accept accept, Un
       accept_(std::move(accept)),
       tell_unproven_(std::move(unproven)),
       timer_(loop, [this] { on_timer(); }) {
-    CW_CHECK(RAND_bytes(secret_.data(), static_cast<int>(secret_.size())) == 1);
+    secret_ = crypto::random_bytes(32);
 }
 
 UdpListener::~UdpListener() { CW_CHECK(peers_.empty(), "it outlives its streams"); }
@@ -290,11 +289,8 @@ UdpListener::Cookies UdpListener::cookies_for(const UdpWay& way, std::string_vie
         std::string text(way.bytes());
         ByteWriter(text).u64(period--);
         text.append(salt);
-        std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-        CW_CHECK(HMAC(EVP_sha256(), secret_.data(), static_cast<int>(secret_.size()),
-                      reinterpret_cast<const unsigned char*>(text.data()), text.size(),
-                      digest.data(), nullptr) != nullptr);
-        cookie.assign(digest.begin(), digest.begin() + kCookieBytes);
+        cookie = crypto::hmac(crypto::Digest::kSha256, secret_, text).substr(0, kCookieBytes);
+        CW_CHECK(!cookie.empty());
     }
     return cookies;
 }

@@ -80,7 +80,7 @@ private:
     DatagramGate gate_;
     Accept accept_;
     Unproven tell_unproven_;
-    std::array<unsigned char, 32> secret_{};
+    std::string secret_;
     std::unique_ptr<UdpSocket> socket_;
     absl::flat_hash_map<std::string_view, Peer*> peers_;  // by the bytes of their ways
     absl::flat_hash_set<Peer*> handshaking_;

@@ -1,7 +1,6 @@
 // The upgrade by HttpParser, frames by libwslay: see websocket.h.
 #include "core/io/websocket.h"
 
-#include <openssl/evp.h>
 #include <sys/types.h>
 #include <wslay/wslay.h>
 
@@ -10,6 +9,8 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "core/io/http_check.h"
 #include "core/io/http_message.h"
 #include "core/io/http_parser.h"
@@ -52,13 +53,8 @@ bool header_lists(const HttpRequest& request, std::string_view name, std::string
 
 // «RFC 6455» §4.2.2, step 5.4.
 std::string accept_of(std::string_view key) {
-    const std::string text = std::string(key) + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
-    unsigned char digest[EVP_MAX_MD_SIZE];
-    unsigned int size = 0;
-    CW_CHECK(EVP_Digest(text.data(), text.size(), digest, &size, EVP_sha1(), nullptr) == 1);
-    unsigned char encoded[EVP_MAX_MD_SIZE * 2];
-    const int length = EVP_EncodeBlock(encoded, digest, static_cast<int>(size));
-    return {reinterpret_cast<const char*>(encoded), static_cast<std::size_t>(length)};
+    return to_base64(crypto::hash(crypto::Digest::kSha1,
+                                  std::string(key) + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"));
 }
 
 void append_control(std::uint8_t opcode, std::string_view payload, std::string& out) {

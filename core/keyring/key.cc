@@ -1,7 +1,6 @@
 #include "core/keyring/key.h"
 
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
 #include <zlib.h>
 
 #include <algorithm>
@@ -15,6 +14,7 @@
 
 #include "core/base/check.h"
 #include "core/base/encoding.h"
+#include "core/crypto/crypto.h"
 
 namespace causeway::keyring {
 namespace {
@@ -35,10 +35,8 @@ const unsigned char* bytes_in(std::string_view text) {
 unsigned char* room_in(std::string& text) { return reinterpret_cast<unsigned char*>(text.data()); }
 
 std::string mac(std::string_view key, std::string_view message) {
-    std::string out(kKeyBytes, '\0');
-    const unsigned char* made = HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-                                     bytes_in(message), message.size(), room_in(out), nullptr);
-    CW_CHECK(made != nullptr, "libcrypto has no HMAC-SHA-256");
+    std::string out = crypto::hmac(crypto::Digest::kSha256, key, message);
+    CW_CHECK(!out.empty(), "libcrypto has no HMAC-SHA-256");
     return out;
 }
 

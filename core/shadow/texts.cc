@@ -1,6 +1,7 @@
 #include "core/shadow/texts.h"
 
 #include "core/base/concat.h"
+#include "core/base/digits.h"
 #include "core/shadow/tree.h"
 
 namespace causeway::shadow {
@@ -64,7 +65,7 @@ std::string escaped(std::string_view text) {
         } else if (c == '\n') {
             out += "\\n";
         } else if (static_cast<unsigned char>(c) < 0x20) {
-            out.append(c < 0x10 ? "\\u000" : "\\u001").append(1, "0123456789abcdef"[c % 16]);
+            out.append(c < 0x10 ? "\\u000" : "\\u001").append(1, hex_digit(c));
         } else {
             out += c;
         }

@@ -10,6 +10,7 @@
 #include <memory>
 
 #include "core/base/check.h"
+#include "core/base/gzip.h"
 
 namespace causeway::streaming {
 namespace {
@@ -144,16 +145,9 @@ Inflated from_zstd(std::string_view in, std::size_t bytes_max) {
 }
 
 std::string to_gzip(std::string_view in) {
-    z_stream stream = zlib_reading(in);
-    CW_CHECK(deflateInit2(&stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, kGzipWindowBits, 8,
-                          Z_DEFAULT_STRATEGY) == Z_OK);
-    std::string out(deflateBound(&stream, in.size()), '\0');
-    stream.next_out = reinterpret_cast<Bytef*>(out.data());
-    stream.avail_out = static_cast<uInt>(out.size());
-    CW_CHECK(deflate(&stream, Z_FINISH) == Z_STREAM_END);
-    out.resize(stream.total_out);
-    deflateEnd(&stream);
-    return out;
+    auto out = deflated(in, Deflate::kGzip);
+    CW_CHECK(out.has_value());
+    return std::move(*out);
 }
 
 // Raw, as librdkafka writes it.

@@ -1,9 +1,9 @@
 #include "gateway/apps/publish_options.h"
 
+#include "core/base/digits.h"
 #include "core/message/cover.h"
 #include "core/message/device_facts.h"
 #include "core/message/topic.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/devices/mqtt/property.h"
 
 namespace causeway::api {
@@ -84,7 +84,7 @@ Result<std::string> published_properties_of(const Json& body, SetMs late_since) 
         }
     }
     if (const auto given = body.find("correlation_data"); given != body.end()) {
-        correlation_data = auth::from_base64(mqtt_string_of(*given).value_or("?"));
+        correlation_data = from_base64(mqtt_string_of(*given).value_or("?"));
         if (!correlation_data) {
             return fail("correlation_data must be a string in base64");
         }

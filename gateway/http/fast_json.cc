@@ -8,6 +8,7 @@
 
 #include <simdjson.h>
 
+#include "core/base/digits.h"
 #include "gateway/http/json_body.h"
 
 namespace causeway::api {
@@ -104,8 +105,7 @@ char* write_escaped(char c, char* to) {
         *to++ = '\\';
         *to++ = c == '\n' ? 'n' : c;
     } else if (byte < ' ') {
-        constexpr std::string_view kDigits = "0123456789abcdef";
-        for (const char part : {'\\', 'u', '0', '0', kDigits[byte / 16], kDigits[byte % 16]}) {
+        for (const char part : {'\\', 'u', '0', '0', hex_digit(byte >> 4U), hex_digit(byte)}) {
             *to++ = part;
         }
     } else {

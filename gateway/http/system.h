@@ -7,8 +7,6 @@
 
 namespace causeway::api {
 
-// Ends the process if the system has no generator.
-[[nodiscard]] std::string random_bytes(std::size_t count);
 [[nodiscard]] std::uint64_t now_s();
 [[nodiscard]] std::uint64_t wall_now_ms();
 

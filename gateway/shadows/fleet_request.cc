@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/crypto/crypto.h"
 #include "gateway/http/json_body.h"
 #include "gateway/http/system.h"
 
@@ -13,7 +14,7 @@ std::string new_command_id() {
     for (std::uint64_t ms = wall_now_ms(); id.size() < 9; ms /= kDigits.size()) {
         id.insert(id.begin(), kDigits[ms % kDigits.size()]);
     }
-    for (const char byte : random_bytes(7)) {
+    for (const char byte : crypto::random_bytes(7)) {
         id += kDigits[static_cast<unsigned char>(byte) % kDigits.size()];
     }
     return id;

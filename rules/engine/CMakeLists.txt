@@ -17,7 +17,7 @@ causeway_library(rules_engine
   HEADERS capture.h check.h evaluation.h evaluator.h original.h limits.h recent_failures.h explain.h message_view.h replay.h rule_set.h
           run_tests.h sink_fields.h stream_settings.h failure_place.h fingerprint.h set_changes.h witness.h signatures.h other_dialect.h codecs/births.h
           memory/durations.h memory/kept_message.h memory/rehearsal.h memory/state_text.h
-  DEPS core_base core_trace core_queue core_keyed core_shadow core_message core_streaming rules_sql rules_zones rules_kinds absl::function_ref
+  DEPS core_base core_crypto core_trace core_queue core_keyed core_shadow core_message core_streaming rules_sql rules_zones rules_kinds absl::function_ref
   PRIVATE_DEPS absl::flat_hash_map absl::strings simdjson::simdjson PkgConfig::re2 OpenSSL::Crypto ZLIB::ZLIB
                PkgConfig::cbor PkgConfig::json protobuf::libprotobuf)
 # The libraries behind the codecs take long to compile, so their files are a batch of their own.

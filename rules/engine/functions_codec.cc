@@ -1,11 +1,9 @@
 // Encodings and digests. A text argument is taken by its bytes.
-#include <array>
 #include <string>
 #include <utility>
 
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
-
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "rules/engine/codecs/codec.h"
 #include "rules/engine/definitions.h"
 #include "rules/engine/functions.h"
@@ -16,27 +14,23 @@ namespace {
 using Args = std::span<const Value>;
 
 Value hex(Machine& machine, std::string_view bytes) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
     std::string& out = machine.scratch();
-    for (const char c : bytes) {
-        out.push_back(kDigits[static_cast<unsigned char>(c) >> 4]);
-        out.push_back(kDigits[static_cast<unsigned char>(c) & 15]);
-    }
+    append_hex(bytes, out);
     return machine.new_string(out);
 }
 
-template <const EVP_MD* (*kAlgorithm)()>
+Value sum_in_hex(Machine& machine, std::string_view sum) {
+    return sum.empty() ? machine.fail(FailReason::kType, "the digest is not available")
+                       : hex(machine, sum);
+}
+
+template <crypto::Digest kAlgorithm>
 Value digest(Machine& machine, Args args) {
     const std::string_view bytes = want_bytes(machine, args[0]);
     if (machine.failed() || !machine.charge(8 + bytes.size() / 16)) {
         return {};
     }
-    std::array<unsigned char, EVP_MAX_MD_SIZE> sum{};
-    unsigned int size = 0;
-    if (EVP_Digest(bytes.data(), bytes.size(), sum.data(), &size, kAlgorithm(), nullptr) != 1) {
-        return machine.fail(FailReason::kType, "the digest is not available");
-    }
-    return hex(machine, {reinterpret_cast<const char*>(sum.data()), size});
+    return sum_in_hex(machine, crypto::hash(kAlgorithm, bytes));
 }
 
 Value to_hex(Machine& machine, Args args) {
@@ -140,11 +134,12 @@ Value json_decode(Machine& machine, Args args) {
     return value ? *value : out_of_memory(machine);
 }
 
-const EVP_MD* algorithm_of(Machine& machine, const Value& value) {
-    constexpr std::pair<std::string_view, const EVP_MD* (*)()> kAlgorithms[] = {
-        {"md5", EVP_md5},       {"sha", EVP_sha1},      {"sha1", EVP_sha1},
-        {"sha224", EVP_sha224}, {"sha256", EVP_sha256}, {"sha384", EVP_sha384},
-        {"sha512", EVP_sha512},
+std::optional<crypto::Digest> algorithm_of(Machine& machine, const Value& value) {
+    constexpr std::pair<std::string_view, crypto::Digest> kAlgorithms[] = {
+        {"md5", crypto::Digest::kMd5},       {"sha", crypto::Digest::kSha1},
+        {"sha1", crypto::Digest::kSha1},     {"sha224", crypto::Digest::kSha224},
+        {"sha256", crypto::Digest::kSha256}, {"sha384", crypto::Digest::kSha384},
+        {"sha512", crypto::Digest::kSha512},
     };
     std::string name(value.text_like() ? value.text() : std::string_view{});
     for (char& c : name) {
@@ -152,70 +147,46 @@ const EVP_MD* algorithm_of(Machine& machine, const Value& value) {
     }
     for (const auto& [known, algorithm] : kAlgorithms) {
         if (name == known) {
-            return algorithm();
+            return algorithm;
         }
     }
     machine.fail(FailReason::kType,
                  "the digest must be md5, sha1, sha224, sha256, sha384 or sha512");
-    return nullptr;
+    return std::nullopt;
 }
 
 // hash('sha256', x); with kLast, crypto(x, 'SHA256').
 template <bool kLast>
 Value named_digest(Machine& machine, Args args) {
-    const EVP_MD* algorithm = algorithm_of(machine, args[kLast ? 1 : 0]);
+    const auto algorithm = algorithm_of(machine, args[kLast ? 1 : 0]);
     const std::string_view bytes =
-        algorithm == nullptr ? std::string_view{} : want_bytes(machine, args[kLast ? 0 : 1]);
+        !algorithm ? std::string_view{} : want_bytes(machine, args[kLast ? 0 : 1]);
     if (machine.failed() || !machine.charge(8 + bytes.size() / 16)) {
         return {};
     }
-    std::array<unsigned char, EVP_MAX_MD_SIZE> sum{};
-    unsigned int size = 0;
-    if (EVP_Digest(bytes.data(), bytes.size(), sum.data(), &size, algorithm, nullptr) != 1) {
-        return machine.fail(FailReason::kType, "the digest is not available");
-    }
-    return hex(machine, {reinterpret_cast<const char*>(sum.data()), size});
+    return sum_in_hex(machine, crypto::hash(*algorithm, bytes));
 }
 
 // hmac('sha256', key, x)
 Value hmac(Machine& machine, Args args) {
-    const EVP_MD* algorithm = algorithm_of(machine, args[0]);
-    const std::string_view key =
-        algorithm == nullptr ? std::string_view{} : want_bytes(machine, args[1]);
+    const auto algorithm = algorithm_of(machine, args[0]);
+    const std::string_view key = !algorithm ? std::string_view{} : want_bytes(machine, args[1]);
     const std::string_view bytes =
         machine.failed() ? std::string_view{} : want_bytes(machine, args[2]);
     if (machine.failed() || !machine.charge(16 + bytes.size() / 16)) {
         return {};
     }
-    std::array<unsigned char, EVP_MAX_MD_SIZE> sum{};
-    unsigned int size = 0;
-    const auto* data = reinterpret_cast<const unsigned char*>(bytes.data());
-    if (HMAC(algorithm, key.data(), static_cast<int>(key.size()), data, bytes.size(), sum.data(),
-             &size) == nullptr) {
-        return machine.fail(FailReason::kType, "the digest is not available");
-    }
-    return hex(machine, {reinterpret_cast<const char*>(sum.data()), size});
+    return sum_in_hex(machine, crypto::hmac(*algorithm, key, bytes));
 }
 
 // RFC 3986: all but letters, digits and -._~ becomes %XX.
 Value url_encode(Machine& machine, Args args) {
-    constexpr std::string_view kDigits = "0123456789ABCDEF";
     const std::string_view bytes = want_bytes(machine, args[0]);
     if (machine.failed()) {
         return {};
     }
     std::string& out = machine.scratch();
-    for (const char c : bytes) {
-        const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-                           (c >= '0' && c <= '9') || c == '-' || c == '.' || c == '_' || c == '~';
-        if (plain) {
-            out.push_back(c);
-        } else {
-            out.push_back('%');
-            out.push_back(kDigits[static_cast<unsigned char>(c) >> 4]);
-            out.push_back(kDigits[static_cast<unsigned char>(c) & 15]);
-        }
-    }
+    append_percent_encoded(bytes, out);
     return machine.new_string(out);
 }
 
@@ -242,13 +213,13 @@ Value url_decode(Machine& machine, Args args) {
 }
 
 constexpr FunctionSpec kCodecFunctions[] = {
-    {"md5", digest<EVP_md5>, 1, 1},
-    {"sha", digest<EVP_sha1>, 1, 1},
-    {"sha1", digest<EVP_sha1>, 1, 1},
-    {"sha256", digest<EVP_sha256>, 1, 1},
-    {"sha224", digest<EVP_sha224>, 1, 1},
-    {"sha384", digest<EVP_sha384>, 1, 1},
-    {"sha512", digest<EVP_sha512>, 1, 1},
+    {"md5", digest<crypto::Digest::kMd5>, 1, 1},
+    {"sha", digest<crypto::Digest::kSha1>, 1, 1},
+    {"sha1", digest<crypto::Digest::kSha1>, 1, 1},
+    {"sha256", digest<crypto::Digest::kSha256>, 1, 1},
+    {"sha224", digest<crypto::Digest::kSha224>, 1, 1},
+    {"sha384", digest<crypto::Digest::kSha384>, 1, 1},
+    {"sha512", digest<crypto::Digest::kSha512>, 1, 1},
     {"hash", named_digest<false>, 2, 2},
     {"crypto", named_digest<true>, 2, 2},
     {"hmac", hmac, 3, 3},

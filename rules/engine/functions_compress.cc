@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "core/base/gzip.h"
 #include "rules/engine/functions.h"
 
 namespace causeway::rules {
@@ -11,46 +12,28 @@ namespace {
 
 using Args = std::span<const Value>;
 
-// windowBits of deflateInit2() and inflateInit2().
-constexpr int kGzip = 15 + 16;
-constexpr int kZlib = 15;
-constexpr int kRaw = -15;
-
 bool charge(Machine& machine, std::string_view bytes) {
     return !machine.failed() && machine.charge(64 + bytes.size() / 8);
 }
 
-template <int kWindowBits>
+template <Deflate kForm>
 Value pack(Machine& machine, Args args) {
     const std::string_view bytes = want_bytes(machine, args[0]);
     if (!charge(machine, bytes)) {
         return {};
     }
-    z_stream stream{};
-    if (deflateInit2(&stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, kWindowBits, 8,
-                     Z_DEFAULT_STRATEGY) != Z_OK) {
-        return out_of_memory(machine);
-    }
-    std::string& out = machine.scratch();
-    out.resize(deflateBound(&stream, static_cast<uLong>(bytes.size())));
-    stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data()));  // Only read.
-    stream.avail_in = static_cast<uInt>(bytes.size());
-    stream.next_out = reinterpret_cast<Bytef*>(out.data());
-    stream.avail_out = static_cast<uInt>(out.size());
-    const int result = deflate(&stream, Z_FINISH);
-    out.resize(stream.total_out);
-    deflateEnd(&stream);
-    return result == Z_STREAM_END ? machine.new_bytes(out) : out_of_memory(machine);
+    const auto out = deflated(bytes, kForm);
+    return out ? machine.new_bytes(*out) : out_of_memory(machine);
 }
 
-template <int kWindowBits>
+template <Deflate kForm>
 Value unpack(Machine& machine, Args args) {
     if (!args[0].text_like()) {
         return machine.fail_type("a text", args[0]);
     }
     const std::string_view bytes = args[0].text();
     z_stream stream{};
-    if (!charge(machine, bytes) || inflateInit2(&stream, kWindowBits) != Z_OK) {
+    if (!charge(machine, bytes) || inflateInit2(&stream, static_cast<int>(kForm)) != Z_OK) {
         return machine.failed() ? Value{} : out_of_memory(machine);
     }
     stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data()));  // Only read.
@@ -86,9 +69,12 @@ Value checksum(Machine& machine, Args args) {
 }
 
 constexpr FunctionSpec kCompressFunctions[] = {
-    {"gzip", pack<kGzip>, 1, 1},         {"gunzip", unpack<kGzip>, 1, 1},
-    {"zip", pack<kRaw>, 1, 1},           {"unzip", unpack<kRaw>, 1, 1},
-    {"zip_compress", pack<kZlib>, 1, 1}, {"zip_uncompress", unpack<kZlib>, 1, 1},
+    {"gzip", pack<Deflate::kGzip>, 1, 1},
+    {"gunzip", unpack<Deflate::kGzip>, 1, 1},
+    {"zip", pack<Deflate::kRaw>, 1, 1},
+    {"unzip", unpack<Deflate::kRaw>, 1, 1},
+    {"zip_compress", pack<Deflate::kZlib>, 1, 1},
+    {"zip_uncompress", unpack<Deflate::kZlib>, 1, 1},
     {"crc32", checksum, 1, 1},
 };
 

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "core/base/digits.h"
 #include "core/message/topic.h"
 #include "rules/engine/signatures.h"
 
@@ -258,21 +259,6 @@ private:
     const Program* program_;
     Template& out_;
 };
-
-bool unreserved(char c) { return name_character(c) || c == '.' || c == '~'; }
-
-void append_percent_encoded(std::string_view text, std::string& out) {
-    constexpr std::string_view kDigits = "0123456789ABCDEF";
-    for (const char c : text) {
-        if (unreserved(c)) {
-            out.push_back(c);
-        } else {
-            out.push_back('%');
-            out.push_back(kDigits[static_cast<unsigned char>(c) >> 4]);
-            out.push_back(kDigits[static_cast<unsigned char>(c) & 15]);
-        }
-    }
-}
 
 // What is wrong with `value` in this place; empty: nothing.
 std::string_view fault(Place place, const TemplatePiece& piece, std::string_view value,

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <cmath>
 
+#include "core/base/digits.h"
 #include "core/message/topic.h"
 #include "rules/engine/wide_numbers.h"
 #include "rules/sql/printer.h"
@@ -321,7 +322,6 @@ std::string json_string(std::string_view text) {
 }
 
 void append_json_string(std::string_view text, std::string& out) {
-    constexpr std::string_view kHex = "0123456789abcdef";
     out.push_back('"');
     for (const char c : text) {
         switch (c) {
@@ -343,8 +343,8 @@ void append_json_string(std::string_view text, std::string& out) {
             default:
                 if (const auto byte = static_cast<unsigned char>(c); byte < 0x20) {
                     out += "\\u00";
-                    out.push_back(kHex[byte >> 4]);
-                    out.push_back(kHex[byte & 15]);
+                    out.push_back(hex_digit(byte >> 4U));
+                    out.push_back(hex_digit(byte));
                 } else {
                     out.push_back(c);
                 }

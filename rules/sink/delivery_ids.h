@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "core/base/digits.h"
+
 namespace causeway::rules {
 
 // The first two properties of such a delivery. The time is in milliseconds since the Unix epoch.
@@ -34,9 +36,8 @@ private:
     static constexpr std::size_t kDash = 16;
 
     void put_hex(std::uint64_t value, std::size_t from, std::size_t to) {
-        constexpr std::string_view kDigits = "0123456789abcdef";
         for (; to > from; --to, value >>= 4U) {
-            id_[to - 1] = kDigits[value & 15U];
+            id_[to - 1] = hex_digit(value);
         }
     }
 

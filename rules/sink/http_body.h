@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "core/crypto/crypto.h"
 
 namespace causeway::rules {
 
@@ -19,7 +20,7 @@ void append_json_array(std::span<const std::string_view> bodies, std::string& ou
 // RFC 1952. Errors: zlib has no memory.
 [[nodiscard]] Result<std::string> gzip(std::string_view bytes);
 
-enum class SignatureDigest : std::uint8_t { kSha1, kSha256, kSha512 };
+using SignatureDigest = crypto::Digest;  // SHA-1, SHA-256 or SHA-512
 
 // "t=<seconds>,<digest>=<hex>": the HMAC of "<seconds>.<body>" as it is sent, so that a receiver
 // that checks the time refuses a request that was recorded and sent again. Errors: the digest is

@@ -6,6 +6,7 @@
 #include <system_error>
 #include <utility>
 
+#include "core/base/digits.h"
 #include "core/curl/url.h"
 #include "rules/sink/http_sink.h"
 
@@ -136,7 +137,6 @@ Result<HttpTarget> HttpTarget::make(const HttpSinkOptions& options) {
 }
 
 Result<std::string> HttpTarget::url_with(std::string_view path) const {
-    constexpr char kHex[] = "0123456789ABCDEF";
     if (!path.empty() && path[0] != '/' && path[0] != '?') {
         return fail("the path does not begin with '/'");
     }
@@ -155,7 +155,7 @@ Result<std::string> HttpTarget::url_with(std::string_view path) const {
         if (byte < 0x80) {
             url += c;
         } else {
-            url.append({'%', kHex[byte >> 4], kHex[byte & 0xF]});
+            append_percent(c, url);
         }
     }
     if (!query_.empty()) {

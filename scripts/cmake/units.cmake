@@ -17,7 +17,7 @@ endfunction()
 
 # From the bottom up: a unit needs none that stands below it here, so a test links only what it is near to.
 causeway_unit(unit_core hot core_base core_message core_queue core_trace core_keyed core_wal)
-causeway_unit(unit_io hot core_tlsrecord core_io core_curl)
+causeway_unit(unit_io hot core_crypto core_tlsrecord core_io core_curl)
 causeway_unit(unit_cluster hot core_store core_replica cluster_wire cluster_control cluster_placement cluster_link
               cluster_client cluster_sets cluster_members cluster_backup cluster_campus cluster_node)
 # GCC inlines less in a large unit, and the codec and the session then take up to a sixth more instructions.

@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/crypto/crypto.h"
 
 namespace causeway::auth {
 namespace {
@@ -114,7 +114,7 @@ Denial prove_hmac(const HmacLogin& login, const Device& device, const Settings& 
 bool has_live(const std::vector<Credential>& credentials, const std::string& value,
               std::uint64_t now_s) {
     return std::any_of(credentials.begin(), credentials.end(), [&](const Credential& one) {
-        return one.live(now_s) && equal_secrets(one.value, value);
+        return one.live(now_s) && crypto::equal_secrets(one.value, value);
     });
 }
 

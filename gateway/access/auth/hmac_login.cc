@@ -5,6 +5,8 @@
 #include <charconv>
 #include <utility>
 
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "gateway/access/auth/device.h"
 
 namespace causeway::auth {
@@ -22,14 +24,14 @@ std::optional<std::uint64_t> number(std::string_view text) {
 }
 
 // "hmacsha256" and its like; nullopt: another.
-std::optional<Digest> digest_of(std::string_view name) {
+std::optional<crypto::Digest> digest_of(std::string_view name) {
     if (name == "hmacsha256") {
-        return Digest::kSha256;
+        return crypto::Digest::kSha256;
     }
     if (name == "hmacsha1") {
-        return Digest::kSha1;
+        return crypto::Digest::kSha1;
     }
-    return name == "hmacmd5" ? std::optional(Digest::kMd5) : std::nullopt;
+    return name == "hmacmd5" ? std::optional(crypto::Digest::kMd5) : std::nullopt;
 }
 
 std::optional<HmacLogin> parse_tencent(std::string_view client_id, std::string_view user_name,
@@ -64,7 +66,7 @@ std::optional<HmacLogin> parse_tencent(std::string_view client_id, std::string_v
         return login;
     }
     const auto digest = digest_of(password.substr(semicolon + 1));
-    if (digest && *digest != Digest::kMd5) {
+    if (digest && *digest != crypto::Digest::kMd5) {
         login.digest = *digest;
         login.signature = from_hex(password.substr(0, semicolon)).value_or(std::string());
     }
@@ -73,7 +75,7 @@ std::optional<HmacLogin> parse_tencent(std::string_view client_id, std::string_v
 
 struct AliyunClient {
     std::string_view id;
-    std::optional<Digest> digest = Digest::kMd5;  // nullopt: one that is not known
+    std::optional<crypto::Digest> digest = crypto::Digest::kMd5;  // nullopt: one that is not known
     std::optional<std::string_view> timestamp;
 };
 
@@ -160,11 +162,12 @@ std::optional<HmacLogin> parse_hmac_login(std::string_view client_id, std::strin
 
 bool verify_hmac_login(const HmacLogin& login, std::string_view secret) {
     if (!login.base64_secret) {
-        return equal_secrets(hmac(login.digest, secret, login.message), login.signature);
+        return crypto::equal_secrets(crypto::hmac(login.digest, secret, login.message),
+                                     login.signature);
     }
     const auto key = from_base64(secret);
     return key && !key->empty() &&
-           equal_secrets(hmac(login.digest, *key, login.message), login.signature);
+           crypto::equal_secrets(crypto::hmac(login.digest, *key, login.message), login.signature);
 }
 
 bool hmac_login_in_time(const HmacLogin& login, std::uint64_t now_s, std::uint64_t age_max_s) {

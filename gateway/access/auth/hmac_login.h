@@ -19,7 +19,7 @@
 #include <string>
 #include <string_view>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/crypto/crypto.h"
 
 namespace causeway::auth {
 
@@ -33,7 +33,7 @@ struct HmacLogin {
     std::string signature;             // bytes
     std::uint64_t signed_until_s = 0;  // 0: no end was signed
     std::uint64_t signed_at_ms = 0;    // 0: no time was signed
-    Digest digest = Digest::kSha256;
+    crypto::Digest digest = crypto::Digest::kSha256;
     bool base64_secret = false;    // the key is the decoded secret
     bool other_client_id = false;  // the client id signed is not the one shown
 };

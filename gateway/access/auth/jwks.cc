@@ -13,7 +13,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "gateway/access/auth/json_reader.h"
 
 namespace causeway::auth {
@@ -143,7 +144,7 @@ std::string mark_of(const Json& json) {
     for (const char* part : {"kty", "k", "n", "e", "x", "y"}) {
         all += text_of(json, part) + ".";
     }
-    return to_base64url(sha256(all)).substr(0, kMarkBytes);
+    return to_base64url(crypto::sha256(all)).substr(0, kMarkBytes);
 }
 
 // "sign" says the same of a secret: who has it does both.
@@ -233,7 +234,8 @@ std::optional<JwtAlgorithm> jwt_algorithm_of(std::string_view name) {
 bool Jwks::Key::has_signed(std::string_view input, std::string_view signature) const {
     const Form& form = form_of(algorithm);
     if (algorithm == JwtAlgorithm::kHs256) {
-        return equal_secrets(hmac(Digest::kSha256, secret, input), signature);
+        return crypto::equal_secrets(crypto::hmac(crypto::Digest::kSha256, secret, input),
+                                     signature);
     }
     std::string der;
     if (form.coordinate_bytes != 0) {

@@ -7,7 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
 #include "gateway/access/auth/device.h"
 #include "gateway/access/auth/json_reader.h"
 

@@ -8,7 +8,8 @@
 #include <algorithm>
 #include <memory>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 
 namespace causeway::auth {
 namespace {
@@ -105,7 +106,7 @@ std::string compute_hash(const PasswordHash& hash, std::string_view password) {
         case PasswordHash::Kind::kScrypt:
             return compute_scrypt(hash, password);
         case PasswordHash::Kind::kGenerated:
-            return looks_generated(password) ? sha256(password) : std::string();
+            return looks_generated(password) ? crypto::sha256(password) : std::string();
         case PasswordHash::Kind::kSaltFirst:
             return compute_digest(hash.digest, hash.salt + std::string(password));
         case PasswordHash::Kind::kSaltLast:
@@ -131,7 +132,7 @@ bool PasswordHash::is_quick() const {
 }
 
 bool verify_password(const PasswordHash& hash, std::string_view password) {
-    return equal_secrets(compute_hash(hash, password), hash.hash);
+    return crypto::equal_secrets(compute_hash(hash, password), hash.hash);
 }
 
 std::optional<PasswordCost> password_cost_of(std::string_view name) {
@@ -153,7 +154,7 @@ bool has_cost(const PasswordHash& hash, PasswordCost cost) {
 std::string hash_password(std::string_view password, std::string_view salt, PasswordCost cost) {
     if (cost == PasswordCost::kNone) {
         return salted_hash_text("sha256", SaltPosition::kPrefix, salt,
-                                sha256(std::string(salt).append(password)));
+                                crypto::sha256(std::string(salt).append(password)));
     }
     PasswordHash hash;
     hash.rounds = scrypt_rounds_of(cost);
@@ -169,7 +170,7 @@ std::string generated_password(std::string_view random) {
 }
 
 std::string hash_generated_password(std::string_view password) {
-    return "$generated$" + unpadded(sha256(password));
+    return "$generated$" + unpadded(crypto::sha256(password));
 }
 
 bool looks_generated(std::string_view password) {

@@ -10,7 +10,7 @@
 
 #include <absl/strings/ascii.h>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
 #include "gateway/access/auth/password.h"
 
 namespace causeway::auth {

@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 
 namespace causeway::auth {
 namespace {
@@ -74,17 +75,18 @@ std::optional<ScramFirst> parse_scram_first(std::string_view message) {
 }
 
 ScramKeys derive_scram_keys(std::string_view secret, std::string_view salt) {
-    const std::string salted = pbkdf2(secret, salt, kScramIterations);
+    const std::string salted = crypto::pbkdf2(secret, salt, kScramIterations);
     ScramKeys keys;
     if (!salted.empty()) {
-        keys.stored_key = sha256(hmac(Digest::kSha256, salted, "Client Key"));
-        keys.server_key = hmac(Digest::kSha256, salted, "Server Key");
+        keys.stored_key =
+            crypto::sha256(crypto::hmac(crypto::Digest::kSha256, salted, "Client Key"));
+        keys.server_key = crypto::hmac(crypto::Digest::kSha256, salted, "Server Key");
     }
     return keys;
 }
 
 std::string scram_salt(std::string_view pepper, std::string_view user) {
-    return hmac(Digest::kSha256, pepper, user).substr(0, 16);
+    return crypto::hmac(crypto::Digest::kSha256, pepper, user).substr(0, 16);
 }
 
 ScramServer::ScramServer(ScramFirst first, std::vector<ScramKeys> keys, std::string_view salt,
@@ -113,10 +115,11 @@ std::optional<std::string> ScramServer::finish(std::string_view client_final) {
         first_.bare + "," + server_first_ + "," + std::string(without_proof);
     for (const ScramKeys& keys : keys_) {
         const std::string client_key =
-            exclusive_or(*proof, hmac(Digest::kSha256, keys.stored_key, message));
-        if (equal_secrets(sha256(client_key), keys.stored_key)) {
+            exclusive_or(*proof, crypto::hmac(crypto::Digest::kSha256, keys.stored_key, message));
+        if (crypto::equal_secrets(crypto::sha256(client_key), keys.stored_key)) {
             proven_ = static_cast<std::size_t>(&keys - keys_.data());
-            return "v=" + to_base64(hmac(Digest::kSha256, keys.server_key, message));
+            return "v=" +
+                   to_base64(crypto::hmac(crypto::Digest::kSha256, keys.server_key, message));
         }
     }
     return std::nullopt;

@@ -1,7 +1,5 @@
 #include "gateway/access/callout/http_callout.h"
 
-#include <openssl/rand.h>
-
 #include <utility>
 
 #include <absl/container/flat_hash_map.h>
@@ -9,9 +7,9 @@
 
 #include "core/base/check.h"
 #include "core/base/encoding.h"
+#include "core/crypto/crypto.h"
 #include "core/curl/client.h"
 #include "core/curl/url.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/access/auth/device.h"
 
 namespace causeway::callout {
@@ -30,13 +28,6 @@ curl::Options client_options(const HttpCalloutOptions& options) {
     made.reply_bytes_max = kAnswerBytesMax;
     made.reply_bytes_kept = kAnswerBytesMax;
     return made;
-}
-
-std::string random_key() {
-    std::string key(32, '\0');
-    CW_CHECK(RAND_bytes(reinterpret_cast<unsigned char*>(key.data()),
-                        static_cast<int>(key.size())) == 1);
-    return key;
 }
 
 std::string body_of(const CalloutQuestion& question) {
@@ -89,7 +80,7 @@ public:
     HttpCallout(io::Loop& loop, HttpCalloutOptions options)
         : loop_(loop),
           options_(std::move(options)),
-          key_(random_key()),
+          key_(crypto::random_bytes(32)),
           client_(loop, client_options(options_), options_.requests_max) {}
 
     std::optional<CalloutAnswer> cached(const CalloutQuestion& question) override {
@@ -138,7 +129,7 @@ private:
               &question.certificate_name}) {
             writer.string(*field);
         }
-        return auth::hmac(auth::Digest::kSha256, key_, all);
+        return crypto::hmac(crypto::Digest::kSha256, key_, all);
     }
 
     void ended(Request& request, const curl::Reply& reply) {

@@ -1,14 +1,13 @@
 #include "gateway/access/identity/authenticator.h"
 
-#include <openssl/rand.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/digits.h"
 #include "core/base/hash.h"
+#include "core/crypto/crypto.h"
 #include "core/io/address.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/access/auth/explain.h"
 
 namespace causeway::identity {
@@ -17,13 +16,6 @@ using auth::Denial;
 using auth::Scheme;
 
 namespace {
-
-std::string random_bytes(std::size_t size) {
-    std::string bytes(size, '\0');
-    CW_CHECK(RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), static_cast<int>(size)) ==
-             1);
-    return bytes;
-}
 
 Verdict wait() {
     Verdict verdict;
@@ -61,7 +53,7 @@ Authenticator::Authenticator(io::Loop& loop, const AuthOptions& options, SlowWor
                           conduct_.strike(device, from, loop_.now_ms());
                       }
                   }}),
-      pepper_(random_bytes(32)) {}
+      pepper_(crypto::random_bytes(32)) {}
 
 void Authenticator::attach(Submitter& submitter) {
     if (options_.make_registry) {
@@ -479,7 +471,7 @@ void Authenticator::find_psk(std::string_view identity, std::string_view host, T
                 return;
             }
             const std::string& secret = secrets[choices_.choose(hash64(key), secrets.size())];
-            const std::string bytes = auth::from_base64(secret).value_or(secret);
+            const std::string bytes = from_base64(secret).value_or(secret);
             take({bytes, secret, false});
         });
 }
@@ -540,6 +532,6 @@ void Authenticator::on_catalogue_changed() {
     host_.on_recheck({}, false, true);
 }
 
-std::string Authenticator::random_text() { return auth::to_base64(random_bytes(24)); }
+std::string Authenticator::random_text() { return to_base64(crypto::random_bytes(24)); }
 
 }  // namespace causeway::identity

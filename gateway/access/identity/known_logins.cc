@@ -3,14 +3,14 @@
 #include <algorithm>
 
 #include "core/base/hash.h"
+#include "core/crypto/crypto.h"
 #include "core/io/address.h"
-#include "gateway/access/auth/crypto.h"
 
 namespace causeway::identity {
 
 KnownLogins::KnownLogins(std::string key, std::size_t devices_min)
     : key_(std::move(key)),
-      seed_(hash64(auth::sha256(key_))),
+      seed_(hash64(crypto::sha256(key_))),
       half_max_(std::max<std::size_t>(1, devices_min / kParts)) {}
 
 LoginOrigin KnownLogins::origin(std::string_view device, std::string_view host,
@@ -85,7 +85,8 @@ std::string KnownLogins::keyed_value(std::string_view device, std::string_view h
                                      std::string_view password) const {
     std::string message(device);
     message.append(1, '\0').append(hash).append(1, '\0').append(password);
-    return auth::hmac(auth::Digest::kSha256, key_, message).substr(0, sizeof(KeyedValue::bytes));
+    return crypto::hmac(crypto::Digest::kSha256, key_, message)
+        .substr(0, sizeof(KeyedValue::bytes));
 }
 
 void KnownLogins::remember(std::string_view device, std::string_view hash,
@@ -130,8 +131,8 @@ bool KnownLogins::remembers(std::string_view device, std::string_view hash) {
 bool KnownLogins::recognizes(std::string_view device, std::string_view hash,
                              std::string_view password) {
     const auto value = find(device, hash);
-    return value && auth::equal_secrets({value->bytes.data(), value->bytes.size()},
-                                        keyed_value(device, hash, password));
+    return value && crypto::equal_secrets({value->bytes.data(), value->bytes.size()},
+                                          keyed_value(device, hash, password));
 }
 
 void KnownLogins::forget(std::string_view device, const std::vector<std::string>& kept) {

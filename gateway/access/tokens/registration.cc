@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 
 namespace causeway::access {
 
@@ -13,11 +14,11 @@ std::string string_to_sign(const SignedRequest& request) {
                                         request.algorithm, request.timestamp, request.nonce}) {
         text.append(part).append("\n");
     }
-    return text + auth::to_hex(auth::sha256(request.body));
+    return text + to_hex(crypto::sha256(request.body));
 }
 
 bool signed_by(const SignedRequest& request, const auth::Product& product, std::uint64_t now_s) {
-    const auto shown = auth::from_base64(request.signature);
+    const auto shown = from_base64(request.signature);
     if (!shown || request.algorithm != kRegistrationAlgorithm || request.nonce.empty() ||
         request.nonce.size() > kNonceBytesMax) {
         return false;
@@ -25,8 +26,8 @@ bool signed_by(const SignedRequest& request, const auth::Product& product, std::
     const std::string text = string_to_sign(request);
     bool good = false;
     for (const auth::Credential& secret : product.registration.secrets) {
-        const bool same =
-            auth::equal_secrets(auth::hmac(auth::Digest::kSha256, secret.value, text), *shown);
+        const bool same = crypto::equal_secrets(
+            crypto::hmac(crypto::Digest::kSha256, secret.value, text), *shown);
         good = good || (same && secret.live(now_s));
     }
     return good;

@@ -9,7 +9,8 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "gateway/access/tokens/token.h"
 
 namespace causeway::access {
@@ -30,7 +31,7 @@ std::string claims_of(const std::string& token_id, const SignIn& sign_in) {
 
 // Its own inverse. Other claims give another secret, so the token's hash vouches for them too.
 std::string masked(std::string secret, std::string_view token_sha256, std::string_view claims) {
-    const std::string pad = auth::hmac(auth::Digest::kSha256, token_sha256, claims);
+    const std::string pad = crypto::hmac(crypto::Digest::kSha256, token_sha256, claims);
     if (secret.size() != pad.size()) {
         return {};
     }
@@ -46,8 +47,8 @@ std::string_view cookie_prefix(bool secure) { return secure ? "__Host-causeway="
 
 std::string seal(const SignIn& sign_in) {
     const std::string claims = claims_of(token_id_of(sign_in), sign_in);
-    const auto secret = auth::from_base64url(sign_in.token.substr(kIdAt + kTokenIdBytes + 1));
-    return claims + auth::to_base64url(masked(secret.value_or(""), hash_of(sign_in.token), claims));
+    const auto secret = from_base64url(sign_in.token.substr(kIdAt + kTokenIdBytes + 1));
+    return claims + to_base64url(masked(secret.value_or(""), hash_of(sign_in.token), claims));
 }
 
 std::optional<SignIn> unseal(std::string_view sealed, std::string_view token_sha256,
@@ -55,18 +56,18 @@ std::optional<SignIn> unseal(std::string_view sealed, std::string_view token_sha
     const std::vector<std::string> parts =
         absl::StrSplit(std::string(sealed.substr(0, kSealedBytesMax)), '.');
     SignIn found;
-    if (parts.size() != 6 || parts[1].size() != kSignInIdDigits || !auth::from_hex(parts[1]) ||
+    if (parts.size() != 6 || parts[1].size() != kSignInIdDigits || !from_hex(parts[1]) ||
         !absl::SimpleAtoi(parts[2], &found.ends_s) ||
         !absl::SimpleAtoi(parts[4], &found.ticket_ends_s)) {
         return std::nullopt;
     }
     found.id = parts[1];
     found.issuer = parts[3];
-    found.token = token_text(parts[0], masked(auth::from_base64url(parts[5]).value_or(""),
-                                              token_sha256, claims_of(parts[0], found)));
+    found.token = token_text(parts[0], masked(from_base64url(parts[5]).value_or(""), token_sha256,
+                                              claims_of(parts[0], found)));
     const bool lasts = now_s < found.ends_s && found.ends_s <= now_s + kSignInS + kClocksApartS &&
                        (found.issuer.empty() || now_s < found.ticket_ends_s);
-    if (!auth::equal_secrets(hash_of(found.token), token_sha256) || !lasts) {
+    if (!crypto::equal_secrets(hash_of(found.token), token_sha256) || !lasts) {
         return std::nullopt;
     }
     return found;

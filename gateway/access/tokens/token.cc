@@ -6,10 +6,11 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "core/message/topic.h"
 #include "core/queue/name.h"
 #include "core/streaming/model.h"
-#include "gateway/access/auth/crypto.h"
 
 namespace causeway::access {
 namespace {
@@ -302,10 +303,10 @@ std::string to_json(const Token& token, bool hash) {
 }
 
 std::string token_text(std::string_view id, std::string_view secret) {
-    return std::string(kPrefix).append(id).append("_").append(auth::to_base64url(secret));
+    return std::string(kPrefix).append(id).append("_").append(to_base64url(secret));
 }
 
-std::string hash_of(std::string_view text) { return auth::to_hex(auth::sha256(text)); }
+std::string hash_of(std::string_view text) { return to_hex(crypto::sha256(text)); }
 
 bool is_token_id(std::string_view text) { return is_hex(text, kTokenIdBytes); }
 
@@ -324,7 +325,7 @@ const Token* Tokens::find(std::string_view text, std::uint64_t now_s) const {
     }
     const Token& token = found->second;
     const bool lasts = is_live(token, now_s);
-    return auth::equal_secrets(hash_of(text), token.sha256) && lasts ? &token : nullptr;
+    return crypto::equal_secrets(hash_of(text), token.sha256) && lasts ? &token : nullptr;
 }
 
 const Token* Tokens::live(const std::string& id, std::uint64_t now_s) const {

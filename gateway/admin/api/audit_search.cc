@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/digits.h"
 #include "core/io/loop.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/http/json_body.h"
 
 namespace causeway::api {
@@ -61,7 +61,7 @@ tl::expected<Json, io::HttpResponse> read_audit_query(const io::HttpRequest& req
                                     "to 1000, and all is true or false"));
     }
     const std::string after = request.query_value("after").value_or("");
-    const Json before = parse_json(after.empty() ? "{}" : auth::from_hex(after).value_or(""));
+    const Json before = parse_json(after.empty() ? "{}" : from_hex(after).value_or(""));
     if (!before.is_object() || !std::all_of(before.begin(), before.end(), [](const Json& at) {
             return at.is_number_unsigned();
         })) {
@@ -180,7 +180,7 @@ private:
             }
         }
         if (more) {
-            answer["next"] = auth::to_hex(compact_json(cursor));
+            answer["next"] = to_hex(compact_json(cursor));
         }
         return answer;
     }

@@ -2,7 +2,8 @@
 
 #include <utility>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/backup/manifest.h"
 #include "gateway/http/json_body.h"
@@ -17,7 +18,7 @@ tl::expected<node::CutRequest, io::HttpResponse> cut_request_of(const Call& call
     asked.keep_log = request.query_value("keep_log").has_value();
     if (request.method == "POST") {
         asked.step = node::CutStep::kOpen;
-        asked.id = auth::to_hex(random_bytes(kCutIdBytes));
+        asked.id = to_hex(crypto::random_bytes(kCutIdBytes));
         asked.base = request.query_value("base").value_or("");
         return parse_body(call).map([&asked](const Json&) { return asked; });
     }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/crypto/crypto.h"
 #include "core/message/level.h"
 #include "gateway/access/identity/slow_workers.h"
 #include "gateway/admin/api/secrets.h"
@@ -24,7 +25,7 @@ std::string hash_or_held(const ClearPassword& password, const std::vector<auth::
             return one.value;
         }
     }
-    return auth::hash_password(password.text, random_bytes(auth::kPasswordSaltBytes),
+    return auth::hash_password(password.text, crypto::random_bytes(auth::kPasswordSaltBytes),
                                password.cost);
 }
 
@@ -47,7 +48,8 @@ Offload offload_to_threads(io::Loop& loop, std::size_t threads) {
 
 ClearPassword generate_password() {
     ClearPassword password;
-    password.text = auth::generated_password(random_bytes(auth::kGeneratedPasswordRandomBytes));
+    password.text =
+        auth::generated_password(crypto::random_bytes(auth::kGeneratedPasswordRandomBytes));
     password.cost = auth::PasswordCost::kLight;  // the least that older nodes can verify
     password.generated = true;
     return password;

@@ -15,7 +15,7 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
 #include "gateway/access/auth/device.h"
 #include "gateway/admin/api/questions.h"
 
@@ -190,7 +190,7 @@ void DeviceListing::choose() {
 void DeviceListing::ask_gateways() {
     Json keys = Json::array();
     for (const Record& record : round_) {
-        keys.push_back(auth::to_base64(record.key));
+        keys.push_back(to_base64(record.key));
     }
     questions_->ask_all("device-find", Json{{"ids", std::move(keys)}}.dump(),
                         [self = shared_from_this()](const std::vector<NodeSays>& all) {

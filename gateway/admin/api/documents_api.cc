@@ -3,8 +3,9 @@
 #include <utility>
 
 #include "cluster/members/vitals.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "core/message/level.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/admin/api/changes.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/api/user_level.h"
@@ -447,8 +448,9 @@ void DocumentsApi::make_token(Call& call) {
     Json json = *body;
     json.erase("expires_in_s");
     constexpr std::size_t kIdHalf = access::kTokenIdBytes / 2;
-    const std::string id = auth::to_hex(random_bytes(kIdHalf));
-    const std::string text = access::token_text(id, random_bytes(access::kTokenSecretBytes));
+    const std::string id = to_hex(crypto::random_bytes(kIdHalf));
+    const std::string text =
+        access::token_text(id, crypto::random_bytes(access::kTokenSecretBytes));
     json["id"] = id;
     json["sha256"] = access::hash_of(text);
     json["created_s"] = now_s();
@@ -456,7 +458,7 @@ void DocumentsApi::make_token(Call& call) {
         json["expires_s"] = now_s() + *expires_in;
     }
     if (for_sqs == true) {
-        json["sqs_secret"] = auth::to_hex(random_bytes(access::kTokenSecretBytes));
+        json["sqs_secret"] = to_hex(crypto::random_bytes(access::kTokenSecretBytes));
     }
     auto token = access::parse_token(json.dump(-1, ' ', false, Json::error_handler_t::replace));
     if (!token) {

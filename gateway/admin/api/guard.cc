@@ -3,8 +3,8 @@
 #include <chrono>
 #include <utility>
 
+#include "core/crypto/crypto.h"
 #include "core/io/loopback.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/http/json_body.h"
 
@@ -106,7 +106,7 @@ tl::expected<access::Principal, Guard::Refusal> Guard::by_certificate(
 
 tl::expected<access::Principal, Guard::Refusal> Guard::by_token(std::string_view text) const {
     if (!options_.local_token_sha256.empty() &&
-        auth::equal_secrets(access::hash_of(text), options_.local_token_sha256)) {
+        crypto::equal_secrets(access::hash_of(text), options_.local_token_sha256)) {
         return access::Principal{"local", access::Role::kAdmin, {}, {}};
     }
     const auto tokens = directory_.shared_tokens();

@@ -5,7 +5,8 @@
 #include <limits>
 #include <utility>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "gateway/access/auth/password.h"
 #include "gateway/http/json_body.h"
 
@@ -13,7 +14,7 @@ namespace causeway::api {
 
 std::string new_secret() {
     constexpr std::size_t kBytes = 32;
-    return auth::to_base64(random_bytes(kBytes));
+    return to_base64(crypto::random_bytes(kBytes));
 }
 
 std::optional<Rotation> rotation_of(const io::HttpRequest& request) {

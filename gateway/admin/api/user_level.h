@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/crypto/crypto.h"
 #include "core/message/command.h"
 #include "core/message/level.h"
 #include "gateway/access/auth/product.h"
@@ -15,7 +16,8 @@ namespace causeway::api {
 
 // For the record of a device that is added now. 0: older programs could not read one.
 inline std::uint64_t new_incarnation(std::uint32_t level) {
-    return level < kLevelOfOffers ? 0 : kFirstIncarnation + ByteReader(random_bytes(4)).u32();
+    return level < kLevelOfOffers ? 0
+                                  : kFirstIncarnation + ByteReader(crypto::random_bytes(4)).u32();
 }
 
 // Each returns the refusal, or an empty text if the cluster at `level` takes it.

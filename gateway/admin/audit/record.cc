@@ -4,7 +4,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 
 namespace causeway::audit {
 namespace {
@@ -17,7 +18,7 @@ constexpr std::string_view kAfter = R"(",)";
 
 std::string cut(std::string_view text) { return std::string(text.substr(0, kTextBytesMax)); }
 
-std::string hash_of(std::string_view rest) { return auth::to_hex(auth::sha256(rest)); }
+std::string hash_of(std::string_view rest) { return to_hex(crypto::sha256(rest)); }
 
 }  // namespace
 

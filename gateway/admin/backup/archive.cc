@@ -5,9 +5,9 @@
 #include <openssl/evp.h>
 
 #include "core/base/check.h"
+#include "core/base/digits.h"
 #include "core/base/encoding.h"
 #include "core/base/hash.h"
-#include "gateway/access/auth/crypto.h"
 
 namespace causeway::backup {
 namespace {
@@ -32,7 +32,7 @@ void PartSums::add(const std::string& part, std::string_view piece, bool last) {
         std::string sum(32, '\0');
         done = EVP_DigestFinal_ex(digest_.get(), reinterpret_cast<unsigned char*>(sum.data()),
                                   nullptr) == 1;
-        manifest_.push_back({part, std::exchange(bytes_, 0), auth::to_hex(sum)});
+        manifest_.push_back({part, std::exchange(bytes_, 0), to_hex(sum)});
     }
     CW_CHECK(done, "libcrypto computes SHA-256");
 }

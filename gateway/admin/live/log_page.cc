@@ -4,7 +4,7 @@
 #include <map>
 #include <utility>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
 
 namespace causeway::live {
 
@@ -23,7 +23,7 @@ Result<Json> log_question(const io::HttpRequest& request) {
                   {"limit", *limit},
                   {"node", request.query_value("node").value_or("")}};
     if (const std::string after = request.query_value("after").value_or(""); !after.empty()) {
-        question["after"] = api::parse_json(auth::from_base64url(after).value_or(""));
+        question["after"] = api::parse_json(from_base64url(after).value_or(""));
         if (!question["after"].is_object()) {
             return fail("after must be the `next` of an earlier answer");
         }
@@ -95,7 +95,7 @@ io::HttpResponse log_page(const Json& question, Answers answers) {
                          {"text", text_in(*line, "text")}});
     }
     return api::ok({{"lines", lines},
-                    {"next", auth::to_base64url(compact_json(next))},
+                    {"next", to_base64url(compact_json(next))},
                     {"lost", lost},
                     {"missing_nodes", answers.missing}});
 }

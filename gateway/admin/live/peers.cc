@@ -1,6 +1,7 @@
 #include "gateway/admin/live/peers.h"
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "gateway/access/tokens/sign_in.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/live/answers.h"
@@ -8,7 +9,7 @@
 namespace causeway::live {
 
 Peers::Peers(api::Questions& questions)
-    : questions_(questions), run_(auth::to_hex(api::random_bytes(6))) {
+    : questions_(questions), run_(to_hex(crypto::random_bytes(6))) {
     questions.add("live-url", [this](std::string_view, api::Questions::Reply reply) {
         reply(compact_json({{"url", url_}, {"run", run_}}));
     });

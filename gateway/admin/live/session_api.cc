@@ -5,7 +5,8 @@
 
 #include <absl/strings/ascii.h>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/live/answers.h"
 
@@ -83,7 +84,7 @@ void SessionApi::sign_in(api::Call& call) {
         return;
     }
     if (!token.empty()) {
-        grant(call, {token, auth::to_hex(api::random_bytes(access::kSignInIdDigits / 2)),
+        grant(call, {token, to_hex(crypto::random_bytes(access::kSignInIdDigits / 2)),
                      api::now_s() + access::kSignInS});
         return;
     }

@@ -6,11 +6,11 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
+#include "core/base/digits.h"
 #include "core/message/body.h"
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"
 #include "gateway/access/auth/acl.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/admin/live/log_page.h"
 
 namespace causeway::live {
@@ -151,7 +151,7 @@ std::string message_event(const Message& message, bool retain, std::uint64_t tim
     }
     const bool text = valid_utf8(shown);
     return event_text("message", {{"topic", message.topic.view()},
-                                  {"payload", text ? std::string(shown) : auth::to_base64(shown)},
+                                  {"payload", text ? std::string(shown) : to_base64(shown)},
                                   {"encoding", text ? "utf8" : "base64"},
                                   {"bytes", whole.size()},
                                   {"truncated", shown.size() < whole.size()},

@@ -5,9 +5,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "core/io/address.h"
 #include "core/message/topic.h"
-#include "gateway/access/auth/crypto.h"
 
 namespace causeway::registry {
 namespace {
@@ -106,7 +107,7 @@ std::string to_json(const BanDocument& ban) {
 std::string name_of(const auth::Ban& ban) {
     constexpr std::size_t kDigits = 32;
     const std::string kind(text_of(ban.kind));
-    return kind + "-" + auth::to_hex(auth::sha256(kind + "/" + ban.value)).substr(0, kDigits);
+    return kind + "-" + to_hex(crypto::sha256(kind + "/" + ban.value)).substr(0, kDigits);
 }
 
 }  // namespace causeway::registry

@@ -5,6 +5,7 @@
 
 #include "cluster/members/vitals.h"
 #include "cluster/node/node.h"
+#include "core/base/digits.h"
 #include "core/message/level.h"
 #include "gateway/http/json_body.h"
 #include "rules/engine/codecs/births.h"
@@ -87,23 +88,11 @@ api::Json rules_json(StateReading& reading) {
 }
 
 // A key may be any bytes, so the place to go on from is in hexadecimal.
-std::string cursor_of(std::string_view key) {
-    std::string text = "k";
-    for (const unsigned char byte : key) {
-        text += {"0123456789abcdef"[byte >> 4U], "0123456789abcdef"[byte & 15U]};
-    }
-    return text;
-}
+std::string cursor_of(std::string_view key) { return "k" + to_hex(key); }
 
 std::optional<std::string> key_of_cursor(std::string_view cursor) {
-    std::string key;
-    for (std::size_t at = 1; at + 1 < cursor.size(); at += 2) {
-        const auto digit = [&](std::size_t i) {
-            return cursor[i] - (cursor[i] > '9' ? 'a' - 10 : '0');
-        };
-        key += static_cast<char>(digit(at) * 16 + digit(at + 1));
-    }
-    return cursor_of(key) == cursor ? std::optional(key) : std::nullopt;
+    const auto key = from_hex(cursor.substr(cursor.empty() ? 0 : 1));
+    return key && cursor_of(*key) == cursor ? key : std::nullopt;
 }
 
 io::HttpResponse state_response(StateReading& reading) {

@@ -8,9 +8,9 @@
 #include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
 
+#include "core/base/digits.h"
 #include "core/base/one_line.h"
 #include "core/message/topic.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/admin/api/questions.h"
 #include "gateway/admin/sessions/request.h"
 #include "gateway/http/routes.h"
@@ -90,7 +90,7 @@ void follow_route(const SharedRequest& request, const api::Call& call, Operation
         *members.back() = name;
     }
     if (const std::string cursor = request->query("after"); !cursor.empty()) {
-        request->page.after = auth::from_base64url(cursor).value_or("");
+        request->page.after = from_base64url(cursor).value_or("");
         members.push_back(&request->page.after);
     }
     resolve_handles(request, operation, std::move(members));

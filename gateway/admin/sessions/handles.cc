@@ -4,8 +4,9 @@
 
 #include <absl/strings/ascii.h>
 
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "core/io/http_message.h"
-#include "gateway/access/auth/crypto.h"
 
 namespace causeway::sessions {
 namespace {
@@ -16,14 +17,14 @@ constexpr std::size_t kDigestDigits = 32;
 
 std::string handle_of(std::string_view text) {
     if (text.size() > kShortBytesMax) {
-        return "@" + auth::to_hex(auth::sha256(text)).substr(0, kDigestDigits);
+        return "@" + to_hex(crypto::sha256(text)).substr(0, kDigestDigits);
     }
     std::string handle = text == "." || text == ".." ? "@" : "";
     for (const char& byte : text) {
         if (absl::ascii_isalnum(byte) || byte == '-' || byte == '_' || byte == '.') {
             handle += byte;
         } else {
-            handle.append("%").append(absl::AsciiStrToUpper(auth::to_hex({&byte, 1})));
+            handle.append("%").append(absl::AsciiStrToUpper(to_hex({&byte, 1})));
         }
     }
     return handle;
@@ -31,7 +32,7 @@ std::string handle_of(std::string_view text) {
 
 bool is_digest_handle(std::string_view handle) {
     return handle.size() == 1 + kDigestDigits && handle.starts_with('@') &&
-           auth::from_hex(handle.substr(1));
+           from_hex(handle.substr(1));
 }
 
 std::string Handles::show(std::string_view text) {

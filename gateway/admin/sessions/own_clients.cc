@@ -5,8 +5,8 @@
 #include <memory>
 #include <utility>
 
+#include "core/base/digits.h"
 #include "core/io/clock.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/admin/sessions/connected_page.h"
 #include "gateway/admin/sessions/events.h"
 #include "gateway/devices/server/gateway.h"
@@ -35,7 +35,7 @@ struct ClientQuestion {
 };
 
 bool read_client_question(std::string_view details, ClientQuestion& out) {
-    const auto bytes = [](const std::string& text) { return auth::from_base64(text).value_or(""); };
+    const auto bytes = [](const std::string& text) { return from_base64(text).value_or(""); };
     try {
         const Json json = api::parse_json(details);
         for (const Json& id : json.value("ids", Json::array())) {

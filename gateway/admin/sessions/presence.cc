@@ -5,8 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "core/base/digits.h"
 #include "core/io/clock.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/admin/sessions/connected_page.h"
 #include "gateway/admin/sessions/own_clients.h"
 #include "gateway/devices/server/gateway.h"
@@ -78,7 +78,7 @@ void ask_gateways(api::Questions& questions, std::string_view word, const Json& 
     questions.ask_all(word, details.dump(), std::move(hear));
 }
 
-Json about_id(const std::string& id) { return {{"ids", Json::array({auth::to_base64(id)})}}; }
+Json about_id(const std::string& id) { return {{"ids", Json::array({to_base64(id)})}}; }
 
 template <typename Names>
 Json with_missing_nodes(Json answer, const Names& nodes) {
@@ -113,7 +113,7 @@ void search_connections(api::Questions& questions,
         if (bytes > kIdBytesAskedMax && !ids.empty()) {
             break;
         }
-        ids.push_back(auth::to_base64(search->ids[end]));
+        ids.push_back(to_base64(search->ids[end]));
     }
     auto take = [&questions, search, end](HeardOfClients& heard) {
         const auto& rows = heard.page.rows;
@@ -173,10 +173,10 @@ void Presence::connections(std::vector<std::string> ids, Done done) {
 }
 
 void Presence::connected(const ConnectedQuery& query, Done done) {
-    const Json details{{"node", auth::to_base64(query.node)},
-                       {"product", auth::to_base64(query.product)},
-                       {"prefix", auth::to_base64(query.prefix)},
-                       {"after", auth::to_base64(query.after)},
+    const Json details{{"node", to_base64(query.node)},
+                       {"product", to_base64(query.product)},
+                       {"prefix", to_base64(query.prefix)},
+                       {"after", to_base64(query.after)},
                        {"limit", query.limit}};
     auto take = [only = query.node, done = std::move(done)](HeardOfClients& heard) mutable {
         Json answer{{"connections", Json::array()}, {"more", heard.page.more}};
@@ -215,8 +215,7 @@ void Presence::refusals(const RefusalsQuery& query, Done done) {
                                 heard.evidence.missing_nodes));
     };
     ask_gateways(questions_, "client-refusals",
-                 {{"prefix", auth::to_base64(query.prefix)}, {"limit", query.limit}},
-                 std::move(take));
+                 {{"prefix", to_base64(query.prefix)}, {"limit", query.limit}}, std::move(take));
 }
 
 void Presence::why(const std::string& id, SessionFacts session, Done done) {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/digits.h"
 #include "core/message/level.h"
-#include "gateway/access/auth/crypto.h"
 
 namespace causeway::sessions {
 
@@ -53,7 +53,7 @@ bool Request::take(const Steered& steered) {
 
 void Request::set_next(std::string_view stopped_at) {
     if (!stopped_at.empty()) {
-        body["next"] = auth::to_base64url(desk.handles.show(stopped_at));
+        body["next"] = to_base64url(desk.handles.show(stopped_at));
     }
 }
 

@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "core/base/digits.h"
 #include "core/message/topic.h"
-#include "gateway/access/auth/crypto.h"
 
 namespace causeway::sessions {
 namespace {
@@ -114,7 +114,7 @@ Json ViewJson::message(const steer::MessageView& view) const {
             json["payload_cut"] = true;
         }
         const bool text = valid_utf8(payload);
-        json["payload"] = text ? std::string(payload) : auth::to_base64(payload);
+        json["payload"] = text ? std::string(payload) : to_base64(payload);
         json["encoding"] = text ? "utf8" : "base64";
     }
     return json;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/members/vitals.h"
+#include "core/crypto/crypto.h"
 #include "core/message/level.h"
 #include "core/message/topic.h"
 #include "gateway/admin/api/secrets.h"
@@ -45,7 +46,7 @@ tl::expected<Trace, io::HttpResponse> trace_asked_for(const api::Call& call,
     if (filter.empty() && trace.wanted.client_id.empty() && !body->contains("one_in")) {
         return refuse("say which messages to trace: name a client, a topic or one_in");
     }
-    const std::string random = api::random_bytes(sizeof trace.wanted.id);
+    const std::string random = crypto::random_bytes(sizeof trace.wanted.id);
     trace.wanted.id = std::max<std::uint64_t>(ByteReader(random).u64(), 1);
     trace.wanted.one_in = static_cast<std::uint32_t>(*one_in);
     trace.started_ms = wall_ms;

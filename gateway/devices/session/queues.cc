@@ -6,13 +6,13 @@
 // connection. A message belongs to its queue, and goes back there when the connection ends.
 #include <algorithm>
 
+#include "core/base/digits.h"
 #include "core/base/one_line.h"
 #include "core/message/body.h"
 #include "core/message/topic.h"
 #include "core/queue/attributes.h"
 #include "core/queue/name.h"
 #include "core/trace/context.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/devices/session/effects.h"
 
 namespace causeway::session {
@@ -53,8 +53,8 @@ std::string properties_of(const LeasedMessage& leased, std::string_view of_publi
             continue;
         }
         const bool binary = one.type.starts_with("Binary");
-        add_user_property(one_line(one.name),
-                          binary ? auth::to_base64(one.value) : one_line(one.value), all);
+        add_user_property(one_line(one.name), binary ? to_base64(one.value) : one_line(one.value),
+                          all);
     }
     const std::string reason = one_line(message.reason);
     const std::string received = std::to_string(message.receive_count);

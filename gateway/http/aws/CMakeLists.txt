@@ -1,3 +1,3 @@
 causeway_library(gateway_aws WARM
-  DEPS core_base core_queue PkgConfig::json
+  DEPS core_base core_crypto core_queue PkgConfig::json
   PRIVATE_DEPS gateway_auth absl::strings OpenSSL::Crypto)

@@ -7,7 +7,8 @@
 
 #include <absl/strings/ascii.h>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 
 namespace causeway::sqs {
 namespace {
@@ -76,7 +77,7 @@ std::string escaped(std::string_view text, std::string_view kept = "-_.~") {
         if (is_word(one, 1, kept)) {
             out += c;
         } else {
-            out.append("%").append(absl::AsciiStrToUpper(auth::to_hex(one)));
+            out.append("%").append(absl::AsciiStrToUpper(to_hex(one)));
         }
     }
     return out;
@@ -167,17 +168,9 @@ Or<void> verify(const Signature& signature, const Http& http, std::string_view s
     const std::string request = std::string(http.method) + "\n" + escaped(http.path, "-_.~/") +
                                 "\n" + canonical_query(query.value_or(Pairs())) + "\n" +
                                 canonical_headers(http, signature.headers) + "\n" +
-                                signature.headers + "\n" + auth::to_hex(auth::sha256(http.body));
-    const std::string scope = scope_of(signature);
-    std::string key = std::string("AWS4").append(secret);
-    for (std::string_view rest = scope; !rest.empty() && !key.empty();) {
-        key = auth::hmac(auth::Digest::kSha256, key, cut(rest, '/'));
-    }
-    const std::string text = std::string(kAlgorithm) + "\n" + signature.time + "\n" + scope + "\n" +
-                             auth::to_hex(auth::sha256(request));
-    if (!query || secret.empty() || key.empty() ||
-        !auth::equal_secrets(auth::to_hex(auth::hmac(auth::Digest::kSha256, key, text)),
-                             signature.hex)) {
+                                signature.headers + "\n" + to_hex(crypto::sha256(http.body));
+    const std::string wanted = crypto::sigv4(secret, signature.time, scope_of(signature), request);
+    if (!query || secret.empty() || !crypto::equal_secrets(wanted, signature.hex)) {
         return refuse(kWrongSignature,
                       "the signature does not match: check the secret access key, and that no "
                       "proxy changes the Host header or the path");

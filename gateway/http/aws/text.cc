@@ -5,10 +5,10 @@
 
 #include <absl/strings/ascii.h>
 
+#include "core/base/digits.h"
 #include "core/base/encoding.h"
 #include "core/message/topic.h"
 #include "core/queue/name.h"
-#include "gateway/access/auth/crypto.h"
 
 namespace causeway::sqs {
 namespace {
@@ -20,7 +20,7 @@ bool unescape(std::string_view text, std::string& out) {
             out.push_back(text[i] == '+' ? ' ' : text[i]);
             continue;
         }
-        const auto byte = auth::from_hex(text.substr(i + 1, 2));
+        const auto byte = from_hex(text.substr(i + 1, 2));
         if (!byte || byte->empty()) {
             return false;
         }
@@ -132,7 +132,7 @@ std::string cited(std::string_view text) {
 std::string uuid_of(std::uint64_t id) {
     std::string bytes;
     ByteWriter(bytes).key_u64(id);
-    return auth::to_hex(bytes).insert(8, "-0000-4000-8000-0000");
+    return to_hex(bytes).insert(8, "-0000-4000-8000-0000");
 }
 
 }  // namespace causeway::sqs

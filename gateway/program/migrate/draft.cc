@@ -10,10 +10,10 @@
 #include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 
+#include "core/base/digits.h"
 #include "core/base/one_line.h"
 #include "core/base/text.h"
 #include "core/message/topic.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/access/auth/device.h"
 #include "gateway/access/auth/product.h"
 #include "gateway/access/auth/topic_template.h"
@@ -39,7 +39,7 @@ Json device_json(const std::string& product, const std::string& name, const User
         device["passwords"] = user.hashes;
     }
     if (!user.pre_shared_key.empty()) {
-        device["secrets"] = Json::array({auth::to_base64(user.pre_shared_key)});
+        device["secrets"] = Json::array({to_base64(user.pre_shared_key)});
     }
     if (!user.permissions.empty()) {
         device["permissions"] = to_json(user.permissions);

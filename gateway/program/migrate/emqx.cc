@@ -6,8 +6,8 @@
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
+#include "core/base/digits.h"
 #include "core/message/topic.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/access/auth/password.h"
 #include "gateway/program/migrate/emqx_inputs.h"
 
@@ -23,7 +23,7 @@ std::vector<std::string> hashes_of(const EmqxUser& user, const rules::Block& alg
     if (user.hash.starts_with("$2")) {
         return {user.hash};
     }
-    const std::string hash = auth::from_hex(user.hash).value_or("");
+    const std::string hash = from_hex(user.hash).value_or("");
     std::string digest = algorithm["name"].text;
     if (digest == "pbkdf2") {
         std::uint64_t iterations = 0;

@@ -8,8 +8,8 @@
 #include <re2/re2.h>
 
 #include "core/base/csv.h"
+#include "core/base/digits.h"
 #include "core/base/text.h"
-#include "gateway/access/auth/crypto.h"
 
 namespace causeway::migrate {
 namespace {
@@ -203,7 +203,7 @@ void read_export_of_version_4(Draft& draft, const Place& place, const Block& roo
                                          " goes by the client id. Give that client a user name.");
             continue;
         }
-        const std::string stored = auth::from_base64(row["password"].text).value_or("");
+        const std::string stored = from_base64(row["password"].text).value_or("");
         const std::size_t salt_size = stored.size() % 8 == 4 ? 4 : 0;
         inputs.users.push_back({.place = place,
                                 .name = row["login"].text,

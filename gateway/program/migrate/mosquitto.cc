@@ -6,7 +6,7 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
 #include "gateway/program/migrate/mosquitto_conf.h"
 #include "gateway/program/migrate/mosquitto_files.h"
 
@@ -278,7 +278,7 @@ private:
         std::set<std::string> texts;
         for (const std::string& name : *names) {
             // OpenSSL trusts only what `openssl rehash` has linked, as 1a2b3c4d.0.
-            if (name.size() == 10 && name[8] == '.' && auth::from_hex(name.substr(0, 8))) {
+            if (name.size() == 10 && name[8] == '.' && from_hex(name.substr(0, 8))) {
                 texts.insert(draft_.machine.read(absl::StrCat(path, "/", name)).value_or(""));
             }
         }
@@ -360,7 +360,7 @@ private:
             const bool plain = std::all_of(identity.begin(), identity.end(),
                                            [](char c) { return c > ' ' && c <= '~'; });
             if (plain && user.pre_shared_key.size() >= 16 && user.pre_shared_key.size() <= 256) {
-                text += identity + ":" + auth::to_hex(user.pre_shared_key) + "\n";
+                text += identity + ":" + to_hex(user.pre_shared_key) + "\n";
             } else {
                 draft_.not_carried(user.place,
                                    "The hub takes keys of 16 to 256 bytes, for identities in ASCII "

@@ -6,8 +6,8 @@
 
 #include <absl/strings/ascii.h>
 
+#include "core/base/digits.h"
 #include "core/message/topic.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/access/auth/password.h"
 #include "gateway/access/auth/topic_template.h"
 #include "gateway/program/migrate/mosquitto_conf.h"
@@ -173,7 +173,7 @@ std::map<std::string, User> read_pre_shared_keys(Draft& draft, const std::vector
             continue;
         }
         // mosquitto reads the key as a number, so it may have an odd count of digits.
-        auto key = auth::from_hex((pair->value.size() % 2 == 0 ? "" : "0") + pair->value);
+        auto key = from_hex((pair->value.size() % 2 == 0 ? "" : "0") + pair->value);
         if (!key) {
             draft.not_carried(line.place, "The key of " + in_quotes(pair->name) +
                                               " is not hexadecimal. Write only its digits.");

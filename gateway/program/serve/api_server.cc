@@ -6,6 +6,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "core/crypto/crypto.h"
 #include "gateway/access/tokens/token.h"
 #include "gateway/admin/api/rule_notes.h"
 #include "gateway/admin/api/secrets.h"
@@ -93,7 +94,7 @@ tl::expected<void, audit::OpenError> ApiServer::open_log() {
 Result<> ApiServer::write_token(api::AccessOptions& access) const {
     const std::string path = config_.node.data_dir + "/api-token";
     const std::string text = access::token_text(std::string(access::kTokenIdBytes, '0'),
-                                                api::random_bytes(access::kTokenSecretBytes));
+                                                crypto::random_bytes(access::kTokenSecretBytes));
     if (auto written = write_private(path, text + "\n"); !written) {
         if (access.required) {
             return written;

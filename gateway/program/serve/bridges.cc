@@ -11,10 +11,10 @@
 #include <absl/strings/str_cat.h>
 #include <spdlog/spdlog.h>
 
+#include "core/crypto/crypto.h"
 #include "core/io/thread_name.h"
 #include "core/io/timer.h"
 #include "gateway/program/serve/bridge_filters.h"
-#include "gateway/program/serve/random_number.h"
 #include "gateway/routing/bridge/incoming.h"
 #include "rules/runner/sink_budget.h"
 
@@ -62,7 +62,7 @@ public:
                 of.config_->gateway.shard.limits.topic_levels_max,
                 of.features_of_,
                 of.recorder_,
-                trace::Marker(of.recorder_, random_number())},
+                trace::Marker(of.recorder_, crypto::random_number())},
           filters_(of.config_->node.data_dir),
           timer_(loop_, [this] { tick(); }),
           hook_(loop_.at_turn_end([this] { end_turn(); })) {

@@ -9,6 +9,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "core/crypto/crypto.h"
 #include "core/io/clock.h"
 #include "core/io/signals.h"
 #include "gateway/program/serve/api_tls.h"
@@ -16,7 +17,6 @@
 #include "gateway/program/serve/probes.h"
 #include "gateway/program/serve/program.h"
 #include "gateway/program/serve/program_log.h"
-#include "gateway/program/serve/random_number.h"
 
 namespace causeway::root {
 namespace {
@@ -147,7 +147,7 @@ Result<node::JoinOptions> join_options(const Config& config) {
     options.address = Endpoint{own.host, own.port}.text();
     options.gateway = own.gateway;
     options.core = own.core;
-    options.random = random_number();
+    options.random = crypto::random_number();
     options.seeds = own.seeds;
     for (const node::Member& member : own.members) {
         if (member.name != own.name) {

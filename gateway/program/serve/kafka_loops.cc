@@ -8,7 +8,7 @@
 #include <spdlog/spdlog.h>
 
 #include "certs/server_name.h"
-#include "gateway/program/serve/random_number.h"
+#include "core/crypto/crypto.h"
 
 namespace causeway::root {
 namespace {
@@ -77,7 +77,7 @@ KafkaLoops::KafkaLoops(const Config& config, const Parts& parts) {
     for (const auto& shard : parts.gateway.shards()) {
         drivers_.push_back(std::make_unique<kafka::Driver>(
             shard->loop(), *shard->guest().streams, kafka_options(config, parts),
-            identity::Conduct(config.gateway.shard.auth, random_number()), alone));
+            identity::Conduct(config.gateway.shard.auth, crypto::random_number()), alone));
         shard->guest().driver = drivers_.back().get();
     }
     const auto hand_out = [this,

@@ -13,6 +13,7 @@
 #include "cluster/backup/backup_cut.h"
 #include "cluster/backup/backup_origin.h"
 #include "cluster/node/node.h"
+#include "core/crypto/crypto.h"
 #include "core/io/clock.h"
 #include "core/io/processors.h"
 #include "core/io/signals.h"
@@ -49,7 +50,6 @@
 #include "gateway/program/serve/probes.h"
 #include "gateway/program/serve/program.h"
 #include "gateway/program/serve/program_log.h"
-#include "gateway/program/serve/random_number.h"
 #include "gateway/program/serve/readiness.h"
 #include "gateway/program/serve/rebalance.h"
 #include "gateway/program/serve/resources.h"
@@ -82,7 +82,7 @@ public:
         : config_(config),
           descriptors_(config),
           config_watch_(std::move(options)),
-          seed_(random_number()),
+          seed_(crypto::random_number()),
           router_(config.node.name, seed_, config.rules.limits),
           kept_(config.node.data_dir + "/last-good", config.keep_last_good, keys_.ring().get()),
           own_rules_(config.rules_dir, kept_),
@@ -154,7 +154,7 @@ private:
     int exit_status_ = kExitConfiguration;
     std::uint64_t seed_;
     io::SystemClock clock_;
-    tracing::Ring ring_{config_.trace, random_number()};
+    tracing::Ring ring_{config_.trace, crypto::random_number()};
     router::RulesRouter router_;
     SealingKeys keys_{config_};
     KeptFiles kept_;

@@ -4,10 +4,10 @@
 #include <thread>
 #include <utility>
 
+#include "core/crypto/crypto.h"
 #include "core/io/thread_name.h"
 #include "core/io/timer.h"
 #include "gateway/admin/rulewatch/backfill_api.h"
-#include "gateway/program/serve/random_number.h"
 #include "gateway/streams/jobs/keeper.h"
 #include "rules/engine/fingerprint.h"
 
@@ -18,7 +18,7 @@ public:
     Worker(node::Node& node, const Config& config, const router::RulesRouter& rules)
         : node_(node),
           rules_(rules),
-          router_(config.node.name, random_number(), config.rules.limits),
+          router_(config.node.name, crypto::random_number(), config.rules.limits),
           link_(node.link(loop_, *this)),
           sets_(*link_, [this] { return loop_.now_ms(); }),
           client_(sets_),

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/crypto/crypto.h"
 #include "core/queue/sends.h"
 #include "gateway/http/system.h"
 
@@ -36,7 +37,9 @@ trace::Context trace_context_of(const io::HttpRequest& request) {
 }
 
 Marking::Marking(io::Loop& loop, trace::Recorder* recorder)
-    : loop_(loop), recorder_(recorder), marker_(recorder, ByteReader(random_bytes(8)).u64()) {}
+    : loop_(loop),
+      recorder_(recorder),
+      marker_(recorder, ByteReader(crypto::random_bytes(8)).u64()) {}
 
 std::optional<trace::Mark> Marking::admit(const trace::Newcomer& message, bool permitted) {
     const auto mark = marker_.mark(message, loop_.now_ms(), steps_);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/hash.h"
+#include "core/crypto/crypto.h"
 #include "core/io/clock.h"
 #include "core/queue/name.h"
 #include "gateway/http/json_body.h"
@@ -229,7 +230,7 @@ mq::Fault plan_job(const std::vector<mq::View>& views, mq::JobOrder& order) {
     if (order.rate_per_s != 0 && sharing != 0) {
         order.rate_per_s = std::max(order.rate_per_s / sharing, 1U);
     }
-    order.id = 1 + (hash64(random_bytes(8), 0) >> 16);
+    order.id = 1 + (hash64(crypto::random_bytes(8), 0) >> 16);
     return fault;
 }
 

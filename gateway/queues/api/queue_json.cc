@@ -9,9 +9,10 @@
 #include <absl/strings/escaping.h>
 #include <absl/strings/numbers.h>
 
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "core/message/body.h"
 #include "core/trace/context.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/queues/client/message_parts.h"
 
 namespace causeway::api {
@@ -169,7 +170,7 @@ MessageReader::Batch MessageReader::read_batch(JsonFields& body) {
 void MessageReader::deduplicate_by_content(mq::Message& message) {
     if (message.deduplication_id.empty()) {
         message.deduplication_id =
-            keep(auth::to_hex(auth::sha256(causeway::parse_body(message.body).payload)));
+            keep(to_hex(crypto::sha256(causeway::parse_body(message.body).payload)));
     }
 }
 

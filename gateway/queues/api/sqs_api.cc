@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/encoding.h"
+#include "core/crypto/crypto.h"
 #include "gateway/http/system.h"
 #include "gateway/queues/api/queue_request.h"
 #include "gateway/queues/api/queue_settings.h"
@@ -93,7 +94,7 @@ void answer_sqs(const QueuesApi& api, Call& from) {
 }  // namespace
 
 void SqsCall::answer(const sqs::Or<sqs::Json>& result) {
-    const std::string id = sqs::uuid_of(ByteReader(random_bytes(8)).u64());
+    const std::string id = sqs::uuid_of(ByteReader(crypto::random_bytes(8)).u64());
     sqs::Reply reply = sqs::reply_of(form, request.name, result, id);
     io::HttpResponse response{reply.status,
                               std::move(reply.content_type),

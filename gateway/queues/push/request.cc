@@ -5,12 +5,13 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/base/digits.h"
 #include "core/base/one_line.h"
+#include "core/crypto/crypto.h"
 #include "core/curl/url.h"
 #include "core/io/http_message.h"
 #include "core/message/body.h"
 #include "core/trace/context.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/queues/client/message_parts.h"
 
 namespace causeway::push {
@@ -75,9 +76,8 @@ Request addressed(const Addressee& to, std::string id, const char* type, std::st
     if (!endpoint.secret.empty()) {
         const std::string time = std::to_string(to.now_s);
         const std::string mac =
-            auth::hmac(auth::Digest::kSha256, endpoint.secret, time + "." + body);
-        call.headers.emplace_back("Causeway-Signature",
-                                  "t=" + time + ",sha256=" + auth::to_hex(mac));
+            crypto::hmac(crypto::Digest::kSha256, endpoint.secret, time + "." + body);
+        call.headers.emplace_back("Causeway-Signature", "t=" + time + ",sha256=" + to_hex(mac));
     }
     return {std::move(call), std::move(body)};
 }

@@ -1,16 +1,15 @@
 #include "gateway/queues/sqs/messages.h"
 
-#include <openssl/evp.h>
-
 #include <algorithm>
 #include <array>
 #include <utility>
 
+#include "core/base/digits.h"
 #include "core/base/hash.h"
+#include "core/crypto/crypto.h"
 #include "core/message/body.h"
 #include "core/queue/name.h"
 #include "core/trace/context.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/queues/sqs/definition.h"
 
 namespace causeway::sqs {
@@ -20,10 +19,7 @@ namespace {
 constexpr std::string_view kStoredTrace = "AWS.TraceHeader";
 
 std::string md5_of(std::string_view bytes) {
-    std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-    unsigned size = 0;
-    EVP_Digest(bytes.data(), bytes.size(), digest.data(), &size, EVP_md5(), nullptr);
-    return auth::to_hex({reinterpret_cast<const char*>(digest.data()), size});
+    return to_hex(crypto::hash(crypto::Digest::kMd5, bytes));
 }
 
 // SDKs compute the same, and refuse an answer that differs.
@@ -48,7 +44,7 @@ void add_md5(const char* key, const Values& values, Json& out) {
 
 // Before a deduplication id that holds only within its group. Both at full length would not fit.
 std::string group_prefix(std::string_view group) {
-    return auth::to_base64url(auth::sha256(group)) + " ";
+    return to_base64url(crypto::sha256(group)) + " ";
 }
 
 // At the end of a receipt handle. That of a deleted message succeeds, but one of another queue
@@ -87,7 +83,7 @@ Or<void> check_entry(const Entry& entry, const queues::Definition& queue, bool f
 std::string stored_id(const Entry& entry, const queues::Definition& queue) {
     std::string id = entry.deduplication_id;
     if (id.empty() && queue.document.deduplicate_by_content) {
-        id = auth::to_hex(auth::sha256(entry.body));
+        id = to_hex(crypto::sha256(entry.body));
     }
     return !id.empty() && deduplicates_by_group(queue) ? group_prefix(entry.group) + id : id;
 }
@@ -299,7 +295,7 @@ Json receive_result(const Request& request, const Site& site, bool fifo, GroupId
         Values attributes = asked_attributes(request.message_attribute_names, held.message);
         std::string body(parse_body(held.message.body).payload);
         if (!is_text(body)) {
-            body = auth::to_base64(body);
+            body = to_base64(body);
             attributes["Causeway.Encoding"] = {"String", "base64"};
         }
         Json& out = result["Messages"].emplace_back();
@@ -312,7 +308,7 @@ Json receive_result(const Request& request, const Site& site, bool fifo, GroupId
             out["MessageAttributes"][name] = {
                 {"DataType", value.type},
                 {value.binary() ? "BinaryValue" : "StringValue",
-                 value.binary() ? auth::to_base64(value.bytes) : value.bytes}};
+                 value.binary() ? to_base64(value.bytes) : value.bytes}};
         }
         add_system_attributes(request, site, fifo, held, out);
     }

@@ -7,8 +7,8 @@
 #include <set>
 #include <utility>
 
+#include "core/base/digits.h"
 #include "core/queue/name.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/http/aws/forms.h"
 
 namespace causeway::sqs {
@@ -148,7 +148,7 @@ Values read_values(Parameters& outer, const char* parameter) {
                 value.type.size() <= 256 && is_text(value.type),
             kInvalidValue, whose,
             " needs the DataType String, Number or Binary, which a dot and a word may follow");
-        value.bytes = value.binary() ? auth::from_base64(in.text("BinaryValue")).value_or("")
+        value.bytes = value.binary() ? from_base64(in.text("BinaryValue")).value_or("")
                                      : in.text("StringValue");
         in.require(!value.bytes.empty(), kInvalidValue, whose, " needs a ",
                    value.binary() ? "BinaryValue in base64" : "StringValue", " that is not empty");

@@ -6,6 +6,7 @@
 #include <random>
 #include <utility>
 
+#include "core/base/digits.h"
 #include "core/base/hash.h"
 #include "core/message/body.h"
 #include "core/message/device_facts.h"
@@ -37,11 +38,10 @@ void parse(std::string_view wire, Properties& out) {
 }
 
 std::array<char, 32> hex_id(std::uint64_t a, std::uint64_t b) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
     std::array<char, 32> id{};
     for (std::size_t i = 0; i < 16; ++i) {
-        id[i] = kDigits[(a >> (60 - 4 * i)) & 15U];
-        id[16 + i] = kDigits[(b >> (60 - 4 * i)) & 15U];
+        id[i] = hex_digit(a >> (60 - 4 * i));
+        id[16 + i] = hex_digit(b >> (60 - 4 * i));
     }
     return id;
 }

@@ -1,7 +1,5 @@
 #include "rules/destination/kafka/link.h"
 
-#include <openssl/rand.h>
-
 #include <algorithm>
 #include <charconv>
 #include <utility>
@@ -10,6 +8,8 @@
 
 #include "core/base/check.h"
 #include "core/base/concat.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 
 namespace causeway::rules {
 namespace {
@@ -19,13 +19,6 @@ constexpr std::int32_t kThrottleMsMax = 300'000;
 constexpr MonoMs kUnusedMsMax = 180'000;
 constexpr std::string_view kSeeAddress =
     "Check that the broker runs, and that 'brokers' and its advertised.listeners are reachable.";
-
-std::string random_nonce() {
-    std::string bytes(24, '\0');
-    CW_CHECK(RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()),
-                        static_cast<int>(bytes.size())) == 1);
-    return absl::BytesToHexString(bytes);
-}
 
 io::ConnectOptions options_for(std::string_view place, std::shared_ptr<ssl_ctx_st> tls) {
     io::ConnectOptions options{.host = {}, .tls = std::move(tls), .server_name = {}};
@@ -45,7 +38,7 @@ std::string place_of(const kafka::Node& broker) {
 KafkaLink::KafkaLink(io::Loop& loop, const std::string& place, std::shared_ptr<ssl_ctx_st> tls,
                      const KafkaLogin& login)
     : loop_(loop),
-      session_(login, place, random_nonce()),
+      session_(login, place, to_hex(crypto::random_bytes(24))),
       options_(options_for(place, std::move(tls))),
       lookup_(loop, options_.server_name, [this](Result<std::vector<std::string>> found) {
           if (!found) {

@@ -1,8 +1,5 @@
 #include "rules/destination/kafka/scram.h"
 
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
-
 #include <utility>
 #include <vector>
 
@@ -12,45 +9,9 @@
 #include <absl/strings/str_split.h>
 
 #include "core/base/concat.h"
+#include "core/crypto/crypto.h"
 
 namespace causeway::rules {
-namespace {
-
-// libcrypto's functions for one digest. `failed` stays set, so that it is looked at once.
-struct ScramHashes {
-    const EVP_MD* digest = nullptr;
-    bool failed = false;
-
-    static const unsigned char* in(std::string_view bytes) {
-        return reinterpret_cast<const unsigned char*>(bytes.data());
-    }
-    std::string made_by(const auto& make) {
-        std::string out(static_cast<std::size_t>(EVP_MD_get_size(digest)), '\0');
-        failed = !make(reinterpret_cast<unsigned char*>(out.data())) || failed;
-        return out;
-    }
-    std::string hash(std::string_view bytes) {
-        return made_by([&](unsigned char* out) {
-            return EVP_Digest(bytes.data(), bytes.size(), out, nullptr, digest, nullptr) == 1;
-        });
-    }
-    std::string hmac(std::string_view key, std::string_view bytes) {
-        return made_by([&](unsigned char* out) {
-            return HMAC(digest, key.data(), static_cast<int>(key.size()), in(bytes), bytes.size(),
-                        out, nullptr) != nullptr;
-        });
-    }
-    std::string salted(std::string_view password, std::string_view salt, int iterations) {
-        return made_by([&](unsigned char* out) {
-            return PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()), in(salt),
-                                     static_cast<int>(salt.size()), iterations, digest,
-                                     EVP_MD_get_size(digest), out) == 1;
-        });
-    }
-};
-
-}  // namespace
-
 ScramClient::ScramClient(ScramDigest digest, std::string_view user, std::string nonce)
     : digest_(digest),
       nonce_(std::move(nonce)),
@@ -72,19 +33,21 @@ Result<std::string> ScramClient::final_message(std::string_view server_first,
         return fail(concat("the broker asks for ", iterations, " iterations, and only ",
                            kScramIterationsMin, " to ", kScramIterationsMax, " are taken"));
     }
-    ScramHashes with{digest_ == ScramDigest::kSha256 ? EVP_sha256() : EVP_sha512()};
+    const auto with =
+        digest_ == ScramDigest::kSha256 ? crypto::Digest::kSha256 : crypto::Digest::kSha512;
     const std::string without_proof = "c=biws," + parts[0];
     const std::string dialogue = concat(first_bare_, ",", server_first, ",", without_proof);
-    const std::string salted = with.salted(password, salt, iterations);
-    const std::string client_key = with.hmac(salted, "Client Key");
-    std::string proof = with.hmac(with.hash(client_key), dialogue);
+    const std::string salted = crypto::pbkdf2(password, salt, iterations, with);
+    const std::string client_key = crypto::hmac(with, salted, "Client Key");
+    std::string proof = crypto::hmac(with, crypto::hash(with, client_key), dialogue);
+    if (salted.empty() || client_key.empty() || proof.empty()) {
+        return fail("OpenSSL does not compute SCRAM here");
+    }
     for (std::size_t i = 0; i < proof.size(); ++i) {
         proof[i] = static_cast<char>(proof[i] ^ client_key[i]);
     }
-    server_proof_ = "v=" + absl::Base64Escape(with.hmac(with.hmac(salted, "Server Key"), dialogue));
-    if (with.failed) {
-        return fail("OpenSSL does not compute SCRAM here");
-    }
+    server_proof_ = "v=" + absl::Base64Escape(crypto::hmac(
+                               with, crypto::hmac(with, salted, "Server Key"), dialogue));
     return without_proof + ",p=" + absl::Base64Escape(proof);
 }
 

@@ -1,8 +1,5 @@
 #include "rules/destination/web/s3_protocol.h"
 
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
-
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -14,7 +11,9 @@
 #include <absl/time/time.h>
 
 #include "core/base/concat.h"
+#include "core/base/digits.h"
 #include "core/base/one_line.h"
+#include "core/crypto/crypto.h"
 #include "core/curl/url.h"
 #include "rules/destination/web/web_client.h"
 
@@ -46,25 +45,7 @@ constexpr std::array kS3Errors{
             R"(check the action's "folder" and the sink's "object_key")"},
 };
 
-// Empty if this OpenSSL lacks the digest.
-std::string digest_of(const EVP_MD* digest, std::string_view bytes) {
-    std::array<unsigned char, EVP_MAX_MD_SIZE> sum{};
-    unsigned size = 0;
-    EVP_Digest(bytes.data(), bytes.size(), sum.data(), &size, digest, nullptr);
-    return {sum.begin(), sum.begin() + size};
-}
-
-std::string sha256_hex(std::string_view bytes) {
-    return absl::BytesToHexString(digest_of(EVP_sha256(), bytes));
-}
-
-std::string hmac_of(std::string_view key, std::string_view text) {
-    std::array<unsigned char, EVP_MAX_MD_SIZE> sum{};
-    unsigned size = 0;
-    HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-         reinterpret_cast<const unsigned char*>(text.data()), text.size(), sum.data(), &size);
-    return {sum.begin(), sum.begin() + size};
-}
+std::string sha256_hex(std::string_view bytes) { return to_hex(crypto::sha256(bytes)); }
 
 // Such as "20260105T093002Z".
 std::string stamp_of(std::uint64_t ms) {
@@ -102,16 +83,10 @@ void sign(curl::Call& call, const SinkSettings& settings, std::string_view path_
         concat(call.method, "\n", path_and_query, "\n", lines, "\n", names, "\n", body_hash);
     const std::string scope =
         concat(stamp.substr(0, 8), "/", settings.text("region"), "/s3/aws4_request");
-    std::string key = "AWS4" + settings.text("secret_key");
-    for (const std::string& part : std::vector<std::string>(absl::StrSplit(scope, '/'))) {
-        key = hmac_of(key, part);
-    }
-    const std::string text =
-        concat("AWS4-HMAC-SHA256\n", stamp, "\n", scope, "\n", sha256_hex(request));
     call.headers.emplace_back(
         "authorization", concat("AWS4-HMAC-SHA256 Credential=", settings.text("access_key"), "/",
-                                scope, ", SignedHeaders=", names,
-                                ", Signature=", absl::BytesToHexString(hmac_of(key, text))));
+                                scope, ", SignedHeaders=", names, ", Signature=",
+                                crypto::sigv4(settings.text("secret_key"), stamp, scope, request)));
 }
 
 }  // namespace
@@ -164,7 +139,8 @@ curl::Call signed_call(const SinkSettings& settings, const S3Request& request,
     const std::string stamp = stamp_of(now_ms);
     const std::string body_hash = sha256_hex(request.body);
     // A bucket with Object Lock asks for the MD5.
-    const std::string md5 = request.body.empty() ? "" : digest_of(EVP_md5(), request.body);
+    const std::string md5 =
+        request.body.empty() ? "" : crypto::hash(crypto::Digest::kMd5, request.body);
     call.headers = {{"content-md5", absl::Base64Escape(md5)},
                     {"content-type", request.body.empty() ? "" : "application/gzip"},
                     {"host", host},

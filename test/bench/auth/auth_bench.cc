@@ -5,9 +5,9 @@
 
 #include <benchmark/benchmark.h>
 
+#include "core/base/digits.h"
 #include "gateway/access/auth/acl.h"
 #include "gateway/access/auth/authenticate.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/access/auth/password.h"
 
 namespace {

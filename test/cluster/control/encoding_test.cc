@@ -3,6 +3,7 @@
 
 #include "cluster/control/fields.h"
 #include "cluster/control/machine.h"
+#include "test/cluster/control/field_writer.h"
 #include "test/cluster/control/support.h"
 
 namespace causeway::control::test {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cluster/control/fields.h"
+#include "test/cluster/control/field_writer.h"
 #include "test/cluster/members/control_world.h"
 
 namespace causeway::node::test {

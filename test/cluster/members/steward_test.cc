@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "cluster/members/problems.h"
+#include "core/base/digits.h"
 #include "core/base/random.h"
 
 namespace causeway::node {
@@ -413,6 +414,35 @@ TEST(Balance, ZeroMeansNever) {
 }
 
 // --- reports -----------------------------------------------------------------------------------
+
+TEST(Report, HasTheBytesOfEarlierReleases) {
+    NodeReport report{NodeId(1), "n", "v", 2,    true, Index(3),
+                      4,         {},  5,   6,    300,  7,
+                      8,         9,   "z", true, true, {{GroupId(10), GroupId(11)}}};
+    report.groups.push_back(
+        {GroupId(12), true,         NodeId(13),   Term(14),
+         Index(15),   Index(16),    Index(17),    Index(18),
+         true,        {NodeId(19)}, {NodeId(20)}, {{NodeId(21), Index(22), true, false, true, 23}},
+         24,          25,           {},           26,
+         27,          28,           29,           true});
+    SplitStatus& s = report.groups[0].split;
+    s.parent = GroupId(30);
+    s.child = GroupId(31);
+    s.divided = true;
+    s.sets = 32;
+    s.followed = Index(33);
+    s.kept_from = Index(34);
+    s.born = Index(35);
+    const std::string bytes =
+        from_hex(
+            "01010102016e0301760401020501010601030701040901050a01060b02ac020c01070d01080e01090f01"
+            "7a100101110101120601010a02010b086401010c02010103010d04010e05010f06011007011108011209"
+            "01010d01180e01190f1801010002011e03011f04010105012006012107012208012310011a11011b1201"
+            "1c13010114011d0a01130b01140c12010115020116030101040100050101060117")
+            .value();
+    EXPECT_EQ(to_hex(encode(report)), to_hex(bytes));
+    EXPECT_EQ(decode_report(bytes), report);
+}
 
 TEST(Report, SurvivesItsBytes) {
     Cluster cluster(3, 2);

@@ -9,6 +9,7 @@
 #include <absl/strings/str_join.h>
 #include <CLI/CLI.hpp>
 
+#include "core/crypto/crypto.h"
 #include "core/io/clock.h"
 #include "gateway/admin/api/time_text.h"
 #include "gateway/admin/backup/recover.h"
@@ -16,7 +17,6 @@
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/config/config_paths.h"
 #include "gateway/program/serve/program.h"
-#include "gateway/program/serve/random_number.h"
 
 namespace causeway::root {
 namespace {
@@ -130,7 +130,7 @@ int refound(const RecoverArguments& arguments, bool grow) {
     backup::RecoverOptions options;
     options.node = config->node;
     options.node.level = program_level();
-    options.node.random = random_number();
+    options.node.random = crypto::random_number();
     options.grow = grow;
     options.now_ms = io::SystemClock().wall_ms();
     options.empty_missing_sets = arguments.empty_missing_sets;

@@ -13,13 +13,13 @@
 
 #include <CLI/CLI.hpp>
 
+#include "certs/files.h"
 #include "core/io/text_file.h"
 #include "core/keyring/key.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/display.h"
 #include "gateway/program/cli/shared/table.h"
-#include "gateway/program/serve/data_folder.h"
 
 namespace causeway::root {
 namespace {
@@ -47,23 +47,7 @@ Result<> put_key_in_front(const std::string& name, const std::string& line) {
         const auto own = keyring::parse_keys(*old);
         return fail(name + " stays as it is: " + (own ? keys : own).error().message);
     }
-    const std::string next = file.string() + ".next";
-    if (auto written = write_private(next, line + *old); !written) {
-        return written;
-    }
-    if ((there && (::chown(next.c_str(), before.st_uid, before.st_gid) != 0 ||
-                   ::chmod(next.c_str(), before.st_mode & 0777U) != 0)) ||
-        ::rename(next.c_str(), file.c_str()) != 0) {
-        const std::string why = std::generic_category().message(errno);
-        ::unlink(next.c_str());
-        return fail(name + " cannot be replaced: " + why);
-    }
-    const int folder = ::open(file.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (folder >= 0) {
-        ::fsync(folder);
-        ::close(folder);
-    }
-    return {};
+    return certs::write_file(file, line + *old, {there ? before.st_mode & 0777U : 0600U, true});
 }
 
 int make_sealing_key(const SealingArguments& arguments) {

@@ -6,9 +6,9 @@
 #include <iostream>
 #include <vector>
 
+#include "core/base/digits.h"
 #include "core/base/one_line.h"
 #include "core/message/steer.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/admin/sessions/handles.h"
 #include "gateway/program/cli/shared/harmless_output.h"
 
@@ -197,7 +197,7 @@ int print_payload(const Call& call) {
     }
     std::string payload = message.value("payload", "");
     if (message.value("encoding", "") == "base64") {
-        payload = auth::from_base64(payload).value_or("");
+        payload = from_base64(payload).value_or("");
     }
     const bool terminal = ::isatty(STDOUT_FILENO) == 1;
     std::cout << (terminal ? display::harmless_lines(payload, "") + "\n" : unfiltered(payload));

@@ -7,10 +7,10 @@
 #include <limits>
 #include <map>
 
+#include "core/base/digits.h"
 #include "core/base/one_line.h"
 #include "core/message/topic.h"
 #include "core/queue/queue.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/program/cli/shared/harmless_output.h"
 #include "gateway/program/cli/shared/queue_call.h"
 #include "gateway/program/cli/shared/standard_output.h"
@@ -26,7 +26,7 @@ Json message_to_send(const Call& call) {
     Json message = call.body;
     message["payload"] = payload;
     if (!valid_utf8(payload)) {  // JSON has no other bytes
-        message["payload"] = auth::to_base64(payload);
+        message["payload"] = to_base64(payload);
         message["encoding"] = "base64";
     }
     return message;

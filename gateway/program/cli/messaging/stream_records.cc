@@ -8,8 +8,8 @@
 #include <limits>
 #include <thread>
 
+#include "core/base/digits.h"
 #include "core/message/topic.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/program/cli/messaging/stream_call.h"
 #include "gateway/program/cli/shared/harmless_output.h"
 #include "gateway/program/cli/shared/standard_output.h"
@@ -32,7 +32,7 @@ void print_record(const Call& call, const Json& record) {
     if (at_terminal) {
         std::cout << (binary ? "(base64) " : "") << display::harmless_lines(text, "") << "\n";
     } else {
-        std::cout << unfiltered(binary ? auth::from_base64(text).value_or("") : text) << "\n";
+        std::cout << unfiltered(binary ? from_base64(text).value_or("") : text) << "\n";
     }
 }
 
@@ -56,7 +56,7 @@ Json record_with(const Call& call, const std::string& value) {
     if (valid_utf8(value)) {
         record["value"] = value;
     } else {
-        record["value_base64"] = auth::to_base64(value);
+        record["value_base64"] = to_base64(value);
     }
     return record;
 }

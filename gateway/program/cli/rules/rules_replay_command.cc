@@ -9,8 +9,8 @@
 
 #include <CLI/CLI.hpp>
 
+#include "core/base/digits.h"
 #include "core/message/topic.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/program/cli/rules/rule_files.h"
 #include "gateway/program/cli/rules/rules_offline.h"
 #include "gateway/program/cli/rules/stream_history.h"
@@ -35,7 +35,7 @@ rules::CapturedMessage captured_of(const nlohmann::json& queued) {
     message.topic = queued.value("topic", "");
     message.clientid = queued.value("clientid", "");
     message.payload =
-        queued.at("encoding") == "base64" ? auth::from_base64(payload).value_or("") : payload;
+        queued.at("encoding") == "base64" ? from_base64(payload).value_or("") : payload;
     message.timestamp_ms = message.now_ms = queued.at("sent_at_ms");
     return message;
 }

@@ -8,8 +8,8 @@
 
 #include <CLI/CLI.hpp>
 
+#include "core/base/digits.h"
 #include "core/base/one_line.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/program/cli/rules/rules_offline.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
@@ -49,8 +49,7 @@ void explain_live_message(const rules::RuleSet& set, const Json& live, bool json
     const std::string payload = live.at("payload");
     rules::CapturedMessage message;
     message.topic = live.at("topic");
-    message.payload =
-        live.at("encoding") == "base64" ? auth::from_base64(payload).value_or("") : payload;
+    message.payload = live.at("encoding") == "base64" ? from_base64(payload).value_or("") : payload;
     message.retain = live.at("retain");
     message.timestamp_ms = message.now_ms = live.at("time_ms");
     rules::ViewParts parts;

@@ -19,12 +19,12 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/one_line.h"
+#include "core/crypto/crypto.h"
 #include "core/curl/url.h"
 #include "core/io/clock.h"
 #include "gateway/program/cli/rules/rules_offline.h"
 #include "gateway/program/cli/shared/display.h"
 #include "gateway/program/serve/destinations.h"
-#include "gateway/program/serve/random_number.h"
 #include "rules/engine/run_tests.h"
 #include "rules/runner/runner.h"
 #include "rules/sink/delivery_ids.h"
@@ -142,7 +142,7 @@ Steps of_destination(const rules::SinkConfig& config, const rules::Output* sampl
     if (!reached) {
         return steps;
     }
-    rules::DeliveryIds ids(random_number());
+    rules::DeliveryIds ids(crypto::random_number());
     std::optional<rules::Record> record;
     if (sample != nullptr) {
         record = rules::Record{ids.next(),   io::SystemClock().wall_ms(), sample->key,
@@ -171,7 +171,7 @@ Steps of_http(const rules::SinkConfig& config, const rules::Output* sample,
     }
     std::string request;
     rules::append_http_request(request_of(*sample), request);
-    const std::string id(rules::DeliveryIds(random_number()).next());
+    const std::string id(rules::DeliveryIds(crypto::random_number()).next());
     (*sink)->deliver({id, SharedBytes::take(std::move(request))}, [&](const auto& outcome) {
         const bool passed = outcome.kind == rules::OutcomeKind::kDelivered;
         steps.push_back({"request", passed,

@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/digits.h"
 #include "core/message/body.h"
 #include "core/streaming/mqtt_record.h"
 #include "core/streaming/publish_topic.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/devices/mqtt/property.h"
 #include "gateway/program/cli/shared/api_json.h"
 
@@ -26,7 +26,7 @@ struct PastRecord {
 // Of a member that is text, null, or base64 under a longer name.
 std::optional<std::string> bytes_of_member(const nlohmann::json& object, const std::string& name) {
     if (const auto coded = object.find(name + "_base64"); coded != object.end()) {
-        return auth::from_base64(coded->get<std::string>()).value_or("");
+        return from_base64(coded->get<std::string>()).value_or("");
     }
     const auto text = object.find(name);
     return text != object.end() && text->is_string() ? std::optional(text->get<std::string>())

@@ -13,9 +13,10 @@
 
 #include "certs/files.h"
 #include "certs/issue.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "core/io/loopback.h"
 #include "core/wal/posix_disk.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/access/auth/password.h"
 #include "gateway/access/tokens/token.h"
 #include "gateway/admin/api/secrets.h"
@@ -80,7 +81,7 @@ Result<> init_move(const fs::path& from, const fs::path& to) {
 Result<> init_credentials(InitPlan& plan, const fs::path& fresh) {
     const std::string ca = (fresh / "certs").string();
     certs::CaOptions authority;
-    authority.common_name = "Causeway CA " + auth::to_hex(api::random_bytes(4));
+    authority.common_name = "Causeway CA " + to_hex(crypto::random_bytes(4));
     if (const auto made = certs::init_ca(ca, authority).and_then([&ca](const certs::IssuedFiles&) {
             return certs::write_crl(ca, kInitCrlDays);
         });
@@ -90,7 +91,7 @@ Result<> init_credentials(InitPlan& plan, const fs::path& fresh) {
     for (InitLogin& login : plan.logins) {
         if (plan.options.passwords) {
             login.password =
-                auth::generated_password(api::random_bytes(auth::kGeneratedPasswordRandomBytes));
+                auth::generated_password(crypto::random_bytes(auth::kGeneratedPasswordRandomBytes));
             login.hash = auth::hash_generated_password(login.password);
         }
         if (plan.options.certificates) {
@@ -101,8 +102,8 @@ Result<> init_credentials(InitPlan& plan, const fs::path& fresh) {
             login.certificate = "certs/devices/" + fs::path(issued->certificate).stem().string();
         }
     }
-    plan.token = access::token_text(auth::to_hex(api::random_bytes(access::kTokenIdBytes / 2)),
-                                    api::random_bytes(access::kTokenSecretBytes));
+    plan.token = access::token_text(to_hex(crypto::random_bytes(access::kTokenIdBytes / 2)),
+                                    crypto::random_bytes(access::kTokenSecretBytes));
     return init_write(fresh / "admin-token", plan.token + "\n", 0600);
 }
 

@@ -14,10 +14,11 @@
 #include <nlohmann/json.hpp>
 
 #include "certs/context.h"
+#include "core/base/digits.h"
 #include "core/base/one_line.h"
+#include "core/crypto/crypto.h"
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/program/cli/setup/source_broker.h"
 #include "gateway/program/cli/shared/api_json.h"
@@ -38,7 +39,7 @@ std::string without_percent_escapes(std::string_view text) {
     std::string plain;
     while (!text.empty()) {
         const auto byte =
-            text.size() >= 3 && text[0] == '%' ? auth::from_hex(text.substr(1, 2)) : std::nullopt;
+            text.size() >= 3 && text[0] == '%' ? from_hex(text.substr(1, 2)) : std::nullopt;
         plain += byte.value_or(std::string(1, text[0]));
         text.remove_prefix(byte ? 3 : 1);
     }
@@ -101,7 +102,7 @@ Result<SourceLogin> source_login_of(const RetainedCopyOptions& options) {
             return fail("Nothing was copied.");
         }
     }
-    login.client_id = options.client_id.empty() ? "causeway" + auth::to_hex(api::random_bytes(6))
+    login.client_id = options.client_id.empty() ? "causeway" + to_hex(crypto::random_bytes(6))
                                                 : options.client_id;
     return login;
 }
@@ -109,7 +110,7 @@ Result<SourceLogin> source_login_of(const RetainedCopyOptions& options) {
 // The body of POST /v1/publish. What has its default is left out.
 std::string publish_request_of(const mqtt::Publish& message) {
     nlohmann::json body{{"topic", message.topic},
-                        {"payload", auth::to_base64(message.payload)},
+                        {"payload", to_base64(message.payload)},
                         {"encoding", "base64"},
                         {"retain", true},
                         {"qos", message.qos}};
@@ -127,7 +128,7 @@ std::string publish_request_of(const mqtt::Publish& message) {
         body["response_topic"] = *forward.response_topic;
     }
     if (forward.correlation_data) {
-        body["correlation_data"] = auth::to_base64(*forward.correlation_data);
+        body["correlation_data"] = to_base64(*forward.correlation_data);
     }
     for (const auto& [name, value] : forward.user_properties) {
         body["user_properties"].push_back(nlohmann::json::array({name, value}));

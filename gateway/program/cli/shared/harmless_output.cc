@@ -6,7 +6,7 @@
 #include <absl/strings/str_cat.h>
 
 #include "core/base/one_line.h"
-#include "gateway/program/serve/random_number.h"
+#include "core/crypto/crypto.h"
 
 namespace causeway::root {
 namespace {
@@ -14,7 +14,8 @@ namespace {
 // It stands before and behind what is not filtered. Others cannot write it, because each process
 // draws its own and never prints it.
 const std::string& unfiltered_mark() {
-    static const std::string mark = absl::StrCat("\x1b", absl::Hex(random_number()), "\x1b");
+    static const std::string mark =
+        absl::StrCat("\x1b", absl::Hex(crypto::random_number()), "\x1b");
     return mark;
 }
 

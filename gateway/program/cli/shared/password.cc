@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "core/crypto/crypto.h"
 #include "core/io/text_file.h"
 #include "gateway/access/auth/password.h"
 #include "gateway/admin/api/secrets.h"
@@ -64,7 +65,7 @@ std::optional<std::string> ask_twice(const std::string& whose) {
 
 std::string hash_of(const std::string& password) {
     constexpr std::size_t kSaltBytes = 16;
-    return auth::hash_password(password, api::random_bytes(kSaltBytes));
+    return auth::hash_password(password, crypto::random_bytes(kSaltBytes));
 }
 
 std::optional<std::string> read_password(const std::string& path, const std::string& whose) {

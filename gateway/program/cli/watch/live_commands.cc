@@ -7,8 +7,8 @@
 
 #include <CLI/CLI.hpp>
 
+#include "core/base/digits.h"
 #include "core/base/one_line.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/display.h"
@@ -191,7 +191,7 @@ int run_publish(const LiveArguments& arguments) {
                                     ? std::string(std::istreambuf_iterator<char>(std::cin), {})
                                     : arguments.payload;
     const Json body{{"topic", arguments.topic},
-                    {"payload", auth::to_base64(payload)},
+                    {"payload", to_base64(payload)},
                     {"encoding", "base64"},
                     {"retain", arguments.retain}};
     const Json answer = ask_api("POST", arguments.api + "/v1/publish", body.dump());

@@ -3,8 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "gateway/access/auth/authenticate.h"
-#include "gateway/access/auth/crypto.h"
 
 namespace causeway::auth {
 namespace {
@@ -38,7 +39,8 @@ Catalogue catalogue() {
 }
 
 std::string sign(const std::string& user_name, const std::string& secret = kSecret) {
-    return to_hex(hmac(Digest::kSha256, *from_base64(secret), user_name)) + ";hmacsha256";
+    return to_hex(crypto::hmac(crypto::Digest::kSha256, *from_base64(secret), user_name)) +
+           ";hmacsha256";
 }
 
 TEST(ClaimOf, TheFirstSchemeWhoseCredentialsAreShownDecides) {

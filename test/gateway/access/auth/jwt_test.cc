@@ -10,7 +10,8 @@
 
 #include <gtest/gtest.h>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "gateway/access/auth/explain.h"
 #include "gateway/access/auth/jwt.h"
 
@@ -80,7 +81,7 @@ std::string unsigned_token(const std::string& header, const std::string& claims)
 std::string hs256(const std::string& claims, const std::string& header = R"({"alg":"HS256"})",
                   const std::string& secret = kSecret) {
     const std::string input = unsigned_token(header, claims);
-    return input + "." + to_base64url(hmac(Digest::kSha256, secret, input));
+    return input + "." + to_base64url(crypto::hmac(crypto::Digest::kSha256, secret, input));
 }
 
 std::string claims(const std::string& more = "") {

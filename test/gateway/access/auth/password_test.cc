@@ -5,7 +5,8 @@
 
 #include <gtest/gtest.h>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "gateway/access/auth/password.h"
 
 namespace causeway::auth {
@@ -179,9 +180,9 @@ TEST(Encodings, NoTwoTextsMeanTheSame) {
 }
 
 TEST(Crypto, EmptySecretsAreNeverEqual) {
-    EXPECT_FALSE(equal_secrets("", ""));
-    EXPECT_FALSE(equal_secrets("a", "ab"));
-    EXPECT_TRUE(equal_secrets("ab", "ab"));
+    EXPECT_FALSE(crypto::equal_secrets("", ""));
+    EXPECT_FALSE(crypto::equal_secrets("a", "ab"));
+    EXPECT_TRUE(crypto::equal_secrets("ab", "ab"));
 }
 
 }  // namespace

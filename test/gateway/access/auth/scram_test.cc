@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
 #include "gateway/access/auth/scram.h"
 
 namespace causeway::auth {

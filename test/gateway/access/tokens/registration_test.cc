@@ -4,7 +4,8 @@
 
 #include <gtest/gtest.h>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "gateway/access/tokens/registration.h"
 
 namespace causeway::access {
@@ -37,13 +38,13 @@ auth::Product product() {
 }
 
 std::string sign(const std::string& secret, const SignedRequest& of) {
-    return auth::to_base64(auth::hmac(auth::Digest::kSha256, secret, string_to_sign(of)));
+    return to_base64(crypto::hmac(crypto::Digest::kSha256, secret, string_to_sign(of)));
 }
 
 TEST(Registration, TheStringToSignIsTheOneOfTheForm) {
     EXPECT_EQ(string_to_sign(request("")),
               "POST\nhub.example:9443\n/v1/register\n\nHmacSha256\n1700000000\n5\n" +
-                  auth::to_hex(auth::sha256(kBody)));
+                  to_hex(crypto::sha256(kBody)));
 }
 
 TEST(Registration, ALiveSecretOfTheProductSigns) {

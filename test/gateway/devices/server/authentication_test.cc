@@ -8,8 +8,9 @@
 
 #include <gtest/gtest.h>
 
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "core/io/timer.h"
-#include "gateway/access/auth/crypto.h"
 #include "gateway/devices/server/gateway.h"
 #include "test/gateway/devices/server/client.h"
 #include "test/gateway/devices/server/fake_registry.h"
@@ -48,8 +49,7 @@ auth::Device device(const std::string& name = "d1") {
 std::string connect(const std::string& name = "d1", const std::string& properties = "") {
     const std::string user = "thermo/" + name + ";0;x;1700000600";
     const std::string password =
-        auth::to_hex(auth::hmac(auth::Digest::kSha256, *auth::from_base64(kSecret), user)) +
-        ";hmacsha256";
+        to_hex(crypto::hmac(crypto::Digest::kSha256, *from_base64(kSecret), user)) + ";hmacsha256";
     return packet(0x10, text("MQTT") + "\5\xC2\0\0"s + static_cast<char>(properties.size()) +
                             properties + text("thermo/" + name) + text(user) + text(password));
 }
@@ -525,7 +525,7 @@ TEST_F(AuthenticationTest, TheLogSaysWhoIsRefusedAndWhy) {
     auto settings = std::make_shared<auth::Settings>();
     const std::string key(32, 'k');
     settings->jwks = *auth::Jwks::parse(R"({"keys":[{"kty":"oct","kid":"k1","k":")" +
-                                        auth::to_base64url(key) + "\"}]}");
+                                        to_base64url(key) + "\"}]}");
     settings->jwt.issuer = "me";
     settings->jwt.audience = "hub";
     settings->jwt.lifetime_max_s = 1000;
@@ -537,10 +537,10 @@ TEST_F(AuthenticationTest, TheLogSaysWhoIsRefusedAndWhy) {
                       text("MQTT") + "\5\xC2\0\0\0"s + text("c") + text(user) + text(password));
     };
     const auto token = [&](const std::string& claims, const std::string& kid = "k1") {
-        const std::string input = auth::to_base64url(R"({"alg":"HS256","kid":")" + kid + "\"}") +
-                                  "." + auth::to_base64url("{" + claims + "}");
-        return login(
-            "ann", input + "." + auth::to_base64url(auth::hmac(auth::Digest::kSha256, key, input)));
+        const std::string input = to_base64url(R"({"alg":"HS256","kid":")" + kid + "\"}") + "." +
+                                  to_base64url("{" + claims + "}");
+        return login("ann",
+                     input + "." + to_base64url(crypto::hmac(crypto::Digest::kSha256, key, input)));
     };
     const std::string good = R"("sub":"thermo/d1","iss":"me","aud":"hub",)";
     const std::vector<std::pair<std::string, std::string>> cases = {
@@ -567,7 +567,7 @@ TEST_F(AuthenticationTest, WhoCameWithATokenGoesWithItsKey) {
     const auto settings = [](char key) {
         auto made = std::make_shared<auth::Settings>();
         made->jwks = *auth::Jwks::parse(R"({"keys":[{"kty":"oct","k":")" +
-                                        auth::to_base64url(std::string(32, key)) + "\"}]}");
+                                        to_base64url(std::string(32, key)) + "\"}]}");
         return made;
     };
     options.shard.auth.settings = settings('a');
@@ -575,12 +575,12 @@ TEST_F(AuthenticationTest, WhoCameWithATokenGoesWithItsKey) {
     there([this] { registry->put(device("d2")); });
     const auto token = [](const std::string& name, char key) {
         const std::string input =
-            auth::to_base64url(R"({"alg":"HS256"})") + "." +
-            auth::to_base64url(R"({"sub":"thermo/)" + name + R"(","exp":1700000600})");
+            to_base64url(R"({"alg":"HS256"})") + "." +
+            to_base64url(R"({"sub":"thermo/)" + name + R"(","exp":1700000600})");
         const std::string signature =
-            auth::hmac(auth::Digest::kSha256, std::string(32, key), input);
+            crypto::hmac(crypto::Digest::kSha256, std::string(32, key), input);
         return packet(0x10, text("MQTT") + "\5\xC2\0\0\0"s + text("thermo/" + name) + text("") +
-                                text(input + "." + auth::to_base64url(signature)));
+                                text(input + "." + to_base64url(signature)));
     };
     Client client(port());
     client.send(token("d1", 'a'));

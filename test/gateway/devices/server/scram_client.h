@@ -6,7 +6,8 @@
 #include <string_view>
 #include <variant>
 
-#include "gateway/access/auth/crypto.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 #include "gateway/access/auth/scram.h"
 #include "gateway/devices/mqtt/decode.h"
 #include "test/gateway/devices/server/client.h"
@@ -41,14 +42,14 @@ public:
             return server_first_.substr(at, server_first_.find(',', at) - at);
         };
         const std::string salted =
-            auth::pbkdf2(secret_, *auth::from_base64(field(",s=")), auth::kScramIterations);
-        std::string proof = auth::hmac(auth::Digest::kSha256, salted, "Client Key");
+            crypto::pbkdf2(secret_, *from_base64(field(",s=")), auth::kScramIterations);
+        std::string proof = crypto::hmac(crypto::Digest::kSha256, salted, "Client Key");
         const std::string final = "c=biws,r=" + field("r=");
-        const std::string signature = auth::hmac(auth::Digest::kSha256, auth::sha256(proof),
-                                                 bare_ + "," + server_first_ + "," + final);
+        const std::string signature = crypto::hmac(crypto::Digest::kSha256, crypto::sha256(proof),
+                                                   bare_ + "," + server_first_ + "," + final);
         std::transform(proof.begin(), proof.end(), signature.begin(), proof.begin(),
                        [](char a, char b) { return static_cast<char>(a ^ b); });
-        const std::string properties = properties_of(final + ",p=" + auth::to_base64(proof));
+        const std::string properties = properties_of(final + ",p=" + to_base64(proof));
         on_.send(packet(
             0xF0, std::string(1, '\x18') + static_cast<char>(properties.size()) + properties));
         take();

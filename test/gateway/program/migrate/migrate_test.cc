@@ -1,6 +1,8 @@
 // What the conversion makes of odd files. test/e2e/migrate_test.py compares it with a real
 // mosquitto.
 #include "gateway/program/migrate/migrate.h"
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
 
 #include <algorithm>
 #include <map>
@@ -8,7 +10,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "gateway/access/auth/crypto.h"
 #include "gateway/access/auth/device.h"
 #include "gateway/access/auth/password.h"
 
@@ -78,8 +79,8 @@ std::vector<std::string> notes_of(const Migration& made, Note::Kind kind) {
 }
 
 std::string hash(char filler, const std::string& iterations = "101") {
-    return "$7$" + iterations + "$" + auth::to_base64(std::string(12, 's')) + "$" +
-           auth::to_base64(std::string(64, filler));
+    return "$7$" + iterations + "$" + to_base64(std::string(12, 's')) + "$" +
+           to_base64(std::string(64, filler));
 }
 
 bool first_user_has_password(const Migration& made, std::string_view password) {
@@ -196,18 +197,18 @@ TEST(FromMosquitto, WithoutAListenerItStaysOnLoopback) {
 }
 
 TEST(FromEmqx, UsersKeepTheirPasswords) {
-    const std::string suffixed = auth::to_hex(auth::sha256("pwsalt"));
+    const std::string suffixed = to_hex(crypto::sha256("pwsalt"));
     EXPECT_TRUE(first_user_has_password(
         emqx({{"u", "\xEF\xBB\xBFuser_id,password_hash,salt\r\nann," + suffixed + ",salt\r\n"}}),
         "pw"));
-    const std::string derived = auth::to_hex(auth::pbkdf2("pw", "salt", 10));
+    const std::string derived = to_hex(crypto::pbkdf2("pw", "salt", 10));
     EXPECT_TRUE(first_user_has_password(
         emqx({{"u", R"([{"user_id": "ann", "salt": "salt", "password_hash": ")" + derived + "\"}]"},
               {"c",
                "authentication = [{mechanism = password_based, backend = built_in_database, "
                "password_hash_algorithm {name = pbkdf2, mac_fun = sha256, iterations = 10}}]"}}),
         "pw"));
-    const std::string stored = auth::to_base64("salt" + auth::to_hex(auth::sha256("saltpw")));
+    const std::string stored = to_base64("salt" + to_hex(crypto::sha256("saltpw")));
     EXPECT_TRUE(first_user_has_password(
         emqx({{"e", R"({"auth_mnesia": [{"login": "ann", "type": "username", "password": ")" +
                         stored + "\"}]}"}}),

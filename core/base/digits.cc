@@ -1,23 +1,14 @@
-#include "gateway/access/auth/crypto.h"
-
-#include <openssl/crypto.h>
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
-#include <openssl/sha.h>
+#include "core/base/digits.h"
 
 #include <array>
 
-namespace causeway::auth {
+namespace causeway {
 namespace {
 
 constexpr std::string_view kStandard =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 constexpr std::string_view kUrl =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-
-const unsigned char* bytes_of(std::string_view text) {
-    return reinterpret_cast<const unsigned char*>(text.data());
-}
 
 std::string encode_base64(std::string_view bytes, std::string_view alphabet, bool pad) {
     std::string out;
@@ -83,45 +74,24 @@ std::optional<std::string> decode_base64(std::string_view text, const Sextets& v
 
 }  // namespace
 
-std::string hmac(Digest digest, std::string_view key, std::string_view message) {
-    // Fetched once: looking an algorithm up by name costs more than the HMAC.
-    static const EVP_MD* const digests[] = {EVP_md5(), EVP_sha1(), EVP_sha256()};
-    std::array<unsigned char, EVP_MAX_MD_SIZE> out{};
-    unsigned size = 0;
-    if (HMAC(digests[static_cast<std::size_t>(digest)], key.data(), static_cast<int>(key.size()),
-             bytes_of(message), message.size(), out.data(), &size) == nullptr) {
-        return {};
+void append_hex(std::string_view bytes, std::string& out) {
+    for (const unsigned char byte : bytes) {
+        out.push_back(hex_digit(byte >> 4U));
+        out.push_back(hex_digit(byte));
     }
-    return {reinterpret_cast<const char*>(out.data()), size};
-}
-
-std::string sha256(std::string_view bytes) {
-    std::array<unsigned char, SHA256_DIGEST_LENGTH> out{};
-    SHA256(bytes_of(bytes), bytes.size(), out.data());
-    return {reinterpret_cast<const char*>(out.data()), out.size()};
-}
-
-std::string pbkdf2(std::string_view password, std::string_view salt, std::uint32_t iterations) {
-    std::array<unsigned char, 32> out{};
-    if (PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()), bytes_of(salt),
-                          static_cast<int>(salt.size()), static_cast<int>(iterations), EVP_sha256(),
-                          out.size(), out.data()) != 1) {
-        return {};
-    }
-    return {reinterpret_cast<const char*>(out.data()), out.size()};
-}
-
-bool equal_secrets(std::string_view a, std::string_view b) {
-    return a.size() == b.size() && !a.empty() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
 }
 
 std::string to_hex(std::string_view bytes) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
     std::string out;
     out.reserve(bytes.size() * 2);
-    for (const char c : bytes) {
-        out.push_back(kDigits[static_cast<unsigned char>(c) >> 4]);
-        out.push_back(kDigits[static_cast<unsigned char>(c) & 15]);
+    append_hex(bytes, out);
+    return out;
+}
+
+std::string hex_of(std::uint64_t number) {
+    std::string out(16, '0');
+    for (auto digit = out.rbegin(); number != 0; ++digit, number >>= 4U) {
+        *digit = hex_digit(number);
     }
     return out;
 }
@@ -167,4 +137,21 @@ std::optional<std::string> from_base64url(std::string_view text) {
     return decode_base64(text, kValues);
 }
 
-}  // namespace causeway::auth
+void append_percent(char byte, std::string& out) {
+    constexpr std::string_view kUpperDigits = "0123456789ABCDEF";
+    const auto bits = static_cast<unsigned char>(byte);
+    out.append({'%', kUpperDigits[bits >> 4U], kUpperDigits[bits & 15U]});
+}
+
+void append_percent_encoded(std::string_view text, std::string& out) {
+    for (const char c : text) {
+        if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+            c == '-' || c == '.' || c == '_' || c == '~') {
+            out.push_back(c);
+        } else {
+            append_percent(c, out);
+        }
+    }
+}
+
+}  // namespace causeway
