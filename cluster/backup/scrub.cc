@@ -26,7 +26,7 @@ void Scrub::advance(const std::vector<std::uint64_t>& upto,
         for (const auto& [id, held] : lane.sets()) {
             replica::Replica& replica = held->replica();
             const Index index = index_for(id, wanted);
-            behind = replica.applied() < index || held->receives_snapshot() ? id : behind;
+            behind = replica.applied() < index || held->snapshots().receives() ? id : behind;
             auto batch = compacts ? replica.compact(std::min(held->compaction_limit(), index))
                                   : std::nullopt;
             if (batch) {

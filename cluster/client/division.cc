@@ -1,8 +1,5 @@
-// How the stream to a set becomes two when the set splits (docs/decisions/0051-splits.md).
-//
-// An open stream is divided on the word of its own set alone, which stands at its place among the
-// results: what is unanswered then was not performed, and will never be under its old number. A
-// stream that is not open yet has sent nothing, so any newer layout will do for it.
+#include "cluster/client/division.h"
+
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -15,13 +12,13 @@
 
 namespace causeway::node {
 
-Streams::Stream& Streams::add_stream(GroupId set, Pacer pacer) {
-    Stream& stream = streams_[set];
+LoopStream& Division::add_stream(GroupId set, Pacer pacer) {
+    LoopStream& stream = loop_.streams_[set];
     stream.set = set;
     stream.pacer = std::move(pacer);
-    stream.closed_at = now_;
-    stream.heard_at = now_;
-    stream.unlogged = Uncredited(options_.window_bytes);
+    stream.closed_at = loop_.now_;
+    stream.heard_at = loop_.now_;
+    stream.unlogged = Uncredited(loop_.options_.window_bytes);
     if (const auto told = early_leaders_.extract(set)) {
         stream.leader = told.mapped().node;
         stream.term = told.mapped().term;
@@ -29,20 +26,25 @@ Streams::Stream& Streams::add_stream(GroupId set, Pacer pacer) {
     return stream;
 }
 
-void Streams::take(const LayoutIs& layout) {
+void Division::take(const LayoutIs& layout) {
     told_layout_ = layout.slots;
-    for (auto& [set, stream] : streams_) {
+    for (auto& [set, stream] : loop_.streams_) {
         follow_told_layout(stream);
     }
 }
 
-void Streams::follow_told_layout(Stream& stream) {
+void Division::take(const LeaderIs& leader) {
+    LeaderIs& known = early_leaders_[leader.set];
+    known = leader.term < known.term ? known : leader;
+}
+
+void Division::follow_told_layout(LoopStream& stream) {
     if (told_layout_ && (stream.id == 0 || CAUSEWAY_BUG(kLayoutFromControl))) {
         divide(stream, adopt(stream, *told_layout_), 0);
     }
 }
 
-void Streams::follow_opened(Stream& stream, const wire::StreamOpened& opened) {
+void Division::follow_opened(LoopStream& stream, const wire::StreamOpened& opened) {
     ByteReader in(opened.layout);
     CommandHeader header;
     if (SetLayout layout; decode_header(in, header) && decode(in, layout)) {
@@ -51,12 +53,12 @@ void Streams::follow_opened(Stream& stream, const wire::StreamOpened& opened) {
 }
 
 // Where a layout is older than ours, it names a set that is known.
-std::vector<GroupId> Streams::adopt(const Stream& parent, const SlotMap& layout) {
+std::vector<GroupId> Division::adopt(const LoopStream& parent, const SlotMap& layout) {
     std::set<GroupId> children;
     for (std::uint16_t number = 0; number < kSlots; ++number) {
         const Slot slot(number);
-        if (owner(slot) == parent.set && !streams_.contains(layout.owner(slot))) {
-            options_.slots.assign(slot, layout.owner(slot));
+        if (slots_.owner(slot) == parent.set && !loop_.streams_.contains(layout.owner(slot))) {
+            slots_.assign(slot, layout.owner(slot));
             children.insert(layout.owner(slot));
         }
     }
@@ -66,18 +68,18 @@ std::vector<GroupId> Streams::adopt(const Stream& parent, const SlotMap& layout)
     return {children.begin(), children.end()};
 }
 
-void Streams::take_split(Stream& parent, GroupId child) {
+void Division::take_split(LoopStream& parent, GroupId child) {
     if (child <= parent.last_child) {
         return;
     }
     parent.last_child = child;
     // The control group may have told of it while this stream was being opened.
-    if (streams_.contains(child)) {
+    if (loop_.streams_.contains(child)) {
         divide(parent, {}, kSplitLeap);
         return;
     }
-    options_.slots.divide(parent.set, child);
-    Stream& half = add_stream(child, parent.pacer.sibling());
+    slots_.divide(parent.set, child);
+    LoopStream& half = add_stream(child, parent.pacer.sibling());
     half.id = parent.id;
     half.level = parent.level;
     half.commands = Unanswered(parent.commands.first());
@@ -85,57 +87,58 @@ void Streams::take_split(Stream& parent, GroupId child) {
     divide(parent, {child}, kSplitLeap);
 }
 
-void Streams::divide(Stream& parent, const std::vector<GroupId>& children, std::uint64_t leap) {
+void Division::divide(LoopStream& parent, const std::vector<GroupId>& children,
+                      std::uint64_t leap) {
     if (children.empty() && leap == 0) {
         return;
     }
-    options_.sets = options_.slots.sets();
-    covers_.leave(parent.set);
-    send_acks(parent);
+    loop_.options_.sets = slots_.sets();
+    loop_.covers_.leave(parent.set);
+    loop_.send_acks(parent);
     const Unanswered before = std::exchange(parent.commands, Unanswered(parent.commands.first()));
     std::vector<GroupId> halves = children;
     halves.push_back(parent.set);
     for (const GroupId set : halves) {
-        if (Stream& half = stream_of(set); half.id != 0 && leap != 0) {
+        if (LoopStream& half = loop_.stream_of(set); half.id != 0 && leap != 0) {
             half.commands = Unanswered(half.commands.first() + leap);
             half.owes_crossed = true;
         }
     }
     move_commands(parent, before, halves);
     for (const auto& [seq, later] : std::exchange(parent.later, {})) {
-        stream_of(half_of(halves, later.slot)).later.emplace(seq, later);
+        loop_.stream_of(half_of(halves, later.slot)).later.emplace(seq, later);
     }
-    reads_.divide(
-        parent.set, [&](Slot slot) { return half_of(halves, slot); }, now_);
+    loop_.reads_.divide(
+        parent.set, [&](Slot slot) { return half_of(halves, slot); }, loop_.now_);
     go_on_crossing();
     for (const GroupId child : children) {
-        reach(stream_of(child));
+        loop_.reach(loop_.stream_of(child));
         // A watcher may add another.
         for (std::size_t i = 0, count = split_watchers_.size(); i < count; ++i) {
             split_watchers_[i](parent.set, child);
         }
-        events_.on_split(parent.set, child);
+        loop_.events_.on_split(parent.set, child);
     }
     if (parent.open) {
-        ask_all(parent);
+        loop_.ask_all(parent);
     }
 }
 
-GroupId Streams::half_of(const std::vector<GroupId>& halves, Slot slot) const {
-    const bool moves = slot != kNoSlot && std::ranges::count(halves, owner(slot)) != 0;
-    return moves ? owner(slot) : halves.back();
+GroupId Division::half_of(const std::vector<GroupId>& halves, Slot slot) const {
+    const bool moves = slot != kNoSlot && std::ranges::count(halves, slots_.owner(slot)) != 0;
+    return moves ? slots_.owner(slot) : halves.back();
 }
 
-void Streams::move_commands(Stream& parent, const Unanswered& before,
-                            const std::vector<GroupId>& halves) {
+void Division::move_commands(LoopStream& parent, const Unanswered& before,
+                             const std::vector<GroupId>& halves) {
     std::vector<Pacer::Held> paced = parent.pacer.clear();
-    std::vector<Unnumbered> held = crossing_.begin(halves, now_);
+    std::vector<Unnumbered> held = crossing_.begin(halves, loop_.now_);
     const std::string unsent = parent.unlogged.take_back();
     ByteReader unlogged(unsent);
     const auto route = [&](Unnumbered& one) {
         one.set = half_of(halves, one.slot);
         if (one.oldest) {
-            *one.oldest += stream_of(one.set).commands.first() - before.first();
+            *one.oldest += loop_.stream_of(one.set).commands.first() - before.first();
         }
     };
     before.for_each([&](std::uint64_t seq, Unnumbered one) {
@@ -144,7 +147,7 @@ void Streams::move_commands(Stream& parent, const Unanswered& before,
         route(one);
         if (kind == CommandKind::kAck) {  // each half ignores the epochs of the other
             for (const GroupId set : halves) {
-                add(stream_of(set), one.command, {});
+                loop_.add(loop_.stream_of(set), one.command, {});
             }
         } else if (kind != CommandKind::kCrossed && !crossing_.holds(one)) {
             give_number(std::move(one));
@@ -163,17 +166,17 @@ void Streams::move_commands(Stream& parent, const Unanswered& before,
         Unnumbered one{waited.tag, std::move(waited.command), waited.slot};
         route(one);
         if (!crossing_.holds(one)) {
-            Stream& half = stream_of(one.set);
+            LoopStream& half = loop_.stream_of(one.set);
             half.pacer.hold({one.tag, std::move(one.command), one.slot});
-            go_on(half);
+            loop_.go_on(half);
         }
     }
     crossing_.end();
 }
 
 // QoS 0 cannot wait for its turn. So it is dropped where it could pass a command of its client.
-void Streams::move_unlogged(ByteReader& frames, std::uint64_t before,
-                            const std::vector<GroupId>& halves) {
+void Division::move_unlogged(ByteReader& frames, std::uint64_t before,
+                             const std::vector<GroupId>& halves) {
     ByteReader ahead = frames;
     for (std::string_view frame; next_frame(ahead, frame) && number_of(frame) <= before;
          frames = ahead) {
@@ -181,40 +184,40 @@ void Streams::move_unlogged(ByteReader& frames, std::uint64_t before,
         CommandHeader header;
         Publish publish;
         CW_CHECK(decode_header(in, header) && decode(in, publish));
-        const GroupId client = home(publish.client_id);
-        const bool parted = publish.epoch != 0 && client != home(publish.topic) &&
+        const GroupId client = loop_.home(publish.client_id);
+        const bool parted = publish.epoch != 0 && client != loop_.home(publish.topic) &&
                             std::ranges::count(halves, client) != 0;
         if (parted || crossing_.holds_client(publish.client_id)) {
-            ++unlogged_dropped_;
+            ++loop_.unlogged_dropped_;
         } else {
-            submit_unlogged(publish.topic, publish);
+            loop_.submit_unlogged(publish.topic, publish);
         }
     }
 }
 
-void Streams::give_number(Unnumbered one) {
-    if (one.tag.standby && covers_.divert(one.set, one.command, one.tag, one.slot)) {
+void Division::give_number(Unnumbered one) {
+    if (one.tag.standby && loop_.covers_.divert(one.set, one.command, one.tag, one.slot)) {
         return;
     }
-    Stream& stream = stream_of(one.set);
-    note_work(stream);
-    send_acks(stream);  // it may be a CLOSE
+    LoopStream& stream = loop_.stream_of(one.set);
+    loop_.note_work(stream);
+    loop_.send_acks(stream);  // it may be a CLOSE
     if (Pacer::paces(one.command)) {
-        stream.pacer.sent(now_);
+        stream.pacer.sent(loop_.now_);
     }
     stream.commands.add(std::move(one));
 }
 
-bool Streams::joins_crossing(const Stream& stream, Slot slot, const std::string& command,
-                             const CommandTag& tag) {
+bool Division::joins_crossing(const LoopStream& stream, Slot slot, const std::string& command,
+                              const CommandTag& tag) {
     Unnumbered one{tag, command, slot, stream.set, stream.commands.first()};
     return crossing_.holds(one);
 }
 
-void Streams::go_on_crossing() {
+void Division::go_on_crossing() {
     if (!crossing_.empty()) {
         std::set<std::uint64_t> busy;
-        for (const auto& [set, stream] : streams_) {
+        for (const auto& [set, stream] : loop_.streams_) {
             for (const Unanswered::Waiting& one : stream.commands.waiting()) {
                 busy.insert(Crossing::connection_of(one.tag));
             }
@@ -222,16 +225,16 @@ void Streams::go_on_crossing() {
                 busy.insert(Crossing::connection_of(later.tag));
             }
         }
-        for (Unnumbered& one : crossing_.go_on(busy, now_)) {
+        for (Unnumbered& one : crossing_.go_on(busy, loop_.now_)) {
             give_number(std::move(one));
         }
     }
     crosses_ = !crossing_.empty();
-    for (auto& [set, stream] : streams_) {
+    for (auto& [set, stream] : loop_.streams_) {
         if (!crosses_ && std::exchange(stream.owes_crossed, false)) {
-            add(stream, kept_form(Crossed{}), {});
+            loop_.add(stream, kept_form(Crossed{}), {});
         }
-        flush(stream);
+        loop_.flush(stream);
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
 #include "core/base/check.h"
 #include "core/base/seeded_bug.h"
@@ -32,7 +33,7 @@ Streams::Streams(const StreamsOptions& options, SubmitterEvents& events, Send se
       now_(now),
       last_attachment_(options.boot << 32U) {
     for (const GroupId set : options_.sets) {
-        add_stream(set, Pacer(options_.pacer));
+        division_.add_stream(set, Pacer(options_.pacer));
     }
 }
 
@@ -47,7 +48,7 @@ Streams::Stream& Streams::stream_of(GroupId set) {
 bool Streams::submit_for(GroupId set, Slot slot, std::string_view command, const CommandTag& tag) {
     Stream& stream = stream_of(set);
     std::string kept = kept_bytes(command);
-    if (!(crosses_ && joins_crossing(stream, slot, kept, tag)) &&
+    if (!(division_.crosses() && division_.joins_crossing(stream, slot, kept, tag)) &&
         !(tag.standby && covers_.divert(set, kept, tag, slot))) {
         enqueue(stream, {tag, std::move(kept), slot});
     }
@@ -132,7 +133,7 @@ void Streams::end_pacing() {
 bool Streams::withdraw(std::string_view key, const CommandTag& tag) {
     Stream& stream = stream_of(key);
     const auto is_it = [&tag](const Unnumbered& one) { return one.tag == tag; };
-    if (stream.pacer.take_of(tag) || !crossing_.take_if(is_it).empty()) {
+    if (stream.pacer.take_of(tag) || !division_.crossing().take_if(is_it).empty()) {
         return true;  // a connection has nothing else while its OPEN waits
     }
     const Unanswered::Waiting* found = stream.commands.find(tag);
@@ -260,10 +261,17 @@ void Streams::flush(Stream& stream) {
 void Streams::take(std::vector<ToLoop>& messages, MonoMs now) {
     give_up_silent(now);
     for (ToLoop& message : messages) {
-        std::visit([this](auto& what) { take(what); }, message);
+        const auto hand_on = [this](auto& what) {
+            if constexpr (requires { receiver_.take(what); }) {
+                receiver_.take(what);
+            } else {
+                take(what);
+            }
+        };
+        std::visit(hand_on, message);
     }
-    if (crosses_) {
-        go_on_crossing();
+    if (division_.crosses()) {
+        division_.go_on_crossing();
     }
     tell_room();
 }
@@ -306,8 +314,7 @@ void Streams::detach(Stream& stream) {
 void Streams::take(const LeaderIs& leader) {
     const auto found = streams_.find(leader.set);
     if (found == streams_.end()) {
-        LeaderIs& known = early_leaders_[leader.set];
-        known = leader.term < known.term ? known : leader;
+        division_.take(leader);
         return;
     }
     Stream& stream = found->second;
@@ -346,173 +353,13 @@ void Streams::take(const Elsewhere& told) {
     }
 }
 
-Streams::Stream* Streams::find(GroupId set, wire::Attachment attachment) {
-    const auto found = streams_.find(set);
-    return found == streams_.end() || found->second.attachment != attachment ? nullptr
-                                                                             : &found->second;
-}
-
-void Streams::take(const wire::StreamOpened& opened) {
-    Stream* stream = find(opened.set, opened.attachment);
-    if (stream == nullptr || stream->id != 0) {
-        return;
-    }
-    stream->id = opened.stream;
-    stream->received = opened.index;
-    follow_opened(*stream, opened);
-    stream->open = true;
-    stream->heard_at = now_;
-    flush(*stream);
-    ask_all(*stream);
-}
-
-void Streams::take(const wire::Welcome& welcome) {
-    Stream* stream = find(welcome.set, welcome.attachment);
-    if (stream == nullptr || stream->id == 0 || stream->open) {
-        return;
-    }
-    stream->open = true;
-    stream->heard_at = now_;
-    stream->newborn = false;
-    stream->welcomed_at = welcome.applied;
-    // Those it has applied are not sent again; their results follow.
-    stream->commands.send_again(welcome.applied);
-    flush(*stream);
-    ask_all(*stream);
-}
-
-void Streams::take(const wire::StreamRefused& refused) {
-    Stream* stream = find(refused.set, refused.attachment);
-    if (stream == nullptr) {
-        return;
-    }
-    if (refused.reason == wire::StreamRefused::Reason::kNotLeader) {
-        detach(*stream);  // and again when somebody is known to lead, or a little later
-        // A child serves within moments.
-        stream->tried_at = stream->newborn ? now_ - options_.retry_ms : stream->tried_at;
-        return;
-    }
-    lose(*stream);
-}
-
-// --- results -----------------------------------------------------------------------------------
-
-void Streams::take(const LocalNews& news) {
-    take_news(news.set, news.attachment, news.upto, news.outputs.get());
-}
-
-void Streams::take(const wire::StreamNews& news) {
-    unlogged_dropped_ += news.unlogged_dropped;
-    take_news(news.set, news.attachment, news.upto, &news.outputs);
-}
-
-void Streams::take_news(GroupId set, wire::Attachment attachment, Index upto,
-                        const StreamOutputs* outputs) {
-    Stream* stream = find(set, attachment);
-    // News up to no entry confirms an attach.
-    if (stream == nullptr || (!stream->open && upto)) {
-        return;
-    }
-    stream->heard_at = now_;
-    if (!stream->open) {
-        stream->welcome_due = true;
-        return;
-    }
-    stream->received = std::max(stream->received, upto);
-    if (outputs == nullptr) {
-        return;
-    }
-    stream->level = std::max(stream->level, outputs->level);
-    if (outputs->brake != Brake::kUnchanged) {
-        stream->set_brake(outputs->brake == Brake::kShut);
-    }
-    stream->unlogged.credit(outputs->unlogged_bytes_done, now_);
-    // The next attach asks only for what follows these outputs, so all of them are taken first.
-    bool in_step = true;
-    for (const CommandResult& result : outputs->results) {
-        // A split sends all again.
-        if (stream->open && (result.code != ResultCode::kResync || !outputs->child)) {
-            in_step = answer(*stream, result) && in_step;
-        }
-    }
-    if (outputs->child && stream->id != 0 && !(in_step && stream->open)) {
-        lose(*stream);  // nobody knows what was performed before the split
-    }
-    if (stream->id == 0) {
-        return;
-    }
-    for (const Settled& settled : outputs->settled) {
-        settle(*stream, settled);
-    }
-    if (!outputs->deliveries.empty() || !outputs->takeovers.empty()) {
-        events_.on_outputs(*outputs);
-    }
-    if (outputs->dead) {
-        lose(*stream);
-    } else if (outputs->child && stream->open) {
-        take_split(*stream, outputs->child);
-    } else if (!in_step && stream->open) {
-        reach(*stream);
-    }
-}
-
-bool Streams::answer(Stream& stream, const CommandResult& result) {
-    if (result.seq < stream.commands.first() || stream.commands.waiting().empty()) {
-        return true;  // answered before
-    }
-    if (result.code == ResultCode::kDead) {
-        lose(stream);
-        return true;
-    }
-    if (result.seq != stream.commands.first() || result.code == ResultCode::kResync) {
-        return false;
-    }
-    if (covers_.on_result(stream, result.code) || stream.commands.pop_withdrawn(result)) {
-        return true;
-    }
-    const CommandTag tag = stream.commands.waiting().front().tag;
-    const bool unknown = tag.sent_before && result.code == ResultCode::kQuotaExceeded;
-    const ResultCode code = unknown ? ResultCode::kDuplicate : result.code;  // promise 8
-    if (stream.commands.waiting().front().packet_id != 0) {
-        packet_ids_.clear();
-        stream.commands.pop_range(range_of(result), packet_ids_);
-        events_.on_result(tag, code, packet_ids_);
-        return true;
-    }
-    const Unanswered::Waiting waiting = stream.commands.pop();
-    if (Pacer::paces(waiting.command)) {
-        stream.pacer.answered(now_);
-        go_on(stream);
-    }
-    const auto kind = static_cast<CommandKind>(waiting.command.front());
-    if (kind == CommandKind::kCover) {
-        covers_.on_answer(stream, waiting.command, result, now_);
-    } else if (result.code == ResultCode::kLater) {
-        stream.later[result.seq] = {waiting.tag, now_, waiting.slot};
-        // Of those only an OPEN can be withdrawn, and has kRefused in its place then.
-        if (kind == CommandKind::kOpen || kind == CommandKind::kRefused) {
-            events_.on_result(waiting.tag, result.code, result.detail);
-        }
-    } else if (tag.generation != 0) {
-        events_.on_result(tag, code, result.detail);
-    }
-    return true;
-}
-
-void Streams::settle(Stream& stream, const Settled& settled) {
-    if (const auto found = stream.later.extract(settled.seq);
-        found && found.mapped().tag.generation != 0) {
-        events_.on_result(found.mapped().tag, ResultCode::kOk, settled.detail);
-    }
-}
-
 // Everything of the stream is over; another is opened.
 void Streams::lose(Stream& stream) {
     ++streams_lost_;
     detach(stream);
     stream.begin_anew(now_, options_.window_bytes);
     for (Unnumbered& one :
-         crossing_.take_if([&](const auto& it) { return it.set == stream.set; })) {
+         division_.crossing().take_if([&](const auto& it) { return it.set == stream.set; })) {
         stream.commands.add(std::move(one));
     }
     const Unanswered lost = std::exchange(stream.commands, {});
@@ -561,7 +408,7 @@ MonoMs Streams::on_tick(MonoMs now) {
         if (acks_due) {
             send_acks(stream);
         }
-        follow_told_layout(stream);
+        division_.follow_told_layout(stream);
         if (!stream.open && !stream.welcome_due && stream.leader &&
             now - stream.tried_at >= options_.retry_ms) {
             reach(stream);
@@ -577,8 +424,8 @@ MonoMs Streams::on_tick(MonoMs now) {
     if (acks_due) {
         acks_since_ = 0;
     }
-    if (crosses_) {
-        go_on_crossing();
+    if (division_.crosses()) {
+        division_.go_on_crossing();
     }
     reads_.on_tick(now);
     tell_room();
@@ -587,14 +434,38 @@ MonoMs Streams::on_tick(MonoMs now) {
         return stream.open && !stream.blocked && stream.commands.waiting().empty() &&
                stream.later.empty() && !stream.unlogged.has_unsent();
     };
-    asleep_ =
-        acks_since_ == 0 && !crosses_ && reads_.empty() && std::ranges::all_of(streams_, rests);
+    asleep_ = acks_since_ == 0 && !division_.crosses() && reads_.empty() &&
+              std::ranges::all_of(streams_, rests);
     const MonoMs rest_ms = covers_.wanted() ? Covers::kAskEveryMs : options_.give_up_ms;
     return asleep_ ? std::min(give_up_at_ - now, rest_ms) : kTickMs;
 }
 
 bool Streams::all_available() const {
     return std::ranges::all_of(options_.sets, [this](GroupId set) { return available(set); });
+}
+
+void Streams::read_for(GroupId set, Slot slot, const RecordQuery& query, Take take) {
+    const Stream& stream = stream_of(set);
+    stir();
+    const std::uint64_t question = reads_.add(set, slot, query, std::move(take), now_);
+    if (question != 0 && stream.open) {
+        ask(stream, question);
+    }
+}
+
+void Streams::ask(const Stream& stream, std::uint64_t question) {
+    wire::ReadRecords frame = reads_.frame_of(question);
+    frame.loop = options_.loop;
+    frame.attachment = stream.attachment;
+    send_(FromLoop{stream.leader, std::move(frame)});
+}
+
+// What was changed while it was away was told to nobody here.
+void Streams::ask_all(const Stream& stream) {
+    reads_.take_all_changed(stream.set);
+    for (const std::uint64_t question : reads_.of(stream.set)) {
+        ask(stream, question);
+    }
 }
 
 }  // namespace causeway::node

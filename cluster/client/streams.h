@@ -7,7 +7,7 @@
 // there with the index of the outputs it has received (or opens a stream); what was not applied is
 // sent again, what was applied comes back as outputs. A set nobody speaks for during 5 s is given
 // up, unless a partner covers it (covers.h): its sessions here are closed, and another stream is
-// opened. When a set splits, so does its stream (division.cc).
+// opened. When a set splits, so does its stream (division.h).
 //
 // Deterministic: no clock, socket or thread of its own. Used on the gateway loop's thread, or by a
 // simulator.
@@ -15,65 +15,23 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include <absl/functional/any_invocable.h>
 
 #include "cluster/client/covers.h"
-#include "cluster/client/crossing.h"
+#include "cluster/client/division.h"
+#include "cluster/client/receiver.h"
 #include "cluster/client/record_reads.h"
-#include "cluster/wire/frames.h"
 #include "core/base/time.h"
 #include "core/message/slots.h"
 #include "core/message/submitter.h"
 
 namespace causeway::node {
-
-// What the node tells each of its gateway loops.
-struct LeaderIs {
-    GroupId set;
-    NodeId node;  // 0: nobody that is known of
-    Term term;
-};
-// What was under way between this node and that one is gone.
-struct PeerReset {
-    NodeId node;
-};
-// So many nodes of the cluster take clients.
-struct GatewayCount {
-    std::size_t nodes = 1;
-};
-// Who owns each slot, as the control group has it.
-struct LayoutIs {
-    std::shared_ptr<const SlotMap> slots;
-};
-// This campus does not serve, and clients are sent to `reference`, which may be empty. Nothing: it
-// serves again.
-struct Elsewhere {
-    std::optional<std::string> reference;
-};
-// Outputs of a set this node leads itself, shared with the ring of its replica.
-struct LocalNews {
-    GroupId set;
-    wire::Attachment attachment = 0;
-    Index upto;
-    std::shared_ptr<const StreamOutputs> outputs;  // null: none
-};
-using ToLoop = std::variant<LeaderIs, PeerReset, GatewayCount, LayoutIs, Elsewhere, LocalNews,
-                            wire::StreamOpened, wire::Welcome, wire::StreamRefused,
-                            wire::StreamNews, wire::RecordsRead, wire::RecordsChanged>;
-
-struct FromLoop {
-    NodeId to;
-    wire::Frame frame;
-};
 
 struct StreamsOptions {
     wire::LoopId loop = 0;
@@ -90,8 +48,7 @@ struct StreamsOptions {
     PacerOptions pacer{};
 };
 
-// Large because it implements two ports, and has a method for each frame that a leader can send.
-// Any of these may change which commands are sent again.
+// Large because it implements two ports, whose methods all work on the same windows.
 class Streams : public Submitter, public Records {
 public:
     // `send` hands a frame to the node's core loop; frames to one node stay in order. `now` is the
@@ -110,9 +67,7 @@ public:
     }
     bool submit_for(GroupId set, Slot slot, std::string_view command,
                     const CommandTag& tag) override;
-    void watch_splits(SplitWatcher&& split) override {
-        split_watchers_.push_back(std::move(split));
-    }
+    void watch_splits(SplitWatcher&& split) override { division_.watch(std::move(split)); }
     bool withdraw(std::string_view key, const CommandTag& tag) override;
     [[nodiscard]] const std::vector<GroupId>& sets() const override { return options_.sets; }
     void acknowledge(std::string_view client_id, const AckRange& range, bool urgent) override;
@@ -172,26 +127,19 @@ protected:
     virtual MonoMs wake() { return now_; }
 
 private:
+    friend class Division;
+    friend class Receiver;
     using Stream = LoopStream;
 
     void take(const LeaderIs& leader);
     void take(const PeerReset& reset);
     void take(const GatewayCount& count);
-    void take(const LayoutIs& layout);
+    void take(const LayoutIs& layout) { division_.take(layout); }
     void take(const Elsewhere& told);
-    void take(const LocalNews& news);
-    void take(const wire::StreamOpened& opened);
-    void take(const wire::Welcome& welcome);
-    void take(const wire::StreamRefused& refused);
-    void take(const wire::StreamNews& news);
-    void take(wire::RecordsRead& answer);
     void take(const wire::RecordsChanged& changed) { reads_.take(changed); }
-    void take_news(GroupId set, wire::Attachment attachment, Index upto,
-                   const StreamOutputs* outputs);
 
     Stream& stream_of(std::string_view key) { return stream_of(home(key)); }
     Stream& stream_of(GroupId set);
-    Stream* find(GroupId set, wire::Attachment attachment);
     [[nodiscard]] bool window_open(const Stream& stream) const;
     [[nodiscard]] bool has_room(const Stream& stream) const;
     void tell_room();
@@ -200,43 +148,17 @@ private:
     // Effect: numbers it, or gives it to the pacer.
     void enqueue(Stream& stream, Pacer::Held&& one);
     void add(Stream& stream, std::string command, const CommandTag& tag, Slot slot = kNoSlot);
-    // Effect: numbers it, whatever the pacer's window says.
-    void give_number(Unnumbered one);
     // Effect: numbers a command for which Pacer::paces() holds.
     void add_paced(Stream& stream, Pacer::Held held);
     // Effect: numbers what the pacer lets go.
     void go_on(Stream& stream);
     void reach(Stream& stream);
     void detach(Stream& stream);
-    // False: the set sees another order than was sent, so the stream must be attached anew.
-    [[nodiscard]] bool answer(Stream& stream, const CommandResult& result);
-    void settle(Stream& stream, const Settled& settled);
     void lose(Stream& stream);
     void send_acks(Stream& stream);
     void flush(Stream& stream);
     void ask(const Stream& stream, std::uint64_t question);
     void ask_all(const Stream& stream);
-
-    // division.cc. The parent is the last of `halves`.
-    Stream& add_stream(GroupId set, Pacer pacer);
-    void follow_opened(Stream& stream, const wire::StreamOpened& opened);
-    void follow_told_layout(Stream& stream);
-    // Effect: the parent's slots go to the new sets that `layout` has for them. Returns those.
-    std::vector<GroupId> adopt(const Stream& parent, const SlotMap& layout);
-    void take_split(Stream& parent, GroupId child);
-    // Effect: all that the parent has under way follows its slot, and the callers hear of it. The
-    // numbers of the streams that have an id grow by `leap`.
-    void divide(Stream& parent, const std::vector<GroupId>& children, std::uint64_t leap);
-    [[nodiscard]] GroupId half_of(const std::vector<GroupId>& halves, Slot slot) const;
-    void move_commands(Stream& parent, const Unanswered& before,
-                       const std::vector<GroupId>& halves);
-    // Of `frames`, those in front of the command `before`.
-    void move_unlogged(ByteReader& frames, std::uint64_t before,
-                       const std::vector<GroupId>& halves);
-    bool joins_crossing(const Stream& stream, Slot slot, const std::string& command,
-                        const CommandTag& tag);
-    // Effect: sends what has its turn now, and behind the last of it Crossed.
-    void go_on_crossing();
 
     StreamsOptions options_;
     SubmitterEvents& events_;
@@ -247,18 +169,14 @@ private:
     bool asleep_ = false;
     MonoMs give_up_at_ = 0;  // no set is given up before
     RecordReads reads_;
-    Crossing crossing_{options_.slots};
+    Division division_{*this, options_.slots};
+    Receiver receiver_{*this};
     Covers covers_{{streams_, events_, [this](Stream& stream) { note_work(stream); },
                     [this](Stream& stream) {
                         reads_.give_up(stream.set);
                         reach(stream);
                     }}};
-    bool crosses_ = false;                       // go_on_crossing() has more to do
-    std::map<GroupId, LeaderIs> early_leaders_;  // of sets that are not known here yet
-    std::shared_ptr<const SlotMap> told_layout_;
     std::optional<std::string> elsewhere_;
-    std::deque<SplitWatcher> split_watchers_;
-    std::string packet_ids_;  // of the range that is being answered
     wire::Attachment last_attachment_;
     MonoMs acks_since_ = 0;  // 0: no acknowledgement waits
     std::uint64_t unlogged_dropped_ = 0;

@@ -12,18 +12,7 @@ namespace causeway::node {
 namespace {
 
 constexpr MonoMs kCallMs = 1'000;
-// A node whose last report is older is not counted on.
-constexpr MonoMs kReportMs = 2'000;
 constexpr MonoMs kKeepMs = 5'000;
-// A split has about twenty steps, and each takes a round or two.
-constexpr MonoMs kQuickRoundMs = 50;
-
-// A node can be removed until the record names it, so it gets no vote before that.
-bool waits_for_record(const placement::Step& step, const control::Model& model) {
-    const control::Members& recorded = model.groups.at(step.group);
-    return step.kind == placement::StepKind::kPromote &&
-           !placement::contains(recorded.learners, step.node);
-}
 
 }  // namespace
 
@@ -38,8 +27,7 @@ Control::Control(const ControlOptions& options, Core& core, Clock& clock, NodePo
       control_(control),
       group_(options.self, clock, ports, control),
       calls_(ports, clock, [this](NodeId to) { return way_to(to); }),
-      founding_(options.founders, core, calls_, group_),
-      balance_(options.balance_ms) {
+      founding_(options.founders, core, calls_, group_) {
     if (split_address(options.address).second != 0) {
         said_[options.self] = Said{options.address, options.boot};
     }
@@ -91,15 +79,9 @@ void Control::on_tick() {
     nudge();
     try_proposals();
     if (group_.serving()) {
-        lead();
+        leader_.lead();
     } else {
-        heard_.clear();
-        recording_.clear();
-        ordered_.clear();
-        silent_ms_.clear();
-        splits_ =
-            SplitSteward({options_.split_patience_ms, options_.grow_after_ms, options_.hot_load});
-        creating_ = false;
+        leader_.forget();
     }
     keep_addresses();
 }
@@ -174,9 +156,7 @@ void Control::on_connected(NodeId peer) { group_.on_peer_reset(peer); }
 
 void Control::on_disconnected(NodeId peer) {
     calls_.on_disconnected(peer);
-    if (const auto heard = heard_.find(peer); heard != heard_.end()) {
-        heard->second.report.finish_in_ms.reset();  // it may come back with another program
-    }
+    leader_.on_disconnected(peer);
     if (led_.node == peer) {
         led_.node = NodeId{};
     }
@@ -301,145 +281,6 @@ void Control::keep_addresses() {
 }
 
 // --- the leader --------------------------------------------------------------------------------
-
-void Control::lead() {
-    if (model().cluster_id.empty()) {
-        create();
-        return;
-    }
-    if (reporting_ ||
-        now() - asked_at_ < (splits_.hurries(now()) ? kQuickRoundMs : options_.round_ms)) {
-        return;
-    }
-    steer_growth();
-    asked_at_ = now();
-    reporting_ = true;
-    own_report([this](NodeReport own) {
-        reporting_ = false;
-        if (group_.serving()) {
-            steer(std::move(own));
-        }
-    });
-}
-
-Reports Control::recent_reports() const {
-    Reports reports;
-    for (const auto& [id, heard] : heard_) {
-        if (now() - heard.at <= kReportMs && model().nodes.contains(id)) {
-            reports.emplace(id, heard.report);
-        }
-    }
-    return reports;
-}
-
-void Control::steer(NodeReport own) {
-    heard_[options_.self] = Heard{std::move(own), now()};
-    const Reports reports = recent_reports();
-    const bool whole_round = asked_at_ - asked_all_at_ >= options_.round_ms;
-    ask_all(whole_round);
-    if (whole_round) {
-        asked_all_at_ = asked_at_;
-        remove_silent_gateways(reports);
-    }
-    // While the cluster grows, a group that has taken one step gets the next without a pause.
-    const auto is_due = [this](Sent& last, Index configuration_at) {
-        const bool next = control::is_growing(model()) && configuration_at > last.configuration_at;
-        const bool due = next || now() - last.at >= 2 * options_.round_ms;
-        last = due ? Sent{configuration_at, now()} : last;
-        return due;
-    };
-    for (const control::SetMembers& members : to_record(model(), reports)) {
-        if (is_due(recording_[members.group], members.members.at)) {
-            propose(members, [](const Answer&) {});
-        }
-    }
-    // Not by propose(), whose late try could undo a newer zone.
-    for (const control::SetZone& zone : zones_to_record(model(), reports)) {
-        group_.propose(zone, [](const std::optional<control::Outcome>&) {});
-    }
-    std::vector<Order> orders = off_unfit_leaders(model(), reports);
-    for (const Order& step : steps(model(), reports)) {
-        orders.push_back(step);
-    }
-    for (const Order& step : orders) {
-        if (!waits_for_record(step.step, model()) &&
-            is_due(ordered_[step.step.group], step.configuration_at)) {
-            order(step);
-        }
-    }
-    // Not by propose(), which tries again when these reports are old.
-    if (const auto raise = raise_due(model(), reports)) {
-        group_.propose(*raise, [](const std::optional<control::Outcome>&) {});
-    }
-    if (const auto transfer = balance_.next(model(), reports, now())) {
-        order(*transfer);
-    }
-}
-
-// Silence is counted in rounds of this leader, so that a stop of its own is not taken for it.
-void Control::remove_silent_gateways(const Reports& reports) {
-    const auto gone = [this](const auto& item) { return !model().nodes.contains(item.first); };
-    std::erase_if(heard_, gone);
-    std::erase_if(silent_ms_, gone);
-    std::vector<NodeId> due;
-    for (const auto& [id, node] : model().nodes) {
-        if (options_.gateways_leave_ms == 0 || node.roles.core || reports.contains(id)) {
-            silent_ms_.erase(id);
-        } else if ((silent_ms_[id] += options_.round_ms) >= options_.gateways_leave_ms) {
-            due.push_back(id);
-        }
-    }
-    for (const NodeId id : due) {
-        silent_ms_.erase(id);
-        group_.propose(control::RemoveNode{id}, [](const std::optional<control::Outcome>&) {});
-    }
-}
-
-void Control::ask_all(bool gateways_too) {
-    for (const auto& [id, node] : model().nodes) {
-        if (id == options_.self || !(gateways_too || node.roles.core)) {
-            continue;
-        }
-        calls_.call(id, "report", "", kCallMs, [this, id = id](bool ok, std::string_view body) {
-            auto report = ok ? report_from(id, body) : std::nullopt;
-            if (report) {
-                heard_[id] = Heard{std::move(*report), now()};
-            }
-        });
-    }
-}
-
-// When every founder is heard: from then on it is known by its data directory.
-void Control::create() {
-    control::CreateCluster command;
-    command.cluster_id = options_.cluster.empty() ? "alone" : options_.cluster;
-    command.sets = options_.sets;
-    command.voters_per_set = options_.voters_per_set;
-    command.level = options_.level;
-    std::uint64_t id = 0;
-    for (const Founder& founder : options_.founders) {
-        const std::uint64_t uuid = core_.uuid_of(NodeId(++id));
-        if (uuid == 0 || !core_.hears(NodeId(id)) || founding_.waits()) {
-            return;
-        }
-        command.level = std::min(command.level, level_of(NodeId(id)));
-        command.founders.push_back(
-            control::NewNode{uuid_text(uuid), founder.name, founder.address, founder.roles, ""});
-    }
-    command.level = command.level < kLevelOfClusterLevels ? 0 : command.level;
-    if (!command.founders.empty() && !std::exchange(creating_, true)) {
-        group_.propose(command,
-                       [this](const std::optional<control::Outcome>&) { creating_ = false; });
-    }
-}
-
-void Control::order(const Order& order) {
-    if (order.leader == options_.self) {
-        perform(order, [](const Answer&) {});
-    } else {
-        calls_.call(order.leader, "order", encode(order), kCallMs, [](bool, std::string_view) {});
-    }
-}
 
 std::uint32_t Control::level_of(NodeId node) const {
     return node == options_.self ? options_.level : core_.level_of(node);

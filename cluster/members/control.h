@@ -1,8 +1,8 @@
 // The control group at work on this node: brings commands to whoever leads it, answers the calls of
 // other nodes, fetches the control state where no replica brings it, and, on the leader, sees to
-// the cluster (steward.h).
+// the cluster (control_leader.h).
 //
-// control.cc the turn, the state, the leader's work · control_calls.cc calls and requests ·
+// control.cc the turn and the state · control_calls.cc calls and requests ·
 // control_spread.cc a change is known everywhere before it is answered · control_growth.cc splits.
 // Deterministic; core loop only.
 #pragma once
@@ -21,6 +21,7 @@
 #include "cluster/members/calls.h"
 #include "cluster/members/cluster_view.h"
 #include "cluster/members/control_group.h"
+#include "cluster/members/control_leader.h"
 #include "cluster/members/founding.h"
 #include "cluster/members/split_steward.h"
 #include "cluster/sets/core.h"
@@ -140,6 +141,7 @@ public:
     void set_level_marked(std::uint32_t level) { level_marked_ = level; }
 
 private:
+    friend class ControlLeader;
     struct Proposal {
         control::Command command;
         Answered answered;
@@ -158,18 +160,9 @@ private:
     [[nodiscard]] std::uint32_t level_of(NodeId node) const;
     [[nodiscard]] std::optional<NodeReport> report_from(NodeId node, std::string_view body) const;
     void look_for_state();
-    void lead();
-    [[nodiscard]] Reports recent_reports() const;
-    void steer(NodeReport own);
-    void steer_growth();
     void perform(const SplitOrder& order);
     void on_split(std::uint64_t connection, const wire::Call& call);
     void tell_of_growth();
-    void create();
-    void ask_all(bool gateways_too);
-    void remove_silent_gateways(const Reports& reports);
-    void record();
-    void order(const Order& order);
     void perform(const Order& order, Answered answered);
     void keep_addresses();
     void nudge();
@@ -195,32 +188,13 @@ private:
     ControlGroup group_;
     Calls calls_;
     Founding founding_;
-    Balance balance_;
-    SplitSteward splits_{{options_.split_patience_ms, options_.grow_after_ms, options_.hot_load}};
+    ControlLeader leader_{*this};
     control::Growth noted_;  // as the loops and the program's log know it
     LeaderIs led_;           // the control group, as its leader says itself
     std::uint64_t rules_active_ = 0;
     Index own_log_end_;  // at the start, if this node is the control group's only voter
     std::uint32_t level_marked_ = 0;
     MonoMs started_at_ = now();
-
-    // The leader's.
-    bool creating_ = false;
-    bool reporting_ = false;  // the lanes are asked for this round
-    struct Heard {
-        NodeReport report;
-        MonoMs at = 0;
-    };
-    std::map<NodeId, Heard> heard_;
-    MonoMs asked_at_ = 0;
-    MonoMs asked_all_at_ = 0;  // the quick rounds of a split leave out the gateways
-    struct Sent {
-        Index configuration_at;
-        MonoMs at = 0;
-    };
-    std::map<GroupId, Sent> recording_;
-    std::map<GroupId, Sent> ordered_;
-    std::map<NodeId, MonoMs> silent_ms_;  // of members that are only gateways
 
     // While no leader is known: who has pinged since one was asked, and who that was.
     struct Looking {

@@ -1,32 +1,10 @@
-// Carries out what SplitSteward decides: on the control group's leader, and on the nodes that get
-// its orders.
+// What a node does on the orders of a split, which come from the control group's leader.
 #include <algorithm>
 #include <utility>
 
 #include "cluster/members/control.h"
 
 namespace causeway::node {
-
-// Before the round's own questions, so that all reports are of one moment and a mirror's position
-// can be compared with its parent's.
-void Control::steer_growth() {
-    Reports reports = recent_reports();
-    if (reports.empty()) {
-        return;
-    }
-    std::erase_if(reports, [this](const auto& node) { return !core_.hears(node.first); });
-    const SplitSteward::Actions actions = splits_.next(model(), reports, now());
-    for (const control::Command& command : actions.commands) {
-        decide(command, [](const std::optional<control::Outcome>&) {});
-    }
-    if (actions.order && actions.order->node == options_.self) {
-        perform(*actions.order);
-    } else if (actions.order) {
-        constexpr MonoMs kOrderMs = 1'000;
-        calls_.call(actions.order->node, std::string(kSplitMethod), encode(*actions.order),
-                    kOrderMs, [](bool, std::string_view) {});
-    }
-}
 
 void Control::on_split(std::uint64_t connection, const wire::Call& call) {
     const auto told = decode_split_order(call.body);

@@ -181,7 +181,8 @@ void Departures::on_reports(const Reports& reports) {
         const GroupReport* leader = leading(reports, set);
         const bool left = leader != nullptr && leader->settled && leader->term >= raft.term() &&
                           leaves_out(*leader, raft.id());
-        if (left && held.messages_heard() == heard && !raft.leads() && !held.receives_snapshot()) {
+        if (left && held.messages_heard() == heard && !raft.leads() &&
+            !held.snapshots().receives()) {
             depart(set, raft);
         }
     }

@@ -86,7 +86,7 @@ void Node::declare_queues(const std::vector<QueueDeclaration>& queues) {
         core.tell_lanes([queues](Lane& lane) {
             lane.view().queues = queues;
             for (const auto& [id, held] : lane.sets()) {
-                held->propose_queues();
+                held->declarations().propose_queues();
             }
         });
     });
@@ -100,7 +100,7 @@ void Node::announce(const std::shared_ptr<const std::vector<Announcement>>& all)
                 SetReplica* set = lane.find_set(owners->set_of(one.topic));
                 if (set != nullptr &&
                     (!set->split().divided || owners->count(set->split().child) != 0)) {
-                    set->announce({one.number, one.cleared, one.topic, one.body});
+                    set->declarations().announce({one.number, one.cleared, one.topic, one.body});
                 }
             }
         });

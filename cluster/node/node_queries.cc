@@ -66,7 +66,7 @@ SetStatus set_status_of(const SetReplica& held) {
     set.compacted_index = raft.compacted.value();
     set.last_index = raft.last.value();
     set.lacks_time = held.replica().lacks_time();
-    set.receives_snapshot = held.receives_snapshot();
+    set.receives_snapshot = held.snapshots().receives();
     set.stuck = !set.receives_snapshot && held.replica().stuck_ticks() * kTickMs >= kTroubleMs;
     return set;
 }

@@ -192,7 +192,7 @@ void Lane::on_leader(const LeaderIs& leader) {
     if (leader.node && (leader.node != known.node || leader.term != known.term)) {
         for (const auto& [id, held] : sets()) {
             if (id != leader.set && held->serving()) {
-                held->retry_exchange(leader.set);
+                held->ways().retry(leader.set);
             }
         }
     }
@@ -256,7 +256,11 @@ void Lane::take(NodeId from, Message& message) {
     if constexpr (kIsOfStream<Message>) {
         const Sender who = sender(from);
         if (SetReplica* to = find_set(message.set); to != nullptr && who.uuid != 0) {
-            to->take(who, message);
+            if constexpr (kIsOneOf<Message, wire::Commands>) {
+                to->take(who, message);
+            } else {
+                to->intake().take(who, message);
+            }
         }
     } else if constexpr (kIsOneOf<Message, wire::SnapshotChunk, wire::SnapshotAck>) {
         if (SetReplica* to = find_set(message.group)) {

@@ -6,6 +6,8 @@
 
 #include "cluster/client/news_backlog.h"
 #include "core/base/seeded_bug.h"
+#include "core/message/command_parts.h"
+#include "core/message/peer.h"
 
 namespace causeway::node {
 namespace {
@@ -18,6 +20,65 @@ constexpr MonoMs kTimeWaitMs = 1'000;
 constexpr MonoMs kStartMs = 10'000;
 // So long at most long work waits for links that are crowded: one may be to a node that hangs.
 constexpr MonoMs kCrowdedMs = 500;
+
+void note_changed(NodeView& view, GroupId set, Index applied, std::vector<std::string>& keys) {
+    if (keys.empty()) {
+        return;
+    }
+    constexpr std::size_t kNamed = 1'024;
+    NodeView::Changed& changed = view.changed_records[set];
+    changed.index = applied;
+    changed.all = changed.all || changed.keys.size() + keys.size() > kNamed;
+    if (changed.all) {
+        changed.keys.clear();
+        return;
+    }
+    for (std::string& key : keys) {
+        changed.keys.insert(std::move(key));
+    }
+}
+
+// In frames of about ExchangeLimits::batch_bytes. What a link has no room for is dropped: a full
+// one is reset, with everything on it. Returns how many publishes were dropped.
+std::uint64_t send_unlogged(NodeView& view, GroupId from, Term term,
+                            std::vector<state::UnloggedPeers>& all) {
+    struct Batch {
+        std::string frames;
+        std::uint64_t publishes = 0;
+    };
+    std::uint64_t dropped = 0;
+    std::map<GroupId, Batch> batches;
+    const auto send_to = [&](GroupId set, Batch& batch) {
+        const auto leader = view.leaders.find(set);
+        const NodeId node = leader == view.leaders.end() ? NodeId{} : leader->second.node;
+        if (!node || !view.ports.link_has_room(node)) {
+            dropped += batch.publishes;
+        } else {
+            view.ports.send(node, wire::PeerItems{from, set, 0, std::move(batch.frames), term});
+        }
+        batch = Batch{};
+    };
+    for (const state::UnloggedPeers& one : all) {
+        if (one.term != term) {
+            dropped += one.sets.size();
+            continue;  // apply stood still, and another led meanwhile
+        }
+        for (const GroupId set : one.sets) {
+            Batch& batch = batches[set];
+            append_frame(one.frame, batch.frames);
+            ++batch.publishes;
+            if (batch.frames.size() >= view.exchange.batch_bytes) {
+                send_to(set, batch);
+            }
+        }
+    }
+    for (auto& [set, batch] : batches) {
+        if (batch.publishes != 0) {
+            send_to(set, batch);
+        }
+    }
+    return dropped;
+}
 
 }  // namespace
 
@@ -34,7 +95,7 @@ SetReplica::SetReplica(const replica::ReplicaOptions& options, const raft::Start
       applied_limits_(machine.limits()),
       on_disk_{.used = machine.disk_use(), .allowed = shares_of(view.disk)} {
     replica_.observe_time(machine.time(), view_.clock.mono_ms());
-    had_time_at_ = started_at_ = awake_at_ = view_.clock.mono_ms();
+    had_time_at_ = started_at_ = view_.clock.mono_ms();
 }
 
 void SetReplica::check_time() {
@@ -55,7 +116,7 @@ SetMs SetReplica::now() {
 }
 
 void SetReplica::tick(MonoMs now_ms) {
-    notice_stall();
+    intake_.notice_stall();
     replica_.tick();
     campus_.tick(now_ms);
     const bool stalls = replica_.log_stalls() && replica_.raft().leads();
@@ -72,16 +133,14 @@ void SetReplica::tick(MonoMs now_ms) {
     if (serving_ && step_at_ != 0 && step_at_ <= now()) {
         propose_step();
     }
-    if (work_since_ != 0) {
-        go_on_with_work();
+    if (work_since_ != 0 && (quiet_work_ || !sending_waits())) {
+        propose_step();
     }
     if (serving_) {
-        propose_limits();  // the rules may ask for other events than before
-        prepare_streams();
+        declarations_.propose_limits();  // the rules may ask for other events than before
+        declarations_.prepare_streams();
         for (const CoverOrder& order : fence_.overdue(now_ms)) {
-            scratch_.clear();
-            encode(CommandHeader{}, order, scratch_);
-            propose(scratch_);
+            propose_own(order);
         }
     }
 }
@@ -115,6 +174,79 @@ Index SetReplica::compaction_limit() const {
     const Index limit = snapshots_.compaction_limit();
     const bool feeds = split_.kept_from && !is_mirror() && !campus_.status().standby;
     return feeds ? std::min(limit, split_.kept_from) : limit;
+}
+
+// What follows from an entry is proposed behind what the entry left for the rules: apply tells of
+// that first. So a device's "online" comes behind what rules make of its last connection's will.
+void SetReplica::take(const Sender& from, wire::Commands& commands) {
+    if (serving_ && !in_order_.empty()) {
+        in_order_.emplace_back(Behind{from, std::move(commands)});
+        return;
+    }
+    intake_.perform(from, commands);
+}
+
+void SetReplica::propose(std::string_view command) {
+    if (serving_) {
+        append_frame(command, replica_.open_entry(now()));
+    }
+}
+
+std::uint64_t SetReplica::await(Done done) {
+    waiting_[next_seq_] = std::move(done);
+    return next_seq_++;
+}
+
+void SetReplica::propose_step() {
+    if (!serving_ || step_under_way_) {
+        return;
+    }
+    declarations_.notice_new_rules();
+    const bool quiet = sending_waits();
+    step_under_way_ = true;
+    step_at_ = 0;
+    work_since_ = quiet ? work_since_ : 0;
+    scratch_.clear();
+    encode_step(await([this](const CommandResult&) { step_under_way_ = false; }), scratch_, quiet);
+    propose(scratch_);
+}
+
+// Some items a turn: a new leader may find tens of thousands, and each may be evaluated by the
+// rules. What is proposed brings the next turn. A will that no rule wants costs next to nothing, so
+// thousands of them keep no command waiting beyond this turn.
+void SetReplica::propose_in_order() {
+    constexpr std::size_t kTurn = 8'192;
+    constexpr std::size_t kEvaluated = 32;  // counts for so many
+    std::size_t items = 0;
+    while (serving_ && items < kTurn && !in_order_.empty()) {
+        if (auto* behind = std::get_if<Behind>(&in_order_.front())) {
+            intake_.perform(behind->from, behind->commands);
+        } else if (const auto* sent = std::get_if<ItemsBehind>(&in_order_.front())) {
+            propose_items(sent->from, sent->items);
+        } else {
+            items +=
+                intake_.propose_self(std::get<state::SelfItem>(in_order_.front())) ? kEvaluated : 1;
+        }
+        in_order_.pop_front();
+    }
+}
+
+void SetReplica::declare_dead(StreamId stream) {
+    if (!serving_ || fence_.is_up()) {  // A will comes behind what its client has published.
+        return;
+    }
+    ++counters_.gateways_down;
+    scratch_.clear();
+    encode_gateway_down(stream, scratch_);
+    propose(scratch_);
+}
+
+bool SetReplica::performs_alike(NodeId node) const {
+    if (applied_limits_.level == 0 || node == view_.self) {
+        return true;
+    }
+    const auto known = view_.levels.find(node);
+    return known != view_.levels.end() && known->second >= applied_limits_.level;
 }
 
 // --- splits ------------------------------------------------------------------------------------
@@ -218,7 +350,7 @@ void SetReplica::on_role(GroupId group, bool leads) {
     serving_ = serving;
     serving_since_ = view_.clock.mono_ms();
     fence_.on_lead(serving_since_);
-    attached_.clear();
+    intake_.reset();
     waiting_.clear();
     ways_.reset();
     order_.reset();
@@ -227,23 +359,18 @@ void SetReplica::on_role(GroupId group, bool leads) {
     step_under_way_ = false;
     step_at_ = 0;
     work_since_ = 0;
-    proposed_limits_.reset();
-    announced_ = 0;
-    prepared_ = 0;
+    // Numbers no other leader uses: what it proposed may still come to be applied here.
+    // In the same term they go on: what it proposed before it tried to hand over is in flight.
+    const std::uint64_t first = (replica_.term().value() << 32U) + 1;
+    declarations_.reset(serving && next_seq_ < first);
     view_.ports.apply(group, replica::Serve{serving, ++reign_});
     view_.ports.role_changed(group, serving);
     if (serving) {
-        // Numbers no other leader uses: what it proposed may still come to be applied here.
-        // In the same term they go on: what it proposed before it tried to hand over is under way.
-        const std::uint64_t first = (replica_.term().value() << 32U) + 1;
-        if (next_seq_ < first) {
-            next_seq_ = first;
-            proposed_level_ = 0;
-        }
-        propose_layout();
-        propose_limits();
-        propose_queues();
-        prepare_streams();
+        next_seq_ = std::max(next_seq_, first);
+        declarations_.propose_layout();
+        declarations_.propose_limits();
+        declarations_.propose_queues();
+        declarations_.prepare_streams();
     }
 }
 
@@ -257,7 +384,7 @@ void SetReplica::on_applied(replica::Applied& applied) {
     replica_.on_applied(applied.index);
     split_ = applied.split;
     if (fence_.on_applied(std::move(applied.covers))) {
-        drop_attachments();
+        intake_.drop_attachments();
     }
     const bool stood_by = campus_.status().standby;
     campus_.on_applied(applied.campus);
@@ -276,7 +403,7 @@ void SetReplica::on_applied(replica::Applied& applied) {
         return;
     }
     if (other_captures) {
-        notice_new_rules();
+        declarations_.notice_new_rules();
     }
     if (applied.reign == reign_) {
         costs_.update(applied.widths, applied.accepted.has_value());
@@ -293,9 +420,11 @@ void SetReplica::on_applied(replica::Applied& applied) {
     if (!applied.ready_sinks.empty()) {
         view_.ports.sinks_ready(id(), std::move(applied.ready_sinks));
     }
-    send_unlogged(applied.unlogged_peers);  // in front of the items that came behind it
+    // In front of the items that came behind it.
+    counters_.unlogged_dropped +=
+        send_unlogged(view_, id(), replica_.term(), applied.unlogged_peers);
     ways_.on_applied(applied);
-    note_changed(applied.changed_records);
+    note_changed(view_, id(), replica_.applied(), applied.changed_records);
     step_at_ = applied.next_timer;
     if (!applied.has_work) {
         work_since_ = 0;
@@ -303,10 +432,6 @@ void SetReplica::on_applied(replica::Applied& applied) {
     }
     work_since_ = work_since_ == 0 ? view_.clock.mono_ms() : work_since_;
     quiet_work_ = applied.has_quiet_work;
-    go_on_with_work();
-}
-
-void SetReplica::go_on_with_work() {
     if (quiet_work_ || !sending_waits()) {
         propose_step();
     }
@@ -318,23 +443,6 @@ bool SetReplica::sending_waits() const {
     return work_since_ != 0 && view_.clock.mono_ms() - work_since_ < kCrowdedMs &&
            (view_.ports.links_crowded() || in_order_.size() > kForRulesMax ||
             view_.ports.loops_backlog(id()) > NewsBacklog::kTurnBytes);
-}
-
-void SetReplica::note_changed(std::vector<std::string>& keys) {
-    if (keys.empty()) {
-        return;
-    }
-    constexpr std::size_t kNamed = 1'024;
-    NodeView::Changed& changed = view_.changed_records[id()];
-    changed.index = replica_.applied();
-    changed.all = changed.all || changed.keys.size() + keys.size() > kNamed;
-    if (changed.all) {
-        changed.keys.clear();
-        return;
-    }
-    for (std::string& key : keys) {
-        changed.keys.insert(std::move(key));
-    }
 }
 
 void SetReplica::hold(bool held) {

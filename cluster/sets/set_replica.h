@@ -1,9 +1,6 @@
-// One set on this node: its replica, and, while it leads, everything a leader does: it takes the
-// commands of the gateways' streams, routes publishes through the rules, refuses what the disk has
-// no room for, proposes the steps that let time pass, and declares silent gateways dead.
-//
-// set_replica.cc the replica and who leads · commands.cc what becomes of commands · exchange.cc the
-// streams to other sets.
+// One set on this node: its replica, and, while it leads, the one order in which everything goes
+// into its entries. Intake takes the commands of gateways, Declarations proposes the configuration,
+// and exchange.cc has the items of other sets.
 // Deterministic; its lane's loop only.
 #pragma once
 
@@ -23,6 +20,8 @@
 #include "cluster/sets/campus_side.h"
 #include "cluster/sets/capturing_router.h"
 #include "cluster/sets/cover_fence.h"
+#include "cluster/sets/declarations.h"
+#include "cluster/sets/intake.h"
 #include "cluster/sets/mirror_feed.h"
 #include "cluster/sets/mirror_follower.h"
 #include "cluster/sets/node_view.h"
@@ -31,28 +30,9 @@
 #include "cluster/sets/unlogged_order.h"
 #include "cluster/sets/ways.h"
 #include "core/message/router.h"
-#include "core/message/run.h"
 #include "core/replica/replica.h"
 
 namespace causeway::node {
-
-// Who speaks: a gateway loop, of the node whose random number and boot these are.
-struct Sender {
-    NodeId node;
-    std::uint64_t uuid = 0;
-    std::uint64_t boot = 0;
-};
-
-struct SetCounters {
-    std::uint64_t commands = 0;
-    std::uint64_t publishes = 0;
-    std::uint64_t unlogged = 0;
-    std::uint64_t unlogged_dropped = 0;  // for other sets, or from them
-    std::uint64_t refused_disk = 0;
-    std::uint64_t braked_ms = 0;
-    std::uint64_t detached_commands = 0;  // of an attachment that a newer one replaced
-    std::uint64_t gateways_down = 0;
-};
 
 // What a replica of a mirror says of its work, beside its SplitStatus.
 struct MirrorProgress {
@@ -88,11 +68,9 @@ public:
     void drain();
     void on_applied(replica::Applied& applied);
 
-    // From gateway loops.
-    void take(const Sender& from, const wire::OpenStream& open);
-    void take(const Sender& from, const wire::AttachStream& attach);
+    // From gateway loops. The intake takes all their other frames.
+    Intake& intake() { return intake_; }
     void take(const Sender& from, wire::Commands& commands);
-    void take(const Sender& from, wire::ReadRecords& read);
 
     // Between replicas.
     void step(raft::Message message);
@@ -104,9 +82,7 @@ public:
     // Between sets.
     void take(const Sender& from, wire::PeerItems& items);
     void take(const wire::PeerItemsAck& ack);
-    // That set has another leader. Effect: what it has not acknowledged is sent again now.
-    void retry_exchange(GroupId set) { ways_.retry(set); }
-    [[nodiscard]] bool braked() const { return ways_.braked(); }
+    Ways& ways() { return ways_; }
     [[nodiscard]] const CoverStatus& covers() const { return fence_.status(); }
 
     // Splits (docs/decisions/0051-splits.md). The status is the one applied here.
@@ -138,9 +114,16 @@ public:
 
     // Effect: proposes a command of the node's own; dropped when this node does not lead.
     void propose(std::string_view command);
-    void propose_queues();
-    // Effect: proposes it if this node leads, and has not proposed it since it does.
-    void announce(const Announce& command);
+    template <typename Command>
+    void propose_own(const Command& command) {
+        scratch_.clear();
+        encode(CommandHeader{}, command, scratch_);
+        propose(scratch_);
+    }
+    // Returns the number for a command of the leader's own. `done` gets its result in this reign.
+    using Done = absl::AnyInvocable<void(const CommandResult&)>;
+    std::uint64_t await(Done done);
+    Declarations& declarations() { return declarations_; }
     void declare_dead(StreamId stream);
     void beat();
     void check_time();
@@ -154,8 +137,6 @@ public:
     [[nodiscard]] bool performs_alike(NodeId node) const;
     // Nothing of the leader's waits to be committed or applied.
     [[nodiscard]] bool idle() const;
-    // The state comes over as a whole, or is being put in place.
-    [[nodiscard]] bool receives_snapshot() const { return snapshots_.receives(); }
 
     // ReplicaPorts.
     void append(GroupId group, std::uint64_t seq, wal::Batch batch) override;
@@ -168,19 +149,6 @@ public:
 private:
     // Hand-backs and long work wait while more items than this wait for the rules.
     static constexpr std::size_t kForRulesMax = 8'192;
-    using Done = absl::AnyInvocable<void(const CommandResult&)>;
-    struct Attached {
-        // Of the process that attached: attachments of one are numbered upwards.
-        std::uint64_t uuid = 0;
-        std::uint64_t boot = 0;
-        wire::Attachment attachment = 0;
-        StreamId stream = 0;
-
-        [[nodiscard]] bool newer_than(const Sender& from, wire::Attachment other) const {
-            return uuid == from.uuid &&
-                   (boot > from.boot || (boot == from.boot && attachment > other));
-        }
-    };
     // Commands of a gateway that wait for what was born before they were asked for.
     struct Behind {
         Sender from;
@@ -193,49 +161,15 @@ private:
     };
     // exchange.cc
     void propose_items(NodeId from, const wire::PeerItems& items);
-    void send_unlogged(std::vector<state::UnloggedPeers>& all);
-    void propose_layout();
     // True: the frame is done with, or its sender is to send it again later.
     bool meets_cover(const wire::PeerItems& items);
-    // What has come back from a partner has filled what it goes into, and that is being emptied.
-    [[nodiscard]] bool is_leaderless(GroupId set) const;
-    [[nodiscard]] bool hand_back_waits() const;
 
     void propose_split(const Split& command);
     void give_to_apply(replica::Work work);
-    void note_changed(std::vector<std::string>& keys);
-    void refuse(const Sender& from, wire::LoopId loop, wire::Attachment attachment);
-    void perform(const Sender& from, wire::Commands& commands);
-    void take_command(std::string_view command, StreamId stream, SetMs arrived);
-    // True: this command of a gateway and all behind it wait for the fence to come down.
-    bool meets_fence(std::string_view command);
-    // Effect: loops attach anew, and send what they have now.
-    void drop_attachments();
-    // Effect: the same if this thread has stood still for so long that a cover may have begun.
-    void notice_stall();
-    // `fields`: the command behind its header.
-    void add_publish(std::string_view command, ByteReader fields, SetMs arrived);
-    void add_run(const CommandHeader& header, const PublishRun& run, SetMs arrived);
-    void add_refusal(const CommandHeader& header, ByteReader fields, std::string& entry);
-    void take_unlogged(ByteReader& unlogged, std::string_view next);
-    void route_unlogged(std::string_view command);
     void propose_step();
-    void go_on_with_work();
     // Long work that sends gateways something waits for the links and the loops.
     [[nodiscard]] bool sending_waits() const;
     void propose_in_order();
-    // True: rules were evaluated.
-    bool propose_self(const state::SelfItem& item);
-    std::uint64_t route_self(const state::SelfItem& item);
-    std::uint64_t route_event(const state::SelfItem& item);
-    [[nodiscard]] bool all_know(std::uint32_t level) const;
-    // What apply decides by: the limits, and the events that the rules ask for.
-    void propose_limits();
-    void notice_new_rules();
-    // Effect: proposes what must come before the rules' records: the level, and the declarations.
-    void prepare_streams();
-    // The rules, with the captures of streams.
-    Router& router() { return capturing_.in_charge(); }
 
     replica::ReplicaOptions options_;
     NodeView& view_;
@@ -250,20 +184,16 @@ private:
     MirrorFeed feed_{replica_, split_, view_};
     std::optional<MirrorFollower> follower_;  // while it leads a mirror
     CapturingRouter capturing_{view_.router};
-    std::uint64_t prepared_ = 0;  // the Router::generation() for which this leader has done so
     bool serving_ = false;
     bool held_ = false;
     std::uint64_t messages_heard_ = 0;
     MonoMs serving_since_ = 0;
-    // The newest attachment of each gateway loop, by {node, loop}.
-    absl::flat_hash_map<std::pair<NodeId, wire::LoopId>, Attached> attached_;
     absl::flat_hash_map<std::uint64_t, Done> waiting_;  // of the leader's own commands
     std::uint64_t next_seq_ = 1;
     std::size_t from_peers_bytes_ = 0;  // QoS 0 given to apply, not handed out
     MonoMs handed_over_at_ = 0;         // because the log stalls or there is no time
     MonoMs had_time_at_ = 0;            // see Replica::lacks_time()
     MonoMs started_at_ = 0;
-    MonoMs awake_at_ = 0;
     bool step_under_way_ = false;
     SetMs step_at_ = 0;        // 0: no timer
     MonoMs work_since_ = 0;    // long work waits for the links; 0: none does
@@ -274,13 +204,11 @@ private:
     // To be proposed in this order: items of the set's stream to itself, as many as the state has,
     // and what gateways and other sets sent behind them, as much as their windows let.
     std::deque<std::variant<state::SelfItem, Behind, ItemsBehind>> in_order_;
-    std::uint64_t reign_ = 0;                     // counts how often the role changed
-    std::optional<StateLimits> proposed_limits_;  // by this leader
-    std::uint32_t proposed_level_ = 0;            // in this term; it may not be applied yet
-    std::uint64_t announced_ = 0;                 // by this leader
+    std::uint64_t reign_ = 0;  // counts how often the role changed
     SetCounters counters_;
+    Declarations declarations_{*this, view_, capturing_, applied_limits_};
+    Intake intake_{{*this, view_, replica_, order_, fence_, costs_, capturing_, counters_}};
     std::string scratch_;
-    std::string outputs_;
 };
 
 }  // namespace causeway::node

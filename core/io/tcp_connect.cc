@@ -11,6 +11,22 @@
 #include "core/io/tcp_stream.h"
 
 namespace causeway::io {
+namespace {
+
+int bind_source(uv_stream_s* handle, const std::string& address) {
+    if (address.empty()) {
+        return 0;
+    }
+    sockaddr_storage source{};
+    if (uv_ip4_addr(address.c_str(), 0, reinterpret_cast<sockaddr_in*>(&source)) != 0 &&
+        uv_ip6_addr(address.c_str(), 0, reinterpret_cast<sockaddr_in6*>(&source)) != 0) {
+        return UV_EINVAL;
+    }
+    return uv_tcp_bind(reinterpret_cast<uv_tcp_t*>(handle),
+                       reinterpret_cast<const sockaddr*>(&source), 0);
+}
+
+}  // namespace
 
 // Outlives an abandoned stream, whose pointer is then null.
 struct TcpStream::ConnectRequest {
@@ -36,7 +52,7 @@ StreamPtr TcpStream::connect(Loop& loop, const ConnectOptions& options, StreamOw
         }
         stream->tls_ = std::move(*session);
     }
-    if (const int status = stream->bind_source(options.source_address); status != 0) {
+    if (const int status = bind_source(stream->handle(), options.source_address); status != 0) {
         stream->fail_later(
             StreamEnd::kConnectFailed,
             "cannot connect from " + options.source_address + ": " + uv_strerror(status));
@@ -81,19 +97,6 @@ StreamPtr TcpStream::connect(Loop& loop, const ConnectOptions& options, StreamOw
         stream->fail_later(StreamEnd::kConnectFailed, uv_strerror(status));
     }
     return stream;
-}
-
-int TcpStream::bind_source(const std::string& address) {
-    if (address.empty()) {
-        return 0;
-    }
-    sockaddr_storage source{};
-    if (uv_ip4_addr(address.c_str(), 0, reinterpret_cast<sockaddr_in*>(&source)) != 0 &&
-        uv_ip6_addr(address.c_str(), 0, reinterpret_cast<sockaddr_in6*>(&source)) != 0) {
-        return UV_EINVAL;
-    }
-    return uv_tcp_bind(reinterpret_cast<uv_tcp_t*>(handle()),
-                       reinterpret_cast<const sockaddr*>(&source), 0);
 }
 
 void TcpStream::connect_to(const void* address) {

@@ -167,7 +167,6 @@ private:
     void end(StreamEnd how, std::string_view why);
     void fail_later(StreamEnd how, std::string why);
     // tcp_connect.cc
-    int bind_source(const std::string& address);
     void connect_to(const void* address);
     void connected(int status);
     void abandon_connect();
@@ -185,7 +184,6 @@ private:
     bool send_cipher();
     void write_failed(int status);
     void take_rest();
-    void park_output();
     void park_cipher(std::size_t sent);
     void submit(std::unique_ptr<WriteRequest> request);
     void written(WriteRequest* request, int status);

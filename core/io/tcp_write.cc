@@ -272,7 +272,9 @@ bool TcpStream::flush_plain() {
         }
         out_->consume(static_cast<std::size_t>(std::max<ssize_t>(taken, 0)));
         if (taken < 0 || static_cast<std::size_t>(taken) < offered) {
-            park_output();
+            auto request = std::make_unique<WriteRequest>();
+            request->plain = std::move(out_);
+            submit(std::move(request));
             return false;
         }
     }
@@ -351,12 +353,6 @@ void TcpStream::take_rest() {
         }
         on_read({state_->read_buffer.get(), static_cast<std::size_t>(size)});
     }
-}
-
-void TcpStream::park_output() {
-    auto request = std::make_unique<WriteRequest>();
-    request->plain = std::move(out_);
-    submit(std::move(request));
 }
 
 void TcpStream::park_cipher(std::size_t sent) {

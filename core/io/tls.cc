@@ -44,6 +44,21 @@ private:
     Call outer_;
 };
 
+// What was needed for the handshake goes, and the identity too if it was not proven.
+void end_psk(std::unique_ptr<PskHandshake>& psk, SSL* ssl) {
+    if (psk == nullptr) {
+        return;
+    }
+    OPENSSL_cleanse(psk->key.data(), psk->key.size());
+    if (!used_psk(ssl)) {
+        psk.reset();
+        return;
+    }
+    remember_session(ssl);
+    psk->key = {};
+    psk->held = {};
+}
+
 }  // namespace
 
 // The one BIO under all sessions of a thread: unbuffered, over the bytes of the call in progress.
@@ -155,6 +170,9 @@ struct TlsSession::Own {
         void operator()(SSL_CTX* one) const { SSL_CTX_free(one); }
     };
 
+    // Effect: takes the records over from OpenSSL, if the handshake allows it.
+    static void take_over(TlsSession& session);
+    void tell_status(TlsSession& session) const;
     // False: no memory.
     bool keep_facts(const SSL* ssl) {
         version = SSL_get_version(ssl);
@@ -183,6 +201,36 @@ struct TlsSession::Own {
     bool resumed = false;
     bool verified = false;
 };
+
+void TlsSession::Own::take_over(TlsSession& session) {
+    if (session.hand_over_ == nullptr) {
+        return;
+    }
+    auto own = std::make_unique<Own>();
+    own->records = session.hand_over_->finish(session.ssl_);
+    session.hand_over_.reset();
+    if (own->records != nullptr && own->keep_facts(session.ssl_)) {
+        session.own_ = std::move(own);
+        SSL_free(std::exchange(session.ssl_, nullptr));
+    }
+}
+
+void TlsSession::Own::tell_status(TlsSession& session) const {
+    const std::optional<tlsrecord::Failure>& failure = records->failure();
+    if (!failure) {
+        session.status_ = records->peer_closed() ? TlsStatus::kPeerClosed : session.status_;
+        return;
+    }
+    const int alert = static_cast<int>(failure->alert);
+    const char* why =
+        failure->why != nullptr
+            ? failure->why
+            : ERR_reason_error_string(ERR_PACK(ERR_LIB_SSL, 0, SSL_AD_REASON_OFFSET + alert));
+    session.status_ = TlsStatus::kFailed;
+    session.error_ = std::make_unique<const std::string>(
+        why != nullptr ? why : "the peer sent alert " + std::to_string(alert));
+    ERR_clear_error();
+}
 
 Result<std::unique_ptr<TlsSession>> TlsSession::make(ssl_ctx_st* context) {
     ERR_clear_error();
@@ -275,7 +323,7 @@ TlsStatus TlsSession::feed(std::string_view ciphertext, Sink sink, std::string& 
     }
     if (own_ != nullptr) {
         own_->records->feed(call.in, sink, out);  // What the handshake has left of it.
-        note_own_status();
+        own_->tell_status(*this);
     } else {
         read_all(sink);
     }
@@ -378,8 +426,8 @@ bool TlsSession::handshake(std::string& out) {
         if (SSL_get_peer_tmp_key(ssl_, &key) == 1) {
             wipe(key);
         }
-        end_psk();
-        hand_over();
+        end_psk(psk_, ssl_);
+        Own::take_over(*this);
         if (own_ == nullptr && SSL_get0_peer_certificate(ssl_) == nullptr) {
             OpenConnections::of_this_thread().take_in(ssl_);
         }
@@ -402,51 +450,6 @@ bool TlsSession::handshake(std::string& out) {
         out.append(dtls_decrypt_error());
     }
     return false;
-}
-
-void TlsSession::hand_over() {
-    if (hand_over_ == nullptr) {
-        return;
-    }
-    auto own = std::make_unique<Own>();
-    own->records = hand_over_->finish(ssl_);
-    hand_over_.reset();
-    if (own->records != nullptr && own->keep_facts(ssl_)) {
-        own_ = std::move(own);
-        SSL_free(std::exchange(ssl_, nullptr));
-    }
-}
-
-void TlsSession::note_own_status() {
-    const std::optional<tlsrecord::Failure>& failure = own_->records->failure();
-    if (!failure) {
-        status_ = own_->records->peer_closed() ? TlsStatus::kPeerClosed : status_;
-        return;
-    }
-    const int alert = static_cast<int>(failure->alert);
-    const char* why =
-        failure->why != nullptr
-            ? failure->why
-            : ERR_reason_error_string(ERR_PACK(ERR_LIB_SSL, 0, SSL_AD_REASON_OFFSET + alert));
-    status_ = TlsStatus::kFailed;
-    error_ = std::make_unique<const std::string>(
-        why != nullptr ? why : "the peer sent alert " + std::to_string(alert));
-    ERR_clear_error();
-}
-
-// What was needed for the handshake goes, and the identity too if it was not proven.
-void TlsSession::end_psk() {
-    if (psk_ == nullptr) {
-        return;
-    }
-    OPENSSL_cleanse(psk_->key.data(), psk_->key.size());
-    if (!used_psk(ssl_)) {
-        psk_.reset();
-        return;
-    }
-    remember_session(ssl_);
-    psk_->key = {};
-    psk_->held = {};
 }
 
 void TlsSession::read_all(Sink sink) {
@@ -507,7 +510,7 @@ void TlsSession::limit_records(std::size_t bytes_max) {
 bool TlsSession::write_record(std::string_view plaintext, std::string& out) {
     if (own_ != nullptr) {
         const bool sealed = own_->records->write(plaintext, out);
-        note_own_status();
+        own_->tell_status(*this);
         return sealed;
     }
     const CallScope scope({}, out);

@@ -41,8 +41,6 @@ enum class TlsStatus : std::uint8_t {
 
 // Belongs to one loop and is made on its thread. Destroyed at any time except from within feed()'s
 // sink.
-// Large because it is one face for two engines, OpenSSL and core/tlsrecord, and answers every
-// question about the handshake from either.
 class TlsSession {
 public:
     // Effect: a session in server role. Fails only if OpenSSL has no memory.
@@ -123,9 +121,6 @@ private:
     friend PskHandshake* psk_handshake_of(const ssl_st* ssl);
     friend PskHandshake& begin_psk_handshake(ssl_st* ssl);
     bool handshake(std::string& out);
-    void hand_over();
-    void note_own_status();
-    void end_psk();
     // False: what came is kept until the key is here, or until more has come.
     bool may_go_on(std::string_view ciphertext);
     void read_all(Sink sink);

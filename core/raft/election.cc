@@ -122,7 +122,7 @@ void Raft::become_leader() {
     leader.configuration_gate =
         CAUSEWAY_BUG(kChangeBeforeOwnTerm) ? log_.commit() : leader.term_start;
     role_ = std::move(leader);
-    configuration_changed(std::get<Leader>(role_));
+    std::get<Leader>(role_).configuration_changed(*this);
     append_own(Entry{});
     if (!configuration().has_voter(id())) {
         std::get<Leader>(role_).leave_at = log_.last();
@@ -136,41 +136,41 @@ void Raft::tick_waiting() {
     }
 }
 
-bool Raft::hears_quorum(Leader& leader) const {
+bool Raft::Leader::hears_quorum(const Raft& raft) {
     std::size_t active = 0;
-    for (Peer& peer : leader.peers) {
+    for (Peer& peer : peers) {
         const bool heard = std::exchange(peer.progress.recently_active, false);
-        if (configuration().has_voter(peer.id) && (heard || peer.id == id())) {
+        if (raft.configuration().has_voter(peer.id) && (heard || peer.id == raft.id())) {
             ++active;
         }
     }
-    return is_majority(active, configuration().voters.size());
+    return is_majority(active, raft.configuration().voters.size());
 }
 
-void Raft::tick_leader(Leader& leader) {
-    announce_due_ = std::exchange(unannounced_, false);
-    replicate_due_ = replicate_due_ || announce_due_;
-    for (Peer& peer : leader.peers) {
-        peer.progress.tick(log_.commit());
+void Raft::Leader::tick(Raft& raft) {
+    raft.announce_due_ = std::exchange(raft.unannounced_, false);
+    raft.replicate_due_ = raft.replicate_due_ || raft.announce_due_;
+    for (Peer& peer : peers) {
+        peer.progress.tick(raft.log_.commit());
     }
-    if (leader.transferee && ++leader.transfer_elapsed >= options_.election_ticks_min) {
-        leader.transferee = NodeId(0);
+    if (transferee && ++transfer_elapsed >= raft.options_.election_ticks_min) {
+        transferee = NodeId(0);
     }
-    if (++leader.quorum_elapsed >= options_.election_ticks_min) {
-        leader.quorum_elapsed = 0;
-        if (!hears_quorum(leader)) {
-            become_follower(term_, NodeId(0));
+    if (++quorum_elapsed >= raft.options_.election_ticks_min) {
+        quorum_elapsed = 0;
+        if (!hears_quorum(raft)) {
+            raft.become_follower(raft.term_, NodeId(0));
             return;
         }
     }
-    if (++leader.heartbeat_elapsed >= options_.heartbeat_ticks) {
-        leader.heartbeat_elapsed = 0;
-        for (const Peer& peer : leader.peers) {
-            if (peer.id != id()) {
-                send(peer.id, Heartbeat{});
+    if (++heartbeat_elapsed >= raft.options_.heartbeat_ticks) {
+        heartbeat_elapsed = 0;
+        for (const Peer& peer : peers) {
+            if (peer.id != raft.id()) {
+                raft.send(peer.id, Heartbeat{});
             }
         }
-        replicate_due_ = true;  // A read that was "not now" is asked again.
+        raft.replicate_due_ = true;  // A read that was "not now" is asked again.
     }
 }
 

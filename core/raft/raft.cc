@@ -87,7 +87,7 @@ Raft::Raft(const Options& options, const Start& start, const LogReader& reader)
 void Raft::tick() {
     log_.retry_reads();
     if (auto* leader = std::get_if<Leader>(&role_)) {
-        tick_leader(*leader);
+        leader->tick(*this);
     } else {
         tick_waiting();
     }
@@ -175,7 +175,7 @@ bool Raft::has_ready() const {
     const auto* leader = std::get_if<Leader>(&role_);
     return replicate_due_ || !messages_.empty() || !messages_after_append_.empty() ||
            log_.has_unhanded() || log_.has_committed() || has_hard_state() || snapshot_ ||
-           soft_state() != shown_ || (leader != nullptr && has_left(*leader));
+           soft_state() != shown_ || (leader != nullptr && leader->has_left(*this));
 }
 
 void Raft::ready(Ready& out) {
@@ -184,10 +184,10 @@ void Raft::ready(Ready& out) {
     const bool replicate_now = std::exchange(replicate_due_, false);
     if (auto* leader = std::get_if<Leader>(&role_)) {
         if (replicate_now) {
-            replicate(*leader);
+            leader->replicate(*this);
             announce_due_ = false;
         }
-        if (has_left(*leader)) {
+        if (leader->has_left(*this)) {
             was_voter_ = false;  // Those that remain know of the change: it need not stand again.
             become_follower(term_, NodeId(0));
         }

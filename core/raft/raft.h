@@ -174,6 +174,17 @@ private:
         absl::InlinedVector<std::pair<NodeId, bool>, 8> votes;
     };
     struct Leader {
+        void tick(Raft& raft);
+        [[nodiscard]] bool hears_quorum(const Raft& raft);
+        void replicate(Raft& raft);
+        static bool send_append(Raft& raft, Peer& peer);  // Whether there may be more to send.
+        static bool send_snapshot(Raft& raft, Peer& peer);
+        void maybe_commit(Raft& raft);
+        void maybe_finish_transfer(Raft& raft, const Peer& peer) const;
+        void configuration_changed(Raft& raft);
+        void leave_if_removed(Raft& raft);
+        [[nodiscard]] bool has_left(const Raft& raft) const;
+
         std::vector<Peer> peers;   // Every member and this node, ascending.
         Index term_start;          // The empty entry of this term.
         Index configuration_gate;  // A change may be proposed once this is committed.
@@ -201,8 +212,6 @@ private:
     void stand(bool pre, bool transfer);
     void count_vote(NodeId voter, bool granted);
     void tick_waiting();
-    void tick_leader(Leader& leader);
-    [[nodiscard]] bool hears_quorum(Leader& leader) const;
     // False: the message ends here.
     bool meet_higher_term(const Message& message);
     void meet_lower_term(const Message& message);
@@ -213,13 +222,7 @@ private:
     // replication.cc
     [[nodiscard]] Peer* find_peer(NodeId id);
     void append_own(Entry entry);
-    void replicate(Leader& leader);
-    bool send_append(Peer& peer);  // Whether there may be more to send.
-    bool send_snapshot(Peer& peer);
-    void maybe_commit(Leader& leader);
-    void maybe_finish_transfer(const Leader& leader, const Peer& peer);
     [[nodiscard]] bool follow(const Message& message);
-    [[nodiscard]] static bool is_well_formed(const Message& message, const AppendRequest& request);
     void take_entries(AppendRequest& request);
     void on(const Message& message, AppendRequest& request);
     void on(const Message& message, const AppendResponse& response);
@@ -230,9 +233,6 @@ private:
     // reconfigure.cc
     void note_configuration(Index index, Configuration configuration);
     void adopt_committed_configurations();
-    void leave_if_removed(Leader& leader);
-    [[nodiscard]] bool has_left(const Leader& leader) const;
-    void configuration_changed(Leader& leader);
     void forget_configurations_from(Index index);
 
     Options options_;

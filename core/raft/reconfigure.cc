@@ -60,49 +60,49 @@ void Raft::adopt_committed_configurations() {
     }
     auto* leader = std::get_if<Leader>(&role_);
     if (changed && leader != nullptr) {
-        configuration_changed(*leader);
-        leave_if_removed(*leader);
+        leader->configuration_changed(*this);
+        leader->leave_if_removed(*this);
     }
 }
 
 // A leader that is no voter any more stays until an entry behind the change is committed by those
 // that remain: its appends told them that the change is committed, so they act on it and need it no
 // longer.
-void Raft::leave_if_removed(Leader& leader) {
-    if (!configuration().has_voter(id()) && !leader.leave_at) {
-        append_own(Entry{});
-        leader.leave_at = log_.last();
+void Raft::Leader::leave_if_removed(Raft& raft) {
+    if (!raft.configuration().has_voter(raft.id()) && !leave_at) {
+        raft.append_own(Entry{});
+        leave_at = raft.log_.last();
     }
 }
 
-bool Raft::has_left(const Leader& leader) const {
-    return leader.leave_at && log_.commit() >= leader.leave_at;
+bool Raft::Leader::has_left(const Raft& raft) const {
+    return leave_at && raft.log_.commit() >= leave_at;
 }
 
-void Raft::configuration_changed(Leader& leader) {
-    const Configuration& now = configuration();
+void Raft::Leader::configuration_changed(Raft& raft) {
+    const Configuration& now = raft.configuration();
     NodeIds members;
     std::merge(now.voters.begin(), now.voters.end(), now.learners.begin(), now.learners.end(),
                std::back_inserter(members));
-    const auto self = std::lower_bound(members.begin(), members.end(), id());
-    if (self == members.end() || *self != id()) {
-        members.insert(self, id());
+    const auto self = std::lower_bound(members.begin(), members.end(), raft.id());
+    if (self == members.end() || *self != raft.id()) {
+        members.insert(self, raft.id());
     }
-    std::vector<Peer> peers;
-    peers.reserve(members.size());
+    std::vector<Peer> kept;
+    kept.reserve(members.size());
     for (const NodeId member : members) {
-        if (Peer* known = find_peer(member)) {
-            peers.push_back(std::move(*known));
+        if (Peer* known = raft.find_peer(member)) {
+            kept.push_back(std::move(*known));
         } else {
-            peers.push_back({member, Progress(log_.last().next(), options_.window)});
-            peers.back().progress.recently_active = true;  // Until the next check says otherwise.
+            kept.push_back({member, Progress(raft.log_.last().next(), raft.options_.window)});
+            kept.back().progress.recently_active = true;  // Until the next check says otherwise.
         }
     }
-    leader.peers = std::move(peers);
-    if (!now.has_voter(leader.transferee)) {
-        leader.transferee = NodeId(0);
+    peers = std::move(kept);
+    if (!now.has_voter(transferee)) {
+        transferee = NodeId(0);
     }
-    replicate_due_ = true;
+    raft.replicate_due_ = true;
 }
 
 void Raft::forget_configurations_from(Index index) {

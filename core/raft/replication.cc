@@ -25,6 +25,23 @@ bool is_sound(const Entry& entry) {
     return false;
 }
 
+bool is_well_formed(const Message& message, const AppendRequest& request) {
+    if (request.prev_index.value() >= kIndexMax || request.prev_term > message.term) {
+        return false;
+    }
+    Index index = request.prev_index;
+    Term term = request.prev_term;
+    for (const Entry& entry : request.entries) {
+        index = index.next();
+        if (entry.index != index || entry.term < term || entry.term > message.term ||
+            !is_sound(entry)) {
+            return false;
+        }
+        term = entry.term;
+    }
+    return true;
+}
+
 }  // namespace
 
 Raft::Peer* Raft::find_peer(NodeId id) {
@@ -46,87 +63,89 @@ void Raft::append_own(Entry entry) {
 
 // --- leader ------------------------------------------------------------------------------------
 
-void Raft::replicate(Leader& leader) {
-    for (Peer& peer : leader.peers) {
-        if (peer.id != id()) {
-            while (send_append(peer)) {
+void Raft::Leader::replicate(Raft& raft) {
+    for (Peer& peer : peers) {
+        if (peer.id != raft.id()) {
+            while (send_append(raft, peer)) {
             }
         }
     }
 }
 
-bool Raft::send_append(Peer& peer) {
+bool Raft::Leader::send_append(Raft& raft, Peer& peer) {
     Progress& progress = peer.progress;
     if (!progress.may_send()) {
         return false;
     }
     const Index prev = before(progress.next());
-    const auto prev_term = log_.term_at(prev);
+    const auto prev_term = raft.log_.term_at(prev);
     if (!prev_term) {
-        return send_snapshot(peer);
+        return send_snapshot(raft, peer);
     }
-    scratch_.clear();
-    if (progress.next() <= log_.last() && !progress.window_full()) {
-        log_.read(progress.next(), std::min(options_.message_bytes_max, progress.window_left()),
-                  progress.window_count() == 0, scratch_);
+    raft.scratch_.clear();
+    if (progress.next() <= raft.log_.last() && !progress.window_full()) {
+        raft.log_.read(progress.next(),
+                       std::min(raft.options_.message_bytes_max, progress.window_left()),
+                       progress.window_count() == 0, raft.scratch_);
     }
-    const bool announces = announce_due_ || !options_.announce_commit_at_tick;
-    const Index to_announce = announces ? log_.commit() : Index{};
-    if (scratch_.empty() && !progress.wants_empty(to_announce)) {
+    const bool announces = raft.announce_due_ || !raft.options_.announce_commit_at_tick;
+    const Index to_announce = announces ? raft.log_.commit() : Index{};
+    if (raft.scratch_.empty() && !progress.wants_empty(to_announce)) {
         return false;
     }
     std::size_t bytes = 0;
-    for (const Entry& entry : scratch_) {
+    for (const Entry& entry : raft.scratch_) {
         bytes += bytes_of(entry);
     }
     AppendRequest request{
-        .prev_index = prev, .prev_term = *prev_term, .commit = log_.commit(), .entries = {}};
-    request.entries.assign(std::make_move_iterator(scratch_.begin()),
-                           std::make_move_iterator(scratch_.end()));
-    progress.on_sent(request.entries.size(), bytes, log_.commit());
-    send(peer.id, std::move(request));
+        .prev_index = prev, .prev_term = *prev_term, .commit = raft.log_.commit(), .entries = {}};
+    request.entries.assign(std::make_move_iterator(raft.scratch_.begin()),
+                           std::make_move_iterator(raft.scratch_.end()));
+    progress.on_sent(request.entries.size(), bytes, raft.log_.commit());
+    raft.send(peer.id, std::move(request));
     return true;
 }
 
-bool Raft::send_snapshot(Peer& peer) {
-    auto meta = log_.snapshot();
+bool Raft::Leader::send_snapshot(Raft& raft, Peer& peer) {
+    auto meta = raft.log_.snapshot();
     // Waiting for a sign of life keeps a dead peer from costing a stream.
     // One that the log has been compacted past would lead nowhere.
-    if (!meta || !peer.progress.recently_active || meta->index < log_.compacted()) {
+    if (!meta || !peer.progress.recently_active || meta->index < raft.log_.compacted()) {
         return false;
     }
-    CW_CHECK(meta->index <= log_.applied(), "INV-whole-snapshot");
+    CW_CHECK(meta->index <= raft.log_.applied(), "INV-whole-snapshot");
     peer.progress.on_snapshot_sent(meta->index);
-    ++counters_.snapshots_sent;
-    send(peer.id, InstallSnapshot{std::move(*meta)});
+    ++raft.counters_.snapshots_sent;
+    raft.send(peer.id, InstallSnapshot{std::move(*meta)});
     return false;
 }
 
-void Raft::maybe_commit(Leader& leader) {
+void Raft::Leader::maybe_commit(Raft& raft) {
     for (;;) {
         Matches matches;
-        for (const Peer& peer : leader.peers) {
-            if (configuration().has_voter(peer.id)) {
+        for (const Peer& peer : peers) {
+            if (raft.configuration().has_voter(peer.id)) {
                 matches.push_back(peer.progress.in_doubt() ? Index(0) : peer.progress.match());
             }
         }
         const Index index = quorum_index(std::move(matches));
         // An entry of an older term is committed only by one of ours above it («thesis §3.6.2»;
         // INV-own-term-commit).
-        const bool ours = log_.holds(index, term_) || CAUSEWAY_BUG(kCommitOldTermByCounting);
-        if (index <= log_.commit() || !ours) {
+        const bool ours =
+            raft.log_.holds(index, raft.term_) || CAUSEWAY_BUG(kCommitOldTermByCounting);
+        if (index <= raft.log_.commit() || !ours) {
             return;
         }
-        commit_to(index);  // May change who is counted: look again.
-        unannounced_ = true;
-        replicate_due_ = true;
+        raft.commit_to(index);  // May change who is counted: look again.
+        raft.unannounced_ = true;
+        raft.replicate_due_ = true;
     }
 }
 
-void Raft::maybe_finish_transfer(const Leader& leader, const Peer& peer) {
-    if (leader.transferee && peer.id == leader.transferee && !peer.progress.in_doubt() &&
-        peer.progress.match() == log_.last()) {
-        send(peer.id, TimeoutNow{});
+void Raft::Leader::maybe_finish_transfer(Raft& raft, const Peer& peer) const {
+    if (transferee && peer.id == transferee && !peer.progress.in_doubt() &&
+        peer.progress.match() == raft.log_.last()) {
+        raft.send(peer.id, TimeoutNow{});
     }
 }
 
@@ -139,7 +158,7 @@ bool Raft::transfer_leadership(NodeId to) {
     leader->transferee = to;
     leader->transfer_elapsed = 0;
     replicate_due_ = true;
-    maybe_finish_transfer(*leader, *peer);
+    leader->maybe_finish_transfer(*this, *peer);
     return true;
 }
 
@@ -175,8 +194,8 @@ void Raft::on(const Message& message, const AppendResponse& response) {
     }
     CW_CHECK(message.from != id() || response.index <= log_.durable(), "INV-sync-first");
     if (progress.on_accepted(response.index)) {
-        maybe_finish_transfer(*leader, *peer);
-        maybe_commit(*leader);  // Last: it may replace the peers.
+        leader->maybe_finish_transfer(*this, *peer);
+        leader->maybe_commit(*this);  // Last: it may replace the peers.
     }
 }
 
@@ -223,23 +242,6 @@ bool Raft::follow(const Message& message) {
         return false;
     }
     become_follower(term_, message.from);
-    return true;
-}
-
-bool Raft::is_well_formed(const Message& message, const AppendRequest& request) {
-    if (request.prev_index.value() >= kIndexMax || request.prev_term > message.term) {
-        return false;
-    }
-    Index index = request.prev_index;
-    Term term = request.prev_term;
-    for (const Entry& entry : request.entries) {
-        index = index.next();
-        if (entry.index != index || entry.term < term || entry.term > message.term ||
-            !is_sound(entry)) {
-            return false;
-        }
-        term = entry.term;
-    }
     return true;
 }
 

@@ -20,8 +20,47 @@ struct Results {
     bool many = false;
 };
 
+// What is missing is null in jq, and would be left out here.
+std::string kept(const Sql& value) {
+    return value.type == StaticType::kAny ? "coalesce(" + value.text + ", NULL)" : value.text;
+}
+
+Sql all_of(const Results& results) {
+    return results.many ? results.sql : Sql{"[" + kept(results.sql) + "]", StaticType::kArray};
+}
+
+Results made_of(std::string_view form, std::initializer_list<Sql> parts, StaticType type) {
+    return {fill(form, parts, type)};
+}
+
+// In jq everything is true but false and null.
+Sql truth(const Sql& value) {
+    return value.type == StaticType::kBoolean
+               ? value
+               : fill("(is_not_null($1) AND $1 <> FALSE)", {&value, 1}, StaticType::kBoolean);
+}
+
+Results plus(const Sql& left, const Sql& right) {
+    constexpr std::pair<StaticType, std::string_view> kForms[] = {
+        {StaticType::kText, "concat($1, $2)"},
+        {StaticType::kArray, "array_concat($1, $2)"},
+        {StaticType::kObject, "map_merge($1, $2)"}};
+    for (const auto& [type, form] : kForms) {
+        if (left.type == type || right.type == type) {
+            return made_of(form, {left, right}, type);
+        }
+    }
+    return made_of("($1 + $2)", {left, right}, StaticType::kNumber);
+}
+
+Results values_of(const Sql& of) {
+    const std::string_view form = of.type == StaticType::kArray
+                                      ? "$1"
+                                      : "(CASE WHEN is_map($1) THEN map_values($1) ELSE $1 END)";
+    return {fill(form, {&of, 1}, StaticType::kArray), true};
+}
+
 // Reads the program and writes SQL in one pass. Each function takes the SQL of its input.
-// Large because it has a method for each production of jq's grammar, and all advance one position.
 class JqRewriter {
 public:
     explicit JqRewriter(std::string_view program) : text_(program) {}
@@ -39,21 +78,8 @@ public:
     // It has a form to which jq gives another result if a value is missing or of another type.
     [[nodiscard]] bool may_differ() const { return may_differ_; }
 
-    static Sql all_of(const Results& results) {
-        return results.many ? results.sql : Sql{"[" + kept(results.sql) + "]", StaticType::kArray};
-    }
-
 private:
     static constexpr std::size_t kJqDepthMax = 32;
-
-    // What is missing is null in jq, and would be left out here.
-    static std::string kept(const Sql& value) {
-        return value.type == StaticType::kAny ? "coalesce(" + value.text + ", NULL)" : value.text;
-    }
-    static Results made_of(std::string_view form, std::initializer_list<Sql> parts,
-                           StaticType type) {
-        return {fill(form, parts, type)};
-    }
 
     Results stop() {
         if (fault_.empty()) {
@@ -159,13 +185,6 @@ private:
         return made;
     }
 
-    // In jq everything is true but false and null.
-    static Sql truth(const Sql& value) {
-        return value.type == StaticType::kBoolean
-                   ? value
-                   : fill("(is_not_null($1) AND $1 <> FALSE)", {&value, 1}, StaticType::kBoolean);
-    }
-
     Results operation(const Sql& input, int strength) {
         struct Operator {
             int strength;
@@ -208,32 +227,11 @@ private:
         }
     }
 
-    static Results plus(const Sql& left, const Sql& right) {
-        constexpr std::pair<StaticType, std::string_view> kForms[] = {
-            {StaticType::kText, "concat($1, $2)"},
-            {StaticType::kArray, "array_concat($1, $2)"},
-            {StaticType::kObject, "map_merge($1, $2)"}};
-        for (const auto& [type, form] : kForms) {
-            if (left.type == type || right.type == type) {
-                return made_of(form, {left, right}, type);
-            }
-        }
-        return made_of("($1 + $2)", {left, right}, StaticType::kNumber);
-    }
-
     // Behind a dot.
     Results member(const Sql& of) {
         const bool quoted = at_ < text_.size() && text_[at_] == '"';
         const sql::Segment step{sql::Segment::Kind::kName, quoted ? string() : word()};
         return {step.name.empty() ? of : Sql{of.text + sql::print_segments({&step, 1})}};
-    }
-
-    static Results values_of(const Sql& of) {
-        const std::string_view form =
-            of.type == StaticType::kArray
-                ? "$1"
-                : "(CASE WHEN is_map($1) THEN map_values($1) ELSE $1 END)";
-        return {fill(form, {&of, 1}, StaticType::kArray), true};
     }
 
     // Behind a bracket.
@@ -437,7 +435,7 @@ Sql rewrite_jq(std::string_view program, const Sql& input, bool for_each, Notes&
         notes.check("FOREACH goes through the elements of the one array that the jq program makes");
         return results.sql;
     }
-    return JqRewriter::all_of(results);
+    return all_of(results);
 }
 
 }  // namespace causeway::rules

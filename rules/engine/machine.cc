@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "rules/engine/functions.h"
+#include "rules/engine/operators.h"
 
 namespace causeway::rules {
 
@@ -250,32 +251,32 @@ Value Machine::dispatch(const Node& node) {
         case Op::kCall:
             return call(node);
         case Op::kNegate:
-            return negate(evaluate(operands(node)[0]));
+            return operators::negate(*this, evaluate(operands(node)[0]));
         case Op::kNot:
-            return negation(evaluate(operands(node)[0]));
+            return operators::negation(*this, evaluate(operands(node)[0]));
         case Op::kAnd:
         case Op::kOr:
-            return connective(node);
+            return operators::connective(*this, node);
         case Op::kBinary:
-            return binary(node);
+            return operators::binary(*this, node);
         case Op::kIn:
-            return in(node);
+            return operators::in(*this, node);
         case Op::kBetween:
-            return between(node);
+            return operators::between(*this, node);
         case Op::kLike:
-            return like(node);
+            return operators::like(*this, node);
         case Op::kIsNull:
             return Value::boolean(evaluate(operands(node)[0]).is(Type::kNull) != node.negated);
         case Op::kIsUndefined:
             return Value::boolean(evaluate(operands(node)[0]).undefined() != node.negated);
         case Op::kCase:
-            return case_searched(node);
+            return operators::case_searched(*this, node);
         case Op::kCaseOf:
-            return case_of(node);
+            return operators::case_of(*this, node);
         case Op::kList:
-            return list(node);
+            return operators::list(*this, node);
         case Op::kObject:
-            return object(node);
+            return operators::object(*this, node);
         case Op::kPayloadText:
             return payload_text(static_cast<PayloadAs>(node.extra));
         case Op::kEach:
@@ -330,37 +331,6 @@ Value Machine::each(const Node& node) {
     }
     elements_[node.extra] = outer;
     return Value::array({items, count});
-}
-
-Value Machine::list(const Node& node) {
-    Value* items = arena_.make<Value>(node.count);
-    if (items == nullptr) {
-        return fail(FailReason::kBudget, "the evaluation took too much memory");
-    }
-    std::size_t count = 0;
-    for (const std::uint32_t operand : operands(node)) {
-        const Value value = evaluate(operand);
-        if (!value.undefined()) {
-            items[count++] = value;
-        }
-    }
-    return Value::array({items, count});
-}
-
-Value Machine::object(const Node& node) {
-    const auto pairs = operands(node);
-    Member* members = arena_.make<Member>(pairs.size() / 2);
-    if (members == nullptr) {
-        return fail(FailReason::kBudget, "the evaluation took too much memory");
-    }
-    std::size_t count = 0;
-    for (std::size_t i = 0; i + 1 < pairs.size(); i += 2) {
-        const Value value = evaluate(pairs[i + 1]);
-        if (!value.undefined()) {
-            members[count++] = Member{program_->constants[pairs[i]].text(), value};
-        }
-    }
-    return Value::object({members, count});
 }
 
 }  // namespace causeway::rules

@@ -101,7 +101,14 @@ public:
     // A Sparkplug metric lacked its name or type, and no birth had them.
     [[nodiscard]] bool saw_unborn_metric() const { return saw_unborn_metric_; }
 
-    // --- for functions
+    // --- for functions and operators
+    [[nodiscard]] const Program& program() const { return *program_; }
+    [[nodiscard]] std::span<const std::uint32_t> operands(const Node& node) const {
+        return std::span(program_->operands).subspan(node.first, node.count);
+    }
+    // True while argument() runs.
+    [[nodiscard]] bool in_argument() const { return in_argument_; }
+    void note_number_as_text() { saw_number_as_text_ = true; }
     void note_unborn_metric() { saw_unborn_metric_ = true; }
     // A string if it is UTF-8, else bytes.
     Value raw_payload();
@@ -143,9 +150,6 @@ private:
         bool set = false;
     };
 
-    [[nodiscard]] std::span<const std::uint32_t> operands(const Node& node) const {
-        return std::span(program_->operands).subspan(node.first, node.count);
-    }
     [[nodiscard]] std::span<const sql::Segment> path(const Node& node) const {
         return std::span(program_->segments).subspan(node.path_first, node.path_count);
     }
@@ -154,40 +158,10 @@ private:
     void loop(std::size_t outputs_max, std::vector<Value>& out, TellElement tell);
     Value dispatch(const Node& node);
     Value call(const Node& node);
-    Value negate(const Value& value);
-    Value negation(const Value& value);
-    Value connective(const Node& node);
-    Value binary(const Node& node);
-    Value arithmetic(sql::Operation operation, const Value& a, const Value& b);
-    Value integers(sql::Operation operation, std::int64_t a, std::int64_t b);
-    Value decimals(sql::Operation operation, double a, double b);
-    Value compare(sql::Operation operation, const Value& a, const Value& b);
-    Value in(const Node& node);
-    Value between(const Node& node);
-    Value like(const Node& node);
-    Value case_searched(const Node& node);
-    Value case_of(const Node& node);
-    void note_types(const Value& a, const Value& b);
     Value each(const Node& node);
     Value kept(const Node& node);
-    [[nodiscard]] bool is_unknown(const Value& value) const {
-        return value.undefined() || (in_argument_ && value.absent());
-    }
-    // Whether one of them is the constant NULL.
-    [[nodiscard]] bool names_null(std::span<const std::uint32_t> nodes) const;
-    [[nodiscard]] Value compared_with_undefined() const {
-        return in_argument_ ? Value{} : Value::boolean(false);
-    }
-    Value list(const Node& node);
-    Value object(const Node& node);
-    Value scalar_field(Field field);
-    Value event_field(Field field, std::span<const sql::Segment> path);
-    [[nodiscard]] bool lacks(Field field) const;
-    Value user_properties(std::span<const sql::Segment> path);
     Value payload(std::span<const sql::Segment> path);
     Value payload_text(PayloadAs as);
-    [[nodiscard]] const Codec* decoder() const;
-    Value registry(Field field, std::span<const sql::Segment> path);
     Value output_node(std::uint32_t index, const Value& above);
     Value overlay(const OutputNode& shape, const Value& base);
 

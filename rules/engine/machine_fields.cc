@@ -16,39 +16,12 @@ Value Machine::field(Field field, std::span<const sql::Segment> path) {
         return payload(path);
     }
     if (field == Field::kUserProperties) {
-        return user_properties(path);
+        return user_properties(*this, path);
     }
     if (of_events(field)) {
-        return message_->event == nullptr ? Value{} : event_field(field, path);
+        return message_->event == nullptr ? Value{} : event_field(*this, field, path);
     }
-    return path.empty() ? scalar_field(field) : registry(field, path);
-}
-
-Value Machine::registry(Field field, std::span<const sql::Segment> path) {
-    if (path[0].name == "name") {
-        return walk(scalar_field(field), path.subspan(1));
-    }
-    if (field != Field::kDevice || path[0].name != "tags" || !message_->device) {
-        return {};
-    }
-    constexpr std::size_t kTagsMax = 16;
-    auto* members = arena_.make<Member>(kTagsMax);
-    if (members == nullptr) {
-        return out_of_memory(*this);
-    }
-    std::size_t count = 0;
-    for (ByteReader in(message_->device_tags); !in.at_end() && count < kTagsMax; ++count) {
-        members[count].key = in.string();
-        members[count].value = Value::string(in.string());
-    }
-    return walk(Value::object({members, count}), path.subspan(1));
-}
-
-// What a rule has republished is no longer in the device's format.
-const Codec* Machine::decoder() const {
-    return message_->product && message_->hops == 0 && definitions() != nullptr
-               ? definitions()->decoder_of(*message_->product)
-               : nullptr;
+    return path.empty() ? scalar_field(*this, field) : registry(*this, field, path);
 }
 
 Value Machine::raw_payload() {
@@ -69,7 +42,7 @@ Value Machine::payload_text(PayloadAs as) {
         as == PayloadAs::kBytesUnlessArray || as == PayloadAs::kBytesUnlessStringOrArray;
     const bool parsed =
         (keeps_string && (begin == '"' || begin == 'n')) || (keeps_array && begin == '[');
-    if (decoder() != nullptr) {
+    if (decoder(*this) != nullptr) {
         return raw_payload();
     }
     if (parsed || (keeps_string && !document_.is_json())) {
@@ -85,7 +58,7 @@ Value Machine::payload(std::span<const sql::Segment> path) {
     if (message_->event != nullptr && !message_->event->has_message) {
         return {};
     }
-    if (const Codec* codec = decoder()) {
+    if (const Codec* codec = decoder(*this)) {
         if (!decoded_) {
             const Value whole = codec->decode(*this, message_->payload, {});
             decoded_ = failed_ ? std::nullopt : std::optional(whole);
@@ -108,35 +81,6 @@ Value Machine::payload(std::span<const sql::Segment> path) {
     return fail(FailReason::kBudget, "the evaluation took too much memory");
 }
 
-Value Machine::user_properties(std::span<const sql::Segment> path) {
-    const auto given = message_->user_properties;
-    if (!charge(given.size())) {
-        return {};
-    }
-    if (path.size() == 1 && path[0].kind == sql::Segment::Kind::kName) {
-        for (std::size_t i = given.size(); i-- > 0;) {
-            if (given[i].name == path[0].name) {
-                return Value::string(given[i].value);
-            }
-        }
-        return {};
-    }
-    // A name may be given more than once; the last one counts.
-    auto* members = arena_.make<Member>(given.size());
-    if (members == nullptr || !charge(given.size() * given.size() / 16)) {
-        return fail(FailReason::kBudget, "the evaluation took too much memory");
-    }
-    std::size_t count = 0;
-    for (const UserProperty& property : given) {
-        Member* const end = members + count;
-        Member* const at = std::find_if(
-            members, end, [&](const Member& member) { return member.key == property.name; });
-        *at = Member{property.name, Value::string(property.value)};
-        count += at == end ? 1 : 0;
-    }
-    return walk(Value::object({members, count}), path);
-}
-
 namespace {
 
 Value optional_string(const std::optional<std::string_view>& text) {
@@ -151,68 +95,18 @@ Value optional_boolean(const std::optional<bool>& value) {
     return value ? Value::boolean(*value) : Value{};
 }
 
-}  // namespace
-
-Value Machine::event_field(Field field, std::span<const sql::Segment> path) {
-    const EventView& event = *message_->event;
-    switch (field) {
-        case Field::kEvent:
-            return Value::string(causeway::name(event.kind));
-        case Field::kReason:
-            return optional_string(event.reason);
-        case Field::kFromClientid:
-            return optional_string(event.from_clientid);
-        case Field::kSessionPresent:
-            return optional_boolean(event.session_present);
-        case Field::kCleanStart:
-            return optional_boolean(event.clean_start);
-        case Field::kSessionExpiry:
-            return event.session_expiry_s ? Value::integer(*event.session_expiry_s) : Value{};
-        case Field::kQueue:
-            return optional_string(event.queue);
-        case Field::kSink:
-            return optional_string(event.sink);
-        case Field::kDeadLetter:
-            return optional_string(event.dead_letter);
-        case Field::kKey:
-            return optional_string(event.key);
-        case Field::kRule:
-            return optional_string(event.rule);
-        case Field::kFailures:
-            return event.failures ? walk(failures(*event.failures), path) : Value{};
-        default:
-            return {};
-    }
-}
-
-Value Machine::failures(std::span<const Failure> all) {
-    Value* items = arena_.make<Value>(all.size());
-    for (std::size_t i = 0; items != nullptr && i < all.size(); ++i) {
-        Member* members = arena_.make<Member>(3);
-        if (members == nullptr) {
-            return fail(FailReason::kBudget, "the evaluation took too much memory");
-        }
-        members[0] = {"action", new_string(all[i].action)};
-        members[1] = {"resource", new_string(all[i].resource)};
-        members[2] = {"error", new_string(all[i].error)};
-        items[i] = Value::object({members, 3});
-    }
-    return items == nullptr ? fail(FailReason::kBudget, "the evaluation took too much memory")
-                            : Value::array({items, all.size()});
-}
-
 // What the message of an event has; of an event without one it is undefined.
-bool Machine::lacks(Field field) const {
-    if (message_->event == nullptr || message_->event->has_message) {
+bool lacks(const Machine& machine, Field field) {
+    if (machine.message().event == nullptr || machine.message().event->has_message) {
         return false;
     }
     return field == Field::kDup || field == Field::kRetain ||
-           (message_->topic.empty() && (field == Field::kTopic || field == Field::kQos));
+           (machine.message().topic.empty() && (field == Field::kTopic || field == Field::kQos));
 }
 
-Value Machine::scalar_field(Field field) {
-    const MessageView& m = *message_;
-    if (lacks(field)) {
+Value scalar_field(Machine& machine, Field field) {
+    const MessageView& m = machine.message();
+    if (lacks(machine, field)) {
         return {};
     }
     switch (field) {
@@ -256,6 +150,112 @@ Value Machine::scalar_field(Field field) {
             break;
     }
     return {};
+}
+
+Value registry(Machine& machine, Field field, std::span<const sql::Segment> path) {
+    if (path[0].name == "name") {
+        return walk(scalar_field(machine, field), path.subspan(1));
+    }
+    if (field != Field::kDevice || path[0].name != "tags" || !machine.message().device) {
+        return {};
+    }
+    constexpr std::size_t kTagsMax = 16;
+    auto* members = machine.arena().make<Member>(kTagsMax);
+    if (members == nullptr) {
+        return out_of_memory(machine);
+    }
+    std::size_t count = 0;
+    for (ByteReader in(machine.message().device_tags); !in.at_end() && count < kTagsMax; ++count) {
+        members[count].key = in.string();
+        members[count].value = Value::string(in.string());
+    }
+    return walk(Value::object({members, count}), path.subspan(1));
+}
+
+// What a rule has republished is no longer in the device's format.
+const Codec* decoder(const Machine& machine) {
+    return machine.message().product && machine.message().hops == 0 && definitions() != nullptr
+               ? definitions()->decoder_of(machine.message()->product)
+               : nullptr;
+}
+
+Value user_properties(Machine& machine, std::span<const sql::Segment> path) {
+    const auto given = machine.message().user_properties;
+    if (!machine.charge(given.size())) {
+        return {};
+    }
+    if (path.size() == 1 && path[0].kind == sql::Segment::Kind::kName) {
+        for (std::size_t i = given.size(); i-- > 0;) {
+            if (given[i].name == path[0].name) {
+                return Value::string(given[i].value);
+            }
+        }
+        return {};
+    }
+    // A name may be given more than once; the last one counts.
+    auto* members = machine.arena().make<Member>(given.size());
+    if (members == nullptr || !machine.charge(given.size() * given.size() / 16)) {
+        return machine.fail(FailReason::kBudget, "the evaluation took too much memory");
+    }
+    std::size_t count = 0;
+    for (const UserProperty& property : given) {
+        Member* const end = members + count;
+        Member* const at = std::find_if(
+            members, end, [&](const Member& member) { return member.key == property.name; });
+        *at = Member{property.name, Value::string(property.value)};
+        count += at == end ? 1 : 0;
+    }
+    return walk(Value::object({members, count}), path);
+}
+
+Value event_field(Machine& machine, Field field, std::span<const sql::Segment> path) {
+    const EventView& event = machine.message()->event;
+    switch (field) {
+        case Field::kEvent:
+            return Value::string(causeway::name(event.kind));
+        case Field::kReason:
+            return optional_string(event.reason);
+        case Field::kFromClientid:
+            return optional_string(event.from_clientid);
+        case Field::kSessionPresent:
+            return optional_boolean(event.session_present);
+        case Field::kCleanStart:
+            return optional_boolean(event.clean_start);
+        case Field::kSessionExpiry:
+            return event.session_expiry_s ? Value::integer(*event.session_expiry_s) : Value{};
+        case Field::kQueue:
+            return optional_string(event.queue);
+        case Field::kSink:
+            return optional_string(event.sink);
+        case Field::kDeadLetter:
+            return optional_string(event.dead_letter);
+        case Field::kKey:
+            return optional_string(event.key);
+        case Field::kRule:
+            return optional_string(event.rule);
+        case Field::kFailures:
+            return event.failures ? walk(machine.failures(*event.failures), path) : Value{};
+        default:
+            return {};
+    }
+}
+
+}  // namespace
+
+Value Machine::failures(std::span<const Failure> all) {
+    Value* items = arena_.make<Value>(all.size());
+    for (std::size_t i = 0; items != nullptr && i < all.size(); ++i) {
+        Member* members = arena_.make<Member>(3);
+        if (members == nullptr) {
+            return fail(FailReason::kBudget, "the evaluation took too much memory");
+        }
+        members[0] = {"action", new_string(all[i].action)};
+        members[1] = {"resource", new_string(all[i].resource)};
+        members[2] = {"error", new_string(all[i].error)};
+        items[i] = Value::object({members, 3});
+    }
+    return items == nullptr ? fail(FailReason::kBudget, "the evaluation took too much memory")
+                            : Value::array({items, all.size()});
 }
 
 }  // namespace causeway::rules

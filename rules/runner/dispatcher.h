@@ -182,9 +182,6 @@ public:
     [[nodiscard]] const Suspects& suspects() const { return suspects_; }
     [[nodiscard]] BreakerState breaker() const { return breaker_.state(); }
     [[nodiscard]] bool configured() const { return policy_.has_value(); }
-    [[nodiscard]] std::size_t in_flight() const { return held_.in_flight(); }
-    // In flight or waiting.
-    [[nodiscard]] std::size_t held() const { return held_.count(); }
     [[nodiscard]] const HeldDeliveries& deliveries() const { return held_; }
     [[nodiscard]] std::size_t settled() const { return settled_.size(); }
 
@@ -213,7 +210,6 @@ private:
     void plan_sweep(MonoMs now);
     void take_recalled(std::vector<OwedDelivery> owed, SetMs set_now, MonoMs now);
     void reconcile(const std::vector<OwedDelivery>& owed, MonoMs now);
-    [[nodiscard]] bool has_room(unsigned share) const;
     [[nodiscard]] std::size_t settled_beyond_batches() const;
     void read_from_front();
 

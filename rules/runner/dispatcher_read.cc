@@ -16,6 +16,12 @@ HeldDelivery& hold_in(HeldDeliveries& held, const std::optional<SinkPolicy>& pol
     return held.hold(std::move(one), set_now, now, policy && policy->ordered_by_key);
 }
 
+// Whether less waits than a 1 / share of what may.
+bool has_room(const HeldDeliveries& held, const DispatchLimits& limits, unsigned share) {
+    return held.waiting_bytes() < limits.ahead_bytes / share &&
+           held.count() - held.in_flight() < limits.ahead_items / share;
+}
+
 }  // namespace
 
 std::optional<ReadOutbox> Dispatcher::plan_read(MonoMs now) {
@@ -31,12 +37,12 @@ std::optional<ReadOutbox> Dispatcher::plan_read(MonoMs now) {
     }
     const bool behind = cursor_ < high_;
     Suspects::Recall* recall = suspects_.recall();
-    if (recall != nullptr && !behind && has_room(2)) {
+    if (recall != nullptr && !behind && has_room(held_, limits_, 2)) {
         recall->asked = true;
         reading_ = Reading::kSuspects;
         return ReadOutbox{++read_id_, recall->after, limits_.read_bytes};
     }
-    if (!more_ || (!behind && !has_room(2))) {
+    if (!more_ || (!behind && !has_room(held_, limits_, 2))) {
         return std::nullopt;
     }
     reading_ = Reading::kAtCursor;
@@ -51,12 +57,6 @@ void Dispatcher::plan_sweep(MonoMs now) {
     if (sweep_at_ && settled_beyond_batches() >= limits_.settled_soft) {
         sweep_at_ = std::min(*sweep_at_, std::max(now, last_sweep_ + limits_.quick_sweep_ms));
     }
-}
-
-// Whether less waits than a 1 / share of what may.
-bool Dispatcher::has_room(unsigned share) const {
-    return held_.waiting_bytes() < limits_.ahead_bytes / share &&
-           held_.count() - held_.in_flight() < limits_.ahead_items / share;
 }
 
 void Dispatcher::read_from_front() {
@@ -88,7 +88,7 @@ void Dispatcher::taken(std::uint64_t id, std::vector<OwedDelivery> owed, SetMs s
             continue;
         }
         if (n > suspects_.upto() && held_.find(n) == held_.end() && !settled_.contains(n)) {
-            if (!has_room(1)) {
+            if (!has_room(held_, limits_, 1)) {
                 high_ = cursor_;  // It and what is behind it is read when there is room.
                 return;
             }
@@ -115,7 +115,7 @@ void Dispatcher::take_recalled(std::vector<OwedDelivery> owed, SetMs set_now, Mo
     for (OwedDelivery& one : owed) {
         const std::uint64_t n = one.n;
         if (n <= recall->until && held_.find(n) == held_.end() && !settled_.contains(n)) {
-            if (recall->left == 0 || !has_room(1)) {
+            if (recall->left == 0 || !has_room(held_, limits_, 1)) {
                 break;
             }
             HeldDelivery& item = hold_in(held_, policy_, std::move(one), set_now, now);

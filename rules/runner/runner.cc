@@ -400,10 +400,12 @@ std::vector<SinkStatus> Runner::status() const {
     std::vector<SinkStatus> all;
     for (const auto& [name, one] : impl_->sinks) {
         const Dispatcher& dispatcher = one.dispatcher;
-        all.push_back({name, dispatcher.configured(), dispatcher.breaker(), dispatcher.in_flight(),
-                       dispatcher.held() - dispatcher.in_flight(), dispatcher.deliveries().bytes(),
-                       dispatcher.counters(), dispatcher.recent(), impl_->leading,
-                       dispatcher.suspects().any(), dispatcher.deliveries().delayed_after(3)});
+        all.push_back({name, dispatcher.configured(), dispatcher.breaker(),
+                       dispatcher.deliveries().in_flight(),
+                       dispatcher.deliveries().count() - dispatcher.deliveries().in_flight(),
+                       dispatcher.deliveries().bytes(), dispatcher.counters(), dispatcher.recent(),
+                       impl_->leading, dispatcher.suspects().any(),
+                       dispatcher.deliveries().delayed_after(3)});
     }
     return all;
 }

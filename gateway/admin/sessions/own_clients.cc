@@ -204,7 +204,7 @@ LoopSays loop_kicks(net::Connections& all, const ClientQuestion& asked) {
     LoopSays says = loop_finds(all, asked);
     for (const std::string& id : asked.ids) {
         if (net::Connection* connection = all.roster().find(id)) {
-            all.dismiss(*connection, history::Cause::kKicked);
+            net::dismiss(all, *connection, history::Cause::kKicked);
         }
     }
     return says;

@@ -117,6 +117,27 @@ void log_if_slow(const history::Note& note, RefusalLog* log, MonoMs now) {
     }
 }
 
+// Counts the bytes that are kept for a client that has not logged in, and refuses a packet that
+// needs too many while other clients need some too.
+void enforce_early_limit(Connection& connection, Connection::Shared& shared, std::string_view kept,
+                         std::size_t wanted) {
+    // A CONNECT in the queue counts there.
+    const bool early = connection.channel().standing() == transport::Standing::kHalfOpen;
+    const std::size_t bytes = early ? kept.size() : 0;
+    const bool room =
+        connection.channel().listener().services.admission.keep_early(connection.nonce(), bytes);
+    if (bytes <= kEarlySmall || bytes >= wanted || room) {
+        return;
+    }
+    mqtt::DecodeOptions options = connection.session().decode_options();
+    options.packet_bytes_max = kEarlySmall;
+    const auto result = mqtt::decode(kept, options);
+    if (const auto* error = std::get_if<mqtt::DecodeError>(&result)) {
+        connection.session().on_decode_error(*error, shared.effects);
+        shared.host.perform(connection);
+    }
+}
+
 }  // namespace
 
 // An idle connection costs little more than this, and a node has a million of them.
@@ -273,26 +294,9 @@ void Connection::take_bytes(std::string_view bytes) {
     const std::size_t taken = take_packets(bytes);
     if (open() && taken < bytes.size()) {
         kept_.append(bytes.substr(taken));
-        enforce_early_limit();
+        enforce_early_limit(*this, shared_, kept_, wanted_);
     }
     shared_.host.release_if_done(*this);
-}
-
-void Connection::enforce_early_limit() {
-    // A CONNECT in the queue counts there.
-    const bool early = channel_.standing() == transport::Standing::kHalfOpen;
-    const std::size_t bytes = early ? kept_.size() : 0;
-    const bool room = channel_.listener().services.admission.keep_early(nonce(), bytes);
-    if (bytes <= kEarlySmall || bytes >= wanted_ || room) {
-        return;
-    }
-    mqtt::DecodeOptions options = session_.decode_options();
-    options.packet_bytes_max = kEarlySmall;
-    const auto result = mqtt::decode(kept_, options);
-    if (const auto* error = std::get_if<mqtt::DecodeError>(&result)) {
-        session_.on_decode_error(*error, shared_.effects);
-        shared_.host.perform(*this);
-    }
 }
 
 void Connection::resume() {
@@ -311,7 +315,7 @@ void Connection::resume() {
         }
     }
     if (open()) {
-        enforce_early_limit();
+        enforce_early_limit(*this, shared_, kept_, wanted_);
     }
     if (open() && leaving_ != session::End::kNone && !has_packets()) {
         abandon(leaving_);
@@ -437,12 +441,6 @@ mqtt::Connect Connection::queued_connect() const {
         decoded == nullptr ? nullptr : std::get_if<mqtt::Connect>(&decoded->packet);
     CW_CHECK(connect != nullptr, "what waits is a CONNECT");
     return *connect;
-}
-
-void Connection::refuse_queued() {
-    const std::uint32_t away_s = channel_.listener().services.admission.refuse_overdue(
-        shared_.options.limits.connect_timeout_s);
-    session_.on_refused(queued_connect(), mqtt::ReasonCode::kServerBusy, away_s, shared_.effects);
 }
 
 // Only answers, pongs and the window of an inbox go beyond output_bytes_max. All three end when the

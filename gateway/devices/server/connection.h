@@ -20,7 +20,6 @@
 
 namespace causeway::net {
 
-// Large because the channel, the session and a translator each call it back.
 class Connection final : public transport::Protocol {
 public:
     class Host {
@@ -66,8 +65,6 @@ public:
     void note_end(history::Note note) override;
     // Of a connection whose standing is kQueued. It points into the bytes that are kept.
     [[nodiscard]] mqtt::Connect queued_connect() const;
-    // Effect: answers the CONNECT that waits in the queue: not now.
-    void refuse_queued();
     // Effect: writes what the session wants to send, if anybody can be sent anything.
     void send(session::Effects& effects);
     void on_translator_due();
@@ -91,8 +88,7 @@ public:
     // More than one packet waits for its turn.
     [[nodiscard]] bool has_backlog() const;
     // Set by the host: it is in the list of those that wait for room.
-    [[nodiscard]] bool paused() const { return paused_; }
-    void set_paused(bool paused) { paused_ = paused; }
+    [[nodiscard]] bool& paused() { return paused_; }
     // The host's, for the session's deadline.
     [[nodiscard]] io::TimerWheel::Id& timer() { return timer_; }
 
@@ -112,9 +108,6 @@ private:
     void abandon(session::End end);
     // Takes packets off the front of `bytes` while they may be taken; returns how many bytes.
     std::size_t take_packets(std::string_view bytes);
-    // Effect: counts what it keeps for who is not let in yet, and refuses a packet that keeps too
-    // much while others do.
-    void enforce_early_limit();
     // Effect: asks the channel whether the CONNECT may go on, and answers one that is refused.
     // `bytes`: what is kept if it has to wait, of which it has `own_bytes` itself.
     transport::Decision::Kind admit_connect(const mqtt::Connect& connect, std::size_t bytes,

@@ -9,6 +9,36 @@ namespace {
 
 constexpr io::TimerWheel::Options kTimers{250, 1024};
 
+// Gives the core the commands in the effects. False: some set that they went to is full.
+bool submit(Connection& connection, Connection::Shared& shared, Submitter& submitter) {
+    session::Effects& effects = shared.effects;
+    session::Session& session = connection.session();
+    const CommandTag tag{transport::slot_of(connection.nonce()),
+                         transport::generation_of(connection.nonce()), 0,
+                         session.has_standby(submitter)};
+    if (effects.withdraw) {
+        CommandTag own = tag;
+        own.token = *std::exchange(effects.withdraw, std::nullopt);
+        session.on_withdrawn(submitter.withdraw(session.client_id(), own), effects);
+    }
+    // First: the last of the commands may be the session's CLOSE.
+    for (const auto& acknowledged : effects.acknowledged) {
+        submitter.acknowledge(session.client_id(), acknowledged.range, acknowledged.urgent);
+    }
+    const std::string_view commands = effects.commands;
+    bool full = false;
+    for (const auto& submission : effects.submissions) {
+        CommandTag own = tag;
+        own.token = shared.stopwatch.stamped(submission.token);
+        full |= !submission.give_to(submitter, session.client_id(),
+                                    commands.substr(submission.begin, submission.size), own);
+    }
+    if (effects.has_unlogged) {
+        full |= !submitter.submit_unlogged(effects.unlogged.topic, effects.unlogged);
+    }
+    return !full;
+}
+
 }  // namespace
 
 Connections::Connections(io::Loop& loop, const ShardOptions& options, ShardStatus& status,
@@ -36,46 +66,17 @@ Connection* Connections::find_open(std::uint64_t nonce) const {
     return connection != nullptr && connection->open() ? connection : nullptr;
 }
 
-void Connections::dismiss(Connection& connection, history::Cause cause) {
-    step(connection, [cause](auto& session, auto& out) {
+void dismiss(Connections& all, Connection& connection, history::Cause cause) {
+    all.step(connection, [cause](auto& session, auto& out) {
         session.on_shutdown(mqtt::ReasonCode::kAdministrativeAction, out, cause);
     });
-}
-
-bool Connections::submit(Connection& connection) {
-    session::Effects& effects = shared_.effects;
-    session::Session& session = connection.session();
-    const CommandTag tag{transport::slot_of(connection.nonce()),
-                         transport::generation_of(connection.nonce()), 0,
-                         session.has_standby(*submitter_)};
-    if (effects.withdraw) {
-        CommandTag own = tag;
-        own.token = *std::exchange(effects.withdraw, std::nullopt);
-        session.on_withdrawn(submitter_->withdraw(session.client_id(), own), effects);
-    }
-    // First: the last of the commands may be the session's CLOSE.
-    for (const auto& acknowledged : effects.acknowledged) {
-        submitter_->acknowledge(session.client_id(), acknowledged.range, acknowledged.urgent);
-    }
-    const std::string_view commands = effects.commands;
-    bool full = false;
-    for (const auto& submission : effects.submissions) {
-        CommandTag own = tag;
-        own.token = shared_.stopwatch.stamped(submission.token);
-        full |= !submission.give_to(*submitter_, session.client_id(),
-                                    commands.substr(submission.begin, submission.size), own);
-    }
-    if (effects.has_unlogged) {
-        full |= !submitter_->submit_unlogged(effects.unlogged.topic, effects.unlogged);
-    }
-    return !full;
 }
 
 void Connections::perform(Connection& connection) {
     session::Effects& effects = shared_.effects;
     connection.note_stage();
     effects.steps.give_to(shared_.options.recorder);
-    const bool full = !submit(connection);
+    const bool full = !submit(connection, shared_, *submitter_);
     if (connection.open() && !effects.bytes.empty()) {
         connection.send(effects);
     }
@@ -111,7 +112,7 @@ void Connections::perform(Connection& connection) {
     }
     if (connection.session().awaits_room() && connection.reachable() &&
         connection.session().ask_next_page(connection.unsent_bytes(), effects)) {
-        submit(connection);
+        submit(connection, shared_, *submitter_);
         effects.clear();
     }
     if (shared_.translators.ends(connection.nonce(), connection.session(), effects)) {
@@ -127,24 +128,11 @@ void Connections::arm_timer(Connection& connection) {
     }
 }
 
-void Connections::release(Connection& connection) {
-    timers_.cancel(connection.timer());
-    if (queues_.size() != 0) {
-        queues_.set_queues(connection.nonce(), {}, shared_.loop.now_ms());
-    }
-    --shared_.status.connections;
-    shared_.stopwatch.end_login(connection.nonce(), false);
-    connection.channel().retire();
-    // Its stream's callback may still be on the stack: the memory goes when that has ended.
-    shared_.loop.post([gone = slots_.remove(connection.nonce())] {});
-    released_();
-}
-
 void Connections::pause(Connection& connection) {
     if (connection.paused()) {
         return;
     }
-    connection.set_paused(true);
+    connection.paused() = true;
     connection.channel().stream().pause_reading();
     ++shared_.status.paused;
     paused_.add(connection.nonce());
@@ -160,9 +148,19 @@ bool Connections::may_read(Connection& connection) const {
 }
 
 void Connections::release_if_done(Connection& connection) {
-    if (connection.session().finished() && !connection.open()) {
-        release(connection);
+    if (!connection.session().finished() || connection.open()) {
+        return;
     }
+    timers_.cancel(connection.timer());
+    if (queues_.size() != 0) {
+        queues_.set_queues(connection.nonce(), {}, shared_.loop.now_ms());
+    }
+    --shared_.status.connections;
+    shared_.stopwatch.end_login(connection.nonce(), false);
+    connection.channel().retire();
+    // Its stream's callback may still be on the stack: the memory goes when that has ended.
+    shared_.loop.post([gone = slots_.remove(connection.nonce())] {});
+    released_();
 }
 
 void Connections::on_room() {
@@ -170,24 +168,23 @@ void Connections::on_room() {
         const Connection* connection = slots_.find(nonce);
         return connection != nullptr && connection->has_backlog();
     };
-    paused_.resume(has_backlog, [this](std::uint64_t nonce) { return try_resume(nonce); });
-}
-
-bool Connections::try_resume(std::uint64_t nonce) {
-    Connection* connection = slots_.find(nonce);
-    if (connection == nullptr) {
+    const auto try_resume = [this](std::uint64_t nonce) {
+        Connection* connection = slots_.find(nonce);
+        if (connection == nullptr) {
+            return true;
+        }
+        if (connection->open() && !may_read(*connection)) {
+            return false;
+        }
+        connection->paused() = false;
+        if (connection->open()) {
+            connection->session().on_not_read(shared_.loop.now_ms());
+            connection->resume();
+            end_if_done(*connection);
+        }
         return true;
-    }
-    if (connection->open() && !may_read(*connection)) {
-        return false;
-    }
-    connection->set_paused(false);
-    if (connection->open()) {
-        connection->session().on_not_read(shared_.loop.now_ms());
-        connection->resume();
-        end_if_done(*connection);
-    }
-    return true;
+    };
+    paused_.resume(has_backlog, try_resume);
 }
 
 void Connections::on_result(const CommandTag& tag, ResultCode code, std::string_view detail) {
@@ -201,7 +198,7 @@ void Connections::on_result(const CommandTag& tag, ResultCode code, std::string_
                                     shared_.loop.now_ms());
     perform(*connection);
     if (connection->session().finished() && !connection->open()) {
-        release(*connection);
+        release_if_done(*connection);
         return;
     }
     if (waited) {
@@ -212,7 +209,7 @@ void Connections::on_result(const CommandTag& tag, ResultCode code, std::string_
 
 void Connections::resume_if_ready(Connection& connection) {
     if (connection.open() && connection.paused() && may_read(connection)) {
-        connection.set_paused(false);
+        connection.paused() = false;
         paused_.remove(connection.nonce());
         connection.session().on_not_read(shared_.loop.now_ms());
         connection.resume();
@@ -304,14 +301,18 @@ void Connections::on_timer(std::uint64_t nonce) {
     }
     if (connection->channel().standing() == transport::Standing::kQueued &&
         session.deadline() <= time) {
-        connection->refuse_queued();
+        const std::uint32_t away_s =
+            connection->channel().listener().services.admission.refuse_overdue(
+                shared_.options.limits.connect_timeout_s);
+        session.on_refused(connection->queued_connect(), mqtt::ReasonCode::kServerBusy, away_s,
+                           shared_.effects);
     } else {
         session.on_timer(time, shared_.effects);
     }
     const bool rearmed = shared_.effects.deadline_changed;
     perform(*connection);
     if (session.finished() && !connection->open()) {
-        release(*connection);
+        release_if_done(*connection);
         return;
     }
     if (rearmed) {

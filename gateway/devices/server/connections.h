@@ -20,7 +20,6 @@
 
 namespace causeway::net {
 
-// Large because it has a method for each event of the core, and for each need of a connection.
 class Connections final : public FanOut::Host, Connection::Host {
 public:
     // The references outlive it. `released` is called whenever a connection is gone.
@@ -45,8 +44,6 @@ public:
         perform(connection);
         release_if_done(connection);
     }
-    // Effect: closes it with kAdministrativeAction. Its will is published.
-    void dismiss(Connection& connection, history::Cause cause);
     [[nodiscard]] const Roster& roster() const { return shared_.roster; }
     [[nodiscard]] history::History& past() { return shared_.history; }
     // Effect: nobody is read any more; each connection is closed with kServerShuttingDown when all
@@ -78,13 +75,8 @@ private:
     [[nodiscard]] const std::string* elsewhere() const override { return submitter_->elsewhere(); }
     void on_translator_due(std::uint64_t nonce) override;
 
-    // Gives the core what the effects have for it. False: some set that it went to is full.
-    bool submit(Connection& connection);
-    void release(Connection& connection);
     void arm_timer(Connection& connection);
     void on_timer(std::uint64_t nonce);
-    // False: it has to wait on.
-    bool try_resume(std::uint64_t nonce);
     // Reads on if the connection waited for its session alone.
     void resume_if_ready(Connection& connection);
     // While shutting down: ends the connection if nothing is to be done for it any more.
@@ -99,5 +91,8 @@ private:
     PausedLine paused_;
     std::uint64_t random_;
 };
+
+// Effect: closes the connection with kAdministrativeAction. Its will is published.
+void dismiss(Connections& all, Connection& connection, history::Cause cause);
 
 }  // namespace causeway::net

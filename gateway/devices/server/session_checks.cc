@@ -50,8 +50,8 @@ void SessionChecks::check_nobody(Connection& connection) {
     }
     if (!welcome) {
         memberships_.count_closed();
-        connections_.dismiss(connection,
-                             banned ? history::Cause::kBanned : history::Cause::kClientId);
+        net::dismiss(connections_, connection,
+                     banned ? history::Cause::kBanned : history::Cause::kClientId);
     }
 }
 
@@ -65,7 +65,7 @@ void SessionChecks::check_device(std::uint64_t nonce, std::shared_ptr<const auth
     }
     if (device == nullptr) {
         memberships_.count_closed();
-        connections_.dismiss(*connection, history::Cause::kUnknownDevice);
+        net::dismiss(connections_, *connection, history::Cause::kUnknownDevice);
     } else {
         apply_rights(*connection, std::move(device));
     }
@@ -79,9 +79,10 @@ void SessionChecks::apply_rights(Connection& connection,
         device ? encode_device_facts(device->product, device->name, device->tags) : std::string();
     auto rights = memberships_.recheck(*membership, device_of(connection), std::move(device));
     if (rights.policy == nullptr) {
-        connections_.dismiss(connection, rights.denial == auth::Denial::kBadCredentials
-                                             ? history::Cause::kCredentialsChanged
-                                             : history::cause_of(rights.denial));
+        net::dismiss(connections_, connection,
+                     rights.denial == auth::Denial::kBadCredentials
+                         ? history::Cause::kCredentialsChanged
+                         : history::cause_of(rights.denial));
         return;
     }
     follow_product(connection);

@@ -140,7 +140,7 @@ void Shard::begin_handshake(std::uint64_t nonce) {
 
 bool Shard::call_connect(std::uint64_t nonce) {
     channel(nonce)->step(transport::event::Turn{});
-    const Connection* connection = connections_.slots().find(nonce);
+    Connection* connection = connections_.slots().find(nonce);
     return connection == nullptr || !connection->paused();
 }
 

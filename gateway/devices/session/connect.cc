@@ -7,7 +7,7 @@
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"
 #include "gateway/devices/session/bridge.h"
-#include "gateway/devices/session/effects.h"
+#include "gateway/devices/session/parts.h"
 
 namespace causeway::session {
 
@@ -69,10 +69,9 @@ Cause cause_of_refusal(ReasonCode code) {
     }
 }
 
-}  // namespace
-
-std::optional<ReasonCode> Session::refusal(const mqtt::Connect& packet, bool core_available) const {
-    if (!peer_.may_connect) {  // [MQTT-3.1.4-2]
+std::optional<ReasonCode> refusal(const Context& c, const mqtt::Connect& packet,
+                                  bool core_available) {
+    if (!c.peer.may_connect) {  // [MQTT-3.1.4-2]
         return ReasonCode::kNotAuthorized;
     }
     // 3.1 knows no empty id, and without Clean Session a 3.1.1 client must bring its own
@@ -86,13 +85,13 @@ std::optional<ReasonCode> Session::refusal(const mqtt::Connect& packet, bool cor
     // who it is hears that behind its proof: else it could tell whom there is.
     const bool proven = !packet.properties.authentication_method;
     if (packet.will && !bridge_of(packet.will->topic) &&
-        (proven ? !may_publish(packet.will->topic, packet.will->qos, packet.will->retain)
+        (proven ? !may_publish(c, packet.will->topic, packet.will->qos, packet.will->retain)
                 : is_own_topic(packet.will->topic)) &&
-        !filters_deliveries(access())) {
+        !filters_deliveries(c.access())) {
         return ReasonCode::kNotAuthorized;
     }
-    if (packet.will && (packet.will->topic.size() > limits_->topic_bytes_max ||
-                        topic_level_count(packet.will->topic) > limits_->topic_levels_max)) {
+    if (packet.will && (packet.will->topic.size() > c.limits->topic_bytes_max ||
+                        topic_level_count(packet.will->topic) > c.limits->topic_levels_max)) {
         return ReasonCode::kTopicNameInvalid;
     }
     if (!core_available) {
@@ -101,153 +100,154 @@ std::optional<ReasonCode> Session::refusal(const mqtt::Connect& packet, bool cor
     return std::nullopt;
 }
 
-void Session::handle(const mqtt::Connect& packet, bool core_available, Effects& out) {
-    version_ = packet.version;
-    bridge_ = packet.bridge;
-    const bool v5 = version_ == Version::k5;
-    client_packet_bytes_max_ = packet.properties.maximum_packet_size.value_or(0);
-    no_problem_information_ = !packet.properties.request_problem_information;
-    client_id_ = std::string(client_id_for(packet.client_id));  // [MQTT-3.1.3-5]
-    if (const auto code = refusal(packet, core_available)) {
-        counters_->limit_topic += *code == ReasonCode::kTopicNameInvalid ? 1 : 0;  // of the will
-        const Cause cause = peer_.may_connect ? cause_of_refusal(*code) : Cause::kNoCredentials;
+void refuse_open(Context& c, ResultCode code, std::string_view detail, Effects& out) {
+    if (code == ResultCode::kQuotaExceeded) {
+        ++c.counters->limit_sessions;
+        refuse_connect(c, ReasonCode::kQuotaExceeded, out,
+                       detail == kUserIsFull ? Cause::kUserFull : Cause::kSessionsFull);
+    } else if (code == ResultCode::kConflict) {
+        refuse_connect(c, ReasonCode::kClientIdentifierNotValid, out, Cause::kForeignSession);
+    } else {
+        refuse_connect(c, ReasonCode::kServerUnavailable, out, Cause::kNoLeader);
+    }
+}
+
+}  // namespace
+
+void on_connect(Context& c, const mqtt::Connect& packet, bool core_available, Effects& out) {
+    c.terms.version = packet.version;
+    c.terms.bridge = packet.bridge;
+    const bool v5 = c.terms.version == Version::k5;
+    c.terms.packet_bytes_max = packet.properties.maximum_packet_size.value_or(0);
+    c.terms.no_problem_information = !packet.properties.request_problem_information;
+    c.client_id = std::string(c.client_id_for(packet.client_id));  // [MQTT-3.1.3-5]
+    if (const auto code = refusal(c, packet, core_available)) {
+        c.counters->limit_topic += *code == ReasonCode::kTopicNameInvalid ? 1 : 0;  // of the will
+        const Cause cause = c.peer.may_connect ? cause_of_refusal(*code) : Cause::kNoCredentials;
         if (cause == Cause::kWillDenied || cause == Cause::kTopicLimit) {
             out.detail = packet.will->topic;
         }
-        refuse_connect(*code, out, cause);
+        refuse_connect(c, *code, out, cause);
         return;
     }
     if (packet.properties.authentication_method &&
-        !begin_authentication(*packet.properties.authentication_method)) {
+        !begin_authentication(c, *packet.properties.authentication_method)) {
         // [MQTT-4.12.0-1]
-        refuse_connect(ReasonCode::kBadAuthenticationMethod, out, Cause::kMethod);
+        refuse_connect(c, ReasonCode::kBadAuthenticationMethod, out, Cause::kMethod);
         return;
     }
-    if (client_id_.empty()) {
-        client_id_ = make_client_id(random_, nonce_);  // [MQTT-3.1.3-6] [MQTT-3.2.2-16]
-        extras().assigned_client_id = client_id_;
+    if (c.client_id.empty()) {
+        c.client_id = make_client_id(c.random, c.nonce);  // [MQTT-3.1.3-6] [MQTT-3.2.2-16]
+        c.extras().assigned_client_id = c.client_id;
     }
-    keep_alive_s_ = packet.keep_alive_s;  // [MQTT-3.2.2-22]
-    const std::uint16_t keep_alive_max = limits_->keep_alive_max_s;
-    if (v5 && keep_alive_max != 0 && (keep_alive_s_ == 0 || keep_alive_s_ > keep_alive_max)) {
-        keep_alive_s_ = keep_alive_max;
+    c.terms.keep_alive_s = packet.keep_alive_s;  // [MQTT-3.2.2-22]
+    const std::uint16_t keep_alive_max = c.limits->keep_alive_max_s;
+    if (v5 && keep_alive_max != 0 &&
+        (c.terms.keep_alive_s == 0 || c.terms.keep_alive_s > keep_alive_max)) {
+        c.terms.keep_alive_s = keep_alive_max;
     }
-    client_receive_maximum_ = packet.properties.receive_maximum;
+    c.terms.receive_maximum = packet.properties.receive_maximum;
     // [MQTT-3.1.2-27]
-    client_alias_maximum_ =
-        std::min(packet.properties.topic_alias_maximum, limits_->topic_alias_maximum);
-    asked_expiry_s_ =
+    c.outbound.allow_aliases(
+        std::min(packet.properties.topic_alias_maximum, c.limits->topic_alias_maximum));
+    c.terms.asked_expiry_s =
         v5 ? packet.properties.session_expiry_interval_s : (packet.clean_start ? 0 : kNeverExpires);
     if (packet.user_name) {
-        username_ = std::string(*packet.user_name);
+        c.username = std::string(*packet.user_name);
     }
 
     Open open;
-    open.client_id = client_id_;
+    open.client_id = c.client_id;
     open.username = packet.user_name.value_or(std::string_view{});
-    open.peer_host = peer_.host;
-    open.nonce = nonce_;
+    open.peer_host = c.peer.host;
+    open.nonce = c.nonce;
     open.session_expiry_interval_s =
-        admission_ && admission_->ends_with_connection ? 0 : asked_expiry_s_;
-    open.receive_maximum = window();  // [MQTT-4.9.0-1]
+        c.admission && c.admission->ends_with_connection ? 0 : c.terms.asked_expiry_s;
+    open.receive_maximum = c.window();  // [MQTT-4.9.0-1]
     open.clean_start = packet.clean_start;
     std::string readable;
-    open.opener = opener(readable);
+    open.opener = opener(c, readable);
     std::string will_body;
-    if (packet.will && ((!bridge_of(packet.will->topic) && readable.empty()) ||
-                        may_publish(packet.will->topic, packet.will->qos, packet.will->retain))) {
+    if (packet.will &&
+        ((!bridge_of(packet.will->topic) && readable.empty()) ||
+         may_publish(c, packet.will->topic, packet.will->qos, packet.will->retain))) {
         will_body = body_of(*packet.will);
         open.will = view_of(*packet.will, will_body);  // [MQTT-3.1.2-7]
-        if (access() != nullptr) {
-            will_ = std::make_unique<LeftWill>(
+        if (c.access() != nullptr) {
+            c.will = std::make_unique<LeftWill>(
                 LeftWill{std::string(packet.will->topic), packet.will->qos, packet.will->retain});
         }
     }
     if (packet.properties.authentication_method) {
-        extras().auth_method = std::string(*packet.properties.authentication_method);
-        encode(CommandHeader{}, open, extras().pending_open);
-        phase_ = Phase::kAuthenticating;
-        authenticate(packet.properties.authentication_data.value_or(std::string_view{}), out);
+        c.extras().auth_method = std::string(*packet.properties.authentication_method);
+        encode(CommandHeader{}, open, c.extras().pending_open);
+        c.phase = Phase::kAuthenticating;
+        authenticate(c, packet.properties.authentication_data.value_or(std::string_view{}), out);
         return;
     }
-    phase_ = Phase::kOpening;
+    c.phase = Phase::kOpening;
     out.deadline_changed = true;
-    submit(make_token(Ticket::kOpen, 0), open, {}, out);
+    c.submit(make_token(Ticket::kOpen, 0), open, {}, out);
 }
 
-std::uint16_t Session::window() const {
-    return std::min(client_receive_maximum_, limits_->inflight_max);
-}
-
-void Session::opened(ResultCode code, std::string_view detail, Effects& out) {
+void opened(Context& c, ResultCode code, std::string_view detail, Effects& out) {
     OpenAnswer answer;
     const bool ok = code == ResultCode::kOk && decode(detail, answer);
-    epoch_ = answer.epoch;
-    if (phase_ != Phase::kOpening) {  // [MQTT-3.2.0-2]
+    c.epoch = answer.epoch;
+    if (c.phase != Phase::kOpening) {  // [MQTT-3.2.0-2]
         if (ok) {
-            submit_close(CloseReason::kLost, std::nullopt, out);  // gone meanwhile (INV-one-owner)
+            c.submit_close(CloseReason::kLost, std::nullopt,
+                           out);  // gone meanwhile (INV-one-owner)
         }
         return;
     }
     if (!ok) {
-        refuse_open(code, detail, out);
+        refuse_open(c, code, detail, out);
         return;
     }
     mqtt::Connack packet;
     packet.session_present = answer.session_present;  // [MQTT-3.2.2-2] [MQTT-3.2.2-3]
     mqtt::ConnackProperties& properties = packet.properties;
-    if (answer.session_expiry_interval_s != asked_expiry_s_) {
+    if (answer.session_expiry_interval_s != c.terms.asked_expiry_s) {
         properties.session_expiry_interval_s = answer.session_expiry_interval_s;
     }
-    properties.receive_maximum = limits_->receive_maximum;
-    properties.maximum_packet_size = limits_->packet_bytes_max;
-    properties.topic_alias_maximum = limits_->topic_alias_maximum;
-    if (extras_ && !extras_->auth_method.empty()) {  // [MQTT-4.12.0-6]
-        properties.authentication_method = extras_->auth_method;
-        if (!extras_->auth_data.empty()) {
-            properties.authentication_data = extras_->auth_data;
+    properties.receive_maximum = c.limits->receive_maximum;
+    properties.maximum_packet_size = c.limits->packet_bytes_max;
+    properties.topic_alias_maximum = c.limits->topic_alias_maximum;
+    if (c.rare && !c.rare->auth_method.empty()) {  // [MQTT-4.12.0-6]
+        properties.authentication_method = c.rare->auth_method;
+        if (!c.rare->auth_data.empty()) {
+            properties.authentication_data = c.rare->auth_data;
         }
     }
-    if (extras_ && !extras_->assigned_client_id.empty()) {
-        properties.assigned_client_identifier = extras_->assigned_client_id;  // [MQTT-3.1.3-7]
+    if (c.rare && !c.rare->assigned_client_id.empty()) {
+        properties.assigned_client_identifier = c.rare->assigned_client_id;  // [MQTT-3.1.3-7]
     }
-    if (limits_->keep_alive_max_s != 0) {
-        properties.server_keep_alive_s = keep_alive_s_;
+    if (c.limits->keep_alive_max_s != 0) {
+        properties.server_keep_alive_s = c.terms.keep_alive_s;
     }
     out.deadline_changed = true;
-    if (!send(packet, out)) {  // [MQTT-3.1.2-24]
-        ++counters_->connects_refused;
-        submit_close(CloseReason::kLost, std::nullopt, out);
-        finish(End::kNow, "the client takes no packet as large as CONNACK", out,
-               Cause::kTakesTooLittle);
+    if (!c.send(packet, out)) {  // [MQTT-3.1.2-24]
+        ++c.counters->connects_refused;
+        c.submit_close(CloseReason::kLost, std::nullopt, out);
+        c.finish(End::kNow, "the client takes no packet as large as CONNACK", out,
+                 Cause::kTakesTooLittle);
         return;
     }
-    phase_ = Phase::kOnline;  // [MQTT-3.1.4-5] [MQTT-3.2.0-1]
-    ++counters_->connects_ok;
-    tell_readable(out);
-    open_queues(asked_expiry_s_ != 0 || answer.session_present, detail, out);
-    if (extras_) {
-        extras_->assigned_client_id = {};
-        drop_idle_extras();
+    c.phase = Phase::kOnline;  // [MQTT-3.1.4-5] [MQTT-3.2.0-1]
+    ++c.counters->connects_ok;
+    tell_readable(c, out);
+    open_queues(c, c.terms.asked_expiry_s != 0 || answer.session_present, detail, out);
+    if (c.rare) {
+        c.rare->assigned_client_id = {};
+        c.drop_idle_extras();
     }
 }
 
-void Session::refuse_open(ResultCode code, std::string_view detail, Effects& out) {
-    if (code == ResultCode::kQuotaExceeded) {
-        ++counters_->limit_sessions;
-        refuse_connect(ReasonCode::kQuotaExceeded, out,
-                       detail == kUserIsFull ? Cause::kUserFull : Cause::kSessionsFull);
-    } else if (code == ResultCode::kConflict) {
-        refuse_connect(ReasonCode::kClientIdentifierNotValid, out, Cause::kForeignSession);
-    } else {
-        refuse_connect(ReasonCode::kServerUnavailable, out, Cause::kNoLeader);
-    }
-}
-
-void Session::on_refused(const mqtt::Connect& packet, mqtt::ReasonCode code,
-                         std::uint32_t retry_after_s, Effects& out) {
-    version_ = packet.version;
-    client_packet_bytes_max_ = packet.properties.maximum_packet_size.value_or(0);
+void on_refused(Context& c, const mqtt::Connect& packet, mqtt::ReasonCode code,
+                std::uint32_t retry_after_s, Effects& out) {
+    c.terms.version = packet.version;
+    c.terms.packet_bytes_max = packet.properties.maximum_packet_size.value_or(0);
     const std::string seconds = std::to_string(retry_after_s);
     const std::string reason = "try again in " + seconds + " s";
     mqtt::ConnackProperties properties;
@@ -255,58 +255,67 @@ void Session::on_refused(const mqtt::Connect& packet, mqtt::ReasonCode code,
         properties.reason_string = reason;
         properties.user_properties = {{"retry-after", seconds}};
     }
-    client_id_ = std::string(client_id_for(packet.client_id));
-    refuse_connect(code, out, cause_of_refusal(code), properties);
+    c.client_id = std::string(c.client_id_for(packet.client_id));
+    refuse_connect(c, code, out, cause_of_refusal(code), properties);
 }
 
-void Session::on_elsewhere(const mqtt::Connect& packet, std::string_view reference, Effects& out) {
-    version_ = packet.version;
-    client_packet_bytes_max_ = packet.properties.maximum_packet_size.value_or(0);
-    client_id_ = std::string(client_id_for(packet.client_id));
+void on_elsewhere(Context& c, const mqtt::Connect& packet, std::string_view reference,
+                  Effects& out) {
+    c.terms.version = packet.version;
+    c.terms.packet_bytes_max = packet.properties.maximum_packet_size.value_or(0);
+    c.client_id = std::string(c.client_id_for(packet.client_id));
     mqtt::ConnackProperties properties;
     if (!reference.empty()) {
         properties.server_reference = reference;
     }
-    refuse_connect(ReasonCode::kUseAnotherServer, out, Cause::kOtherCampus, properties);
+    refuse_connect(c, ReasonCode::kUseAnotherServer, out, Cause::kOtherCampus, properties);
 }
 
-void Session::refuse_connect(mqtt::ReasonCode code, Effects& out, Cause cause,
-                             const mqtt::ConnackProperties& properties) {
-    ++counters_->connects_refused;
+void refuse_connect(Context& c, mqtt::ReasonCode code, Effects& out, Cause cause,
+                    const mqtt::ConnackProperties& properties) {
+    ++c.counters->connects_refused;
     mqtt::Connack packet;
     packet.reason_code = code;
     packet.properties = properties;
-    if (!send(packet, out)) {
+    if (!c.send(packet, out)) {
         // Too much for the client: the code at least [MQTT-3.2.2-19] [MQTT-3.2.2-20].
         packet.properties = {};
-        send(packet, out);
+        c.send(packet, out);
     }
     out.code = code;
-    finish(End::kFlush, "CONNECT refused", out, cause);  // [MQTT-3.2.2-7] [MQTT-4.13.2-1]
+    c.finish(End::kFlush, "CONNECT refused", out, cause);  // [MQTT-3.2.2-7] [MQTT-4.13.2-1]
 }
 
-void Session::submit_close(CloseReason reason, std::optional<std::uint32_t> expiry, Effects& out) {
-    if (stale_) {
-        return;
-    }
-    Close close;
-    close.epoch = epoch_;
-    close.reason = will_denied() ? CloseReason::kNormal : reason;  // which drops it
-    close.session_expiry_interval_s = expiry;
-    submit(make_token(Ticket::kClose, 0), close, {}, out);
-}
-
-void Session::handle(const mqtt::Disconnect& packet, Effects& out) {
+void on_disconnect(Context& c, const mqtt::Disconnect& packet, Effects& out) {
     const auto expiry = packet.properties.session_expiry_interval_s;
-    if (expiry && *expiry != 0 && asked_expiry_s_ == 0) {
-        fail(ReasonCode::kProtocolError, "§3.14.2.2.2: Session Expiry Interval", out);
+    if (expiry && *expiry != 0 && c.terms.asked_expiry_s == 0) {
+        c.fail(ReasonCode::kProtocolError, "§3.14.2.2.2: Session Expiry Interval", out);
         return;
     }
     // Only 0x00 discards the will [MQTT-3.14.4-3].
     const bool normal = packet.reason_code == ReasonCode::kSuccess;
-    submit_close(normal ? CloseReason::kNormal : CloseReason::kWithWill, expiry, out);
+    c.submit_close(normal ? CloseReason::kNormal : CloseReason::kWithWill, expiry, out);
     out.code = packet.reason_code;
-    finish(End::kNow, "DISCONNECT", out, Cause::kDisconnect);
+    c.finish(End::kNow, "DISCONNECT", out, Cause::kDisconnect);
+}
+
+void on_shutdown(Context& c, mqtt::ReasonCode code, Effects& out, Cause cause) {
+    if (c.phase == Phase::kOnline) {
+        c.fail(code, "closed by the server", out, cause);
+    } else if (c.phase != Phase::kEnded) {
+        if (c.phase == Phase::kOpening) {
+            out.withdraw = make_token(Ticket::kOpen, 0);
+        }
+        if (c.peer.translated) {  // A request of its protocol waits for a response.
+            const bool denied =
+                code == ReasonCode::kAdministrativeAction || code == ReasonCode::kNotAuthorized;
+            c.terms.version = Version::k5;
+            return refuse_connect(
+                c, denied ? ReasonCode::kNotAuthorized : ReasonCode::kServerUnavailable, out,
+                cause);
+        }
+        c.finish(End::kNow, "closed by the server", out, cause);
+    }
 }
 
 }  // namespace causeway::session

@@ -6,7 +6,7 @@
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"
 #include "gateway/devices/session/bridge.h"
-#include "gateway/devices/session/effects.h"
+#include "gateway/devices/session/parts.h"
 
 namespace causeway::session {
 
@@ -18,44 +18,44 @@ constexpr std::size_t kSharedMax = 256;  // shared subscriptions of one client
 
 }  // namespace
 
-bool Session::may_publish(std::string_view topic, std::uint8_t qos, bool retain) const {
-    return (!is_own_topic(topic) || bridge_of(topic) == client_id_) &&
-           !shadow::is_reserved(topic, limits_->features_of) &&
-           (access() == nullptr || access()->may_publish(topic, qos, retain));
+bool may_publish(const Context& c, std::string_view topic, std::uint8_t qos, bool retain) {
+    return (!is_own_topic(topic) || bridge_of(topic) == c.client_id) &&
+           !shadow::is_reserved(topic, c.limits->features_of) &&
+           (c.access() == nullptr || c.access()->may_publish(topic, qos, retain));
 }
 
-bool Session::will_denied() const {
-    return will_ != nullptr && !may_publish(will_->topic, will_->qos, will_->retain);
+bool will_denied(const Context& c) {
+    return c.will != nullptr && !may_publish(c, c.will->topic, c.will->qos, c.will->retain);
 }
 
-Opener Session::opener(std::string& readable) const {
-    if (access() == nullptr) {
+Opener opener(const Context& c, std::string& readable) {
+    if (c.access() == nullptr) {
         return {};
     }
-    readable = access()->read_filter();
-    const std::string_view key = access()->device_key();
+    readable = c.access()->read_filter();
+    const std::string_view key = c.access()->device_key();
     const bool takes_commands =
-        limits_->features_of && limits_->features_of(key.substr(0, key.find('/'))).offers;
+        c.limits->features_of && c.limits->features_of(key.substr(0, key.find('/'))).offers;
     return {key,
             readable,
-            admission_->sessions_max,
-            admission_->user,
-            admission_->own_id,
-            admission_->refuse_when_full,
-            admission_->incarnation,
+            c.admission->sessions_max,
+            c.admission->user,
+            c.admission->own_id,
+            c.admission->refuse_when_full,
+            c.admission->incarnation,
             takes_commands};
 }
 
-void Session::tell_readable(Effects& out) {
-    if (readable_changed_ && online()) {
-        readable_changed_ = false;
-        const std::string filter = access()->read_filter();
-        submit(make_token(Ticket::kReadable, 0), Readable{epoch_, filter}, {}, out);
+void tell_readable(Context& c, Effects& out) {
+    if (c.commands.readable_changed && c.online()) {
+        c.commands.readable_changed = false;
+        const std::string filter = c.access()->read_filter();
+        c.submit(make_token(Ticket::kReadable, 0), Readable{c.epoch, filter}, {}, out);
     }
 }
 
-bool Session::note_shared(const mqtt::Subscription& subscription) {
-    std::vector<SharedFilter>& shared = extras().shared;
+bool note_shared(Context& c, const mqtt::Subscription& subscription) {
+    std::vector<SharedFilter>& shared = c.extras().shared;
     const auto known = std::find_if(shared.begin(), shared.end(), [&](const SharedFilter& one) {
         return one.filter == subscription.filter;
     });
@@ -70,46 +70,47 @@ bool Session::note_shared(const mqtt::Subscription& subscription) {
     return true;
 }
 
-void Session::leave_groups(const causeway::Unsubscribe& groups, Effects& out) {
+void leave_groups(Context& c, const causeway::Unsubscribe& groups, Effects& out) {
     if (groups.filters.empty()) {
         return;
     }
     causeway::Unsubscribe command = groups;
-    command.epoch = epoch_;
-    extras().unsubscribes.emplace_back();  // no packet asks for the answer
-    submit(make_token(Ticket::kUnsubscribe, 0), command, {}, out);
+    command.epoch = c.epoch;
+    c.extras().unsubscribes.emplace_back();  // no packet asks for the answer
+    c.submit(make_token(Ticket::kUnsubscribe, 0), command, {}, out);
 }
 
-void Session::on_policy(std::shared_ptr<const auth::Policy> policy, Effects& out) {
-    if (!admission_ || !admission_->access) {
+void on_policy(Context& c, std::shared_ptr<const auth::Policy> policy, Effects& out) {
+    if (!c.admission || !c.admission->access) {
         return;
     }
-    const std::string readable = access()->read_filter();
-    if (!admission_->access->replace(std::move(policy))) {
-        on_shutdown(ReasonCode::kNotAuthorized, out, Cause::kPermissionsChanged);
+    const std::string readable = c.access()->read_filter();
+    if (!c.admission->access->replace(std::move(policy))) {
+        on_shutdown(c, ReasonCode::kNotAuthorized, out, Cause::kPermissionsChanged);
         return;
     }
-    readable_changed_ = readable_changed_ || access()->read_filter() != readable;
-    tell_readable(out);
-    if (half_open()) {
+    c.commands.readable_changed =
+        c.commands.readable_changed || c.access()->read_filter() != readable;
+    tell_readable(c, out);
+    if (c.half_open()) {
         return;  // what it asks for is checked behind its proof
     }
     causeway::Unsubscribe denied;
-    if (extras_) {
-        for (const SharedFilter& one : extras_->shared) {
-            if (!access()->may_subscribe(one.filter, one.qos)) {
+    if (c.rare) {
+        for (const SharedFilter& one : c.rare->shared) {
+            if (!c.access()->may_subscribe(one.filter, one.qos)) {
                 denied.filters.push_back(one.filter);
             }
         }
     }
     // Closed, because the core may have a message for it on the way, which others get then.
-    if (!denied.filters.empty() || will_denied()) {
-        leave_groups(denied, out);
-        on_shutdown(ReasonCode::kNotAuthorized, out, Cause::kPermissionsChanged);
+    if (!denied.filters.empty() || will_denied(c)) {
+        leave_groups(c, denied, out);
+        on_shutdown(c, ReasonCode::kNotAuthorized, out, Cause::kPermissionsChanged);
         return;
     }
-    check_queues_again(out);
-    drop_idle_extras();
+    check_queues_again(c, out);
+    c.drop_idle_extras();
 }
 
 }  // namespace causeway::session

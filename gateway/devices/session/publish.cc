@@ -4,7 +4,7 @@
 #include "core/base/seeded_bug.h"
 #include "core/message/body.h"
 #include "core/message/topic.h"
-#include "gateway/devices/session/effects.h"
+#include "gateway/devices/session/parts.h"
 
 namespace causeway::session {
 
@@ -18,37 +18,38 @@ static_assert(kQos2Bit >> kPublishTokenBits == 0);
 
 }  // namespace
 
-Session::Receiving* Session::find_receiving(std::uint16_t packet_id) {
-    if (!extras_) {
+Receiving* Inbound::find_receiving(Context& c, std::uint16_t packet_id) {
+    if (!c.rare) {
         return nullptr;
     }
-    auto& all = extras_->receiving;
+    auto& all = c.rare->receiving;
     const auto at =
         std::lower_bound(all.begin(), all.end(), packet_id,
                          [](const Receiving& a, std::uint16_t b) { return a.packet_id < b; });
     return at != all.end() && at->packet_id == packet_id ? &*at : nullptr;
 }
 
-void Session::erase_receiving(std::uint16_t packet_id) {
-    std::erase_if(extras_->receiving,
+void Inbound::erase_receiving(Context& c, std::uint16_t packet_id) {
+    std::erase_if(c.rare->receiving,
                   [&](const Receiving& other) { return other.packet_id == packet_id; });
     --receiving_;
-    drop_idle_extras();
+    c.drop_idle_extras();
 }
 
 // The topic of the packet, by its alias if need be. False: the connection has been failed.
-bool Session::resolve_alias(const mqtt::Publish& packet, std::string_view& topic, Effects& out) {
+bool Inbound::resolve_alias(Context& c, const mqtt::Publish& packet, std::string_view& topic,
+                            Effects& out) {
     topic = packet.topic;
     if (!packet.properties.topic_alias) {
         return true;
     }
     const std::uint16_t alias = *packet.properties.topic_alias;
     // [MQTT-3.2.2-17] [MQTT-3.2.2-18]
-    if (alias > limits_->topic_alias_maximum) {  // [MQTT-3.3.2-9]
-        fail(ReasonCode::kTopicAliasInvalid, "MQTT-3.3.2-9", out);
+    if (alias > c.limits->topic_alias_maximum) {  // [MQTT-3.3.2-9]
+        c.fail(ReasonCode::kTopicAliasInvalid, "MQTT-3.3.2-9", out);
         return false;
     }
-    auto& aliases = extras().aliases;  // [MQTT-3.3.2-7] [MQTT-3.3.2-12]
+    auto& aliases = c.extras().aliases;  // [MQTT-3.3.2-7] [MQTT-3.3.2-12]
     if (aliases.size() < alias) {
         aliases.resize(alias);
     }
@@ -56,101 +57,95 @@ bool Session::resolve_alias(const mqtt::Publish& packet, std::string_view& topic
     if (!topic.empty()) {
         known.assign(topic);
     } else if (known.empty()) {
-        fail(ReasonCode::kProtocolError, "a topic alias that was never set", out);  // §3.3.2.3.4
+        c.fail(ReasonCode::kProtocolError, "a topic alias that was never set", out);  // §3.3.2.3.4
         return false;
     }
     topic = known;
     return true;
 }
 
-void Session::handle(const mqtt::Publish& packet, Effects& out) {
-    ++counters_->publishes_received[packet.qos];
-    ++tally_.messages_in;
-    pay(packet, out);
+void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) {
+    ++c.counters->publishes_received[packet.qos];
+    ++c.tally.messages_in;
+    pay(c, packet, out);
     std::string_view topic;
-    if (!resolve_alias(packet, topic, out)) {
-        ++counters_->publishes_refused;
+    if (!resolve_alias(c, packet, topic, out)) {
+        ++c.counters->publishes_refused;
         return;
     }
-    const bool v5 = version_ == Version::k5;
+    const bool v5 = c.terms.version == Version::k5;
     if (packet.qos == 2) {
-        if (const Receiving* known = find_receiving(packet.packet_id)) {
-            ++counters_->publishes_repeated;
+        if (const Receiving* known = find_receiving(c, packet.packet_id)) {
+            ++c.counters->publishes_repeated;
             if (known->stage == Stage::kReceived) {  // [MQTT-4.3.3-10]
-                send(mqtt::Pubrec{packet.packet_id, ReasonCode::kSuccess, {}}, out);
+                c.send(mqtt::Pubrec{packet.packet_id, ReasonCode::kSuccess, {}}, out);
             }
             return;
         }
     }
-    const std::optional<trace::Mark> mark = mark_publish(packet, topic, out);
-    if (packet.qos != 0 && v5 && receiving_ >= limits_->receive_maximum) {
-        ++counters_->publishes_refused;
-        ++counters_->limit_receive_maximum;
-        trace_refusal(mark, "the client has exceeded the hub's Receive Maximum", out);
-        fail(ReasonCode::kReceiveMaximumExceeded, "MQTT-3.3.4-7", out, Cause::kReceiveMaximum);
+    const std::optional<trace::Mark> mark = mark_publish(c, packet, topic, out);
+    if (packet.qos != 0 && v5 && receiving_ >= c.limits->receive_maximum) {
+        ++c.counters->publishes_refused;
+        ++c.counters->limit_receive_maximum;
+        trace_refusal(c, mark, "the client has exceeded the hub's Receive Maximum", out);
+        c.fail(ReasonCode::kReceiveMaximumExceeded, "MQTT-3.3.4-7", out, Cause::kReceiveMaximum);
         return;
     }
     if (out.run.is_repeated_by(packet, topic)) {
-        pass_on(packet, topic, mark, out);
+        pass_on(c, packet, topic, mark, out);
         return;
     }
-    if (topic.size() > limits_->topic_bytes_max ||
-        topic_level_count(topic) > limits_->topic_levels_max) {
-        ++counters_->limit_topic;
-        trace_refusal(mark, "the topic is too long or has too many levels", out);
-        refuse_topic(packet, ReasonCode::kTopicNameInvalid, out);
+    if (topic.size() > c.limits->topic_bytes_max ||
+        topic_level_count(topic) > c.limits->topic_levels_max) {
+        ++c.counters->limit_topic;
+        trace_refusal(c, mark, "the topic is too long or has too many levels", out);
+        refuse_topic(c, packet, ReasonCode::kTopicNameInvalid, out);
         return;
     }
     const bool is_plain = topic.find('$') == std::string_view::npos;  // so none of the hub's own
-    if (!is_plain && take_request(packet, topic, mark, out)) {
+    if (!is_plain && take_request(c, packet, topic, mark, out)) {
         return;
     }
-    if (is_plain ? access() != nullptr && !access()->may_publish(topic, packet.qos, packet.retain)
-                 : !may_publish(topic, packet.qos, packet.retain)) {
-        trace_denial(mark, topic, packet.qos, out);
-        deny_publish(packet, out);
+    if (is_plain
+            ? c.access() != nullptr && !c.access()->may_publish(topic, packet.qos, packet.retain)
+            : !may_publish(c, topic, packet.qos, packet.retain)) {
+        trace_denial(c, mark, topic, packet.qos, out);
+        deny_publish(c, packet, out);
         return;
     }
-    pass_on(packet, topic, mark, out);
+    pass_on(c, packet, topic, mark, out);
 }
 
-void Session::deny_publish(const mqtt::Publish& packet, Effects& out) {
-    ++counters_->publishes_denied;
-    ++tally_.denied_publishes;
-    if (version_ == Version::k5 || packet.qos == 0 || limits_->close_denied) {
-        refuse_topic(packet, ReasonCode::kNotAuthorized, out);
+void Inbound::deny_publish(Context& c, const mqtt::Publish& packet, Effects& out) {
+    ++c.counters->publishes_denied;
+    ++c.tally.denied_publishes;
+    if (c.terms.version == Version::k5 || packet.qos == 0 || c.limits->close_denied) {
+        refuse_topic(c, packet, ReasonCode::kNotAuthorized, out);
         return;
     }
-    ++counters_->publishes_refused;
+    ++c.counters->publishes_refused;
     if (packet.qos == 1) {
-        send(mqtt::Puback{packet.packet_id, ReasonCode::kSuccess, {}}, out);
+        c.send(mqtt::Puback{packet.packet_id, ReasonCode::kSuccess, {}}, out);
     } else {  // PUBREL follows; the core knows no such packet id and says so
-        send(mqtt::Pubrec{packet.packet_id, ReasonCode::kSuccess, {}}, out);
-    }
-}
-
-void Session::set_rates(std::uint32_t publishes, std::uint32_t bytes) {
-    if (admission_) {
-        admission_->publish_rate_max = publishes;
-        admission_->publish_bytes_rate_max = bytes;
+        c.send(mqtt::Pubrec{packet.packet_id, ReasonCode::kSuccess, {}}, out);
     }
 }
 
 // Each publish moves the time by which all of them are paid for at the allowed rate; a client more
 // than a second ahead of its payments is not read until it is back.
-void Session::pay(const mqtt::Publish& packet, Effects& out) {
+void Inbound::pay(Context& c, const mqtt::Publish& packet, Effects& out) {
     constexpr std::uint64_t kSecondUs = 1'000'000;
     const auto lower = [](std::uint32_t a, std::uint32_t b) {
         return a == 0 || b == 0 ? std::max(a, b) : std::min(a, b);
     };
     const std::uint32_t rate =
-        lower(limits_->publish_rate_max, admission_ ? admission_->publish_rate_max : 0);
-    const std::uint32_t bytes_rate =
-        lower(limits_->publish_bytes_rate_max, admission_ ? admission_->publish_bytes_rate_max : 0);
+        lower(c.limits->publish_rate_max, c.admission ? c.admission->publish_rate_max : 0);
+    const std::uint32_t bytes_rate = lower(c.limits->publish_bytes_rate_max,
+                                           c.admission ? c.admission->publish_bytes_rate_max : 0);
     if (rate == 0 && bytes_rate == 0) {
         return;
     }
-    const std::uint64_t now_us = last_packet_at_ * 1000;
+    const std::uint64_t now_us = c.timers.last_packet_at() * 1000;
     std::uint64_t ahead_us = 0;
     const auto add = [&](std::uint64_t& paid_us, std::uint64_t units, std::uint32_t per_s) {
         if (per_s != 0) {
@@ -158,43 +153,43 @@ void Session::pay(const mqtt::Publish& packet, Effects& out) {
             ahead_us = std::max(ahead_us, paid_us - now_us);
         }
     };
-    add(extras().paid_messages_us, 1, rate);
-    add(extras().paid_bytes_us, packet.topic.size() + packet.payload.size(), bytes_rate);
+    add(c.extras().paid_messages_us, 1, rate);
+    add(c.extras().paid_bytes_us, packet.topic.size() + packet.payload.size(), bytes_rate);
     if (ahead_us > kSecondUs) {
-        ++counters_->limit_publish_rate;
-        held_until_ = last_packet_at_ + (ahead_us - kSecondUs + 999) / 1000;
+        ++c.counters->limit_publish_rate;
+        held_until_ = c.timers.last_packet_at() + (ahead_us - kSecondUs + 999) / 1000;
         out.deadline_changed = true;
     }
 }
 
-void Session::refuse_topic(const mqtt::Publish& packet, ReasonCode code, Effects& out) {
-    ++counters_->publishes_refused;
+void Inbound::refuse_topic(Context& c, const mqtt::Publish& packet, ReasonCode code, Effects& out) {
+    ++c.counters->publishes_refused;
     if (packet.qos == 0) {
         return;
     }
-    if (version_ != Version::k5) {
+    if (c.terms.version != Version::k5) {
         const Cause cause =
             code == ReasonCode::kNotAuthorized ? Cause::kPublishDenied : Cause::kTopicLimit;
         out.detail = packet.topic;
         // There is no negative answer in 3.1.1 [MQTT-3.3.5-2]
-        fail(code, "a topic clients may not publish to", out, cause);
+        c.fail(code, "a topic clients may not publish to", out, cause);
     } else if (packet.qos == 1) {
-        send(mqtt::Puback{packet.packet_id, code, {}}, out);
+        c.send(mqtt::Puback{packet.packet_id, code, {}}, out);
     } else {
-        send(mqtt::Pubrec{packet.packet_id, code, {}}, out);
+        c.send(mqtt::Pubrec{packet.packet_id, code, {}}, out);
     }
 }
 
 // To the core: in a run, as a command, or at QoS 0 without one. One with a `request`, which is an
 // encoded output, is always a command of its own, and is never retained.
-void Session::pass_on(const mqtt::Publish& packet, std::string_view topic,
+void Inbound::pass_on(Context& c, const mqtt::Publish& packet, std::string_view topic,
                       const std::optional<trace::Mark>& mark, Effects& out,
                       std::string_view request) {
     const std::string_view properties = packet.properties.forward.wire.value_or(std::string_view{});
     out.body.clear();
     if (mark) {
         trace::append_mark(*mark, out.body);
-        out.steps.add(*mark, trace::StepKind::kPermission, {{}, client_id_});
+        out.steps.add(*mark, trace::StepKind::kPermission, {{}, c.client_id});
     }
     if (packet.properties.forward.wire) {
         append_body(properties, packet.payload, out.body);
@@ -203,39 +198,39 @@ void Session::pass_on(const mqtt::Publish& packet, std::string_view topic,
         CW_CHECK(mqtt::append_forward_properties(packet.properties.forward, encoded));
         append_body(encoded, packet.payload, out.body);
     }
-    if (packet.qos == 1 && !mark && request.empty() && join_run(packet, topic, out)) {
+    if (packet.qos == 1 && !mark && request.empty() && join_run(c, packet, topic, out)) {
         return;
     }
     causeway::Publish publish;
-    publish.epoch = epoch_;
-    publish.client_id = client_id_;
+    publish.epoch = c.epoch;
+    publish.client_id = c.client_id;
     publish.topic = topic;
     publish.body = out.body;
     publish.expiry_s = expiry_of(packet.properties.message_expiry_interval_s);
     publish.qos = packet.qos;
     publish.retain = packet.retain && request.empty();
     publish.outputs = request;
-    publish.username = username_;
-    publish.peer_host = peer_.host;
-    if (admission_) {
-        publish.device = admission_->device;
+    publish.username = c.username;
+    publish.peer_host = c.peer.host;
+    if (c.admission) {
+        publish.device = c.admission->device;
     }
     if (packet.qos == 0) {
-        ++counters_->unlogged_passed;
+        ++c.counters->unlogged_passed;
         out.has_unlogged = request.empty();
         out.unlogged = publish;
         if (!request.empty()) {
-            submit(make_token(Ticket::kRequest, kRequestAtQos0), publish, topic, out);
+            c.submit(make_token(Ticket::kRequest, kRequestAtQos0), publish, topic, out);
         }
         return;
     }
-    if (version_ == Version::k5) {  // only it can miss a refusal and go on publishing
+    if (c.terms.version == Version::k5) {  // only it can miss a refusal and go on publishing
         publish.packet_id = packet.packet_id;
         publish.resent = packet.duplicate;
     }
     if (packet.qos == 2) {
         publish.packet_id = packet.packet_id;
-        auto& all = extras().receiving;
+        auto& all = c.extras().receiving;
         const auto at =
             std::upper_bound(all.begin(), all.end(), packet.packet_id,
                              [](std::uint16_t a, const Receiving& b) { return a < b.packet_id; });
@@ -244,25 +239,25 @@ void Session::pass_on(const mqtt::Publish& packet, std::string_view topic,
     ++receiving_;
     ++unanswered_;
     if (mark) {
-        extras().traced.push_back({*mark, 0, packet.packet_id});
+        c.extras().traced.push_back({*mark, 0, packet.packet_id});
     }
     if (packet.qos == 2) {
-        submit(make_token(Ticket::kPublish, packet.packet_id | kQos2Bit), publish, {}, out);
+        c.submit(make_token(Ticket::kPublish, packet.packet_id | kQos2Bit), publish, {}, out);
     } else if (!request.empty()) {
-        submit(make_token(Ticket::kRequest, packet.packet_id), publish, topic, out);
+        c.submit(make_token(Ticket::kRequest, packet.packet_id), publish, topic, out);
     } else {
-        submit(make_token(Ticket::kPublish, packet.packet_id), publish, topic, out);
+        c.submit(make_token(Ticket::kPublish, packet.packet_id), publish, topic, out);
     }
 }
 
 // PUBACK or PUBREC: apply has decided.
-void Session::published(std::uint64_t what, ResultCode code, Effects& out) {
+void Inbound::published(Context& c, std::uint64_t what, ResultCode code, Effects& out) {
     const auto packet_id = static_cast<std::uint16_t>(what);
     const bool qos2 = (what & kQos2Bit) != 0;
     --unanswered_;
     const bool ok = code == ResultCode::kOk || code == ResultCode::kNoSubscribers;
-    ++(ok ? counters_->publishes_ok : counters_->publishes_refused);
-    trace_answer(packet_id, qos2, ok, out);
+    ++(ok ? c.counters->publishes_ok : c.counters->publishes_refused);
+    trace_answer(c, packet_id, qos2, ok, out);
     ReasonCode reason = ReasonCode::kSuccess;
     if (code == ResultCode::kNoSubscribers) {
         reason = ReasonCode::kNoMatchingSubscribers;
@@ -270,62 +265,62 @@ void Session::published(std::uint64_t what, ResultCode code, Effects& out) {
         reason = code == ResultCode::kQuotaExceeded ? ReasonCode::kQuotaExceeded
                                                     : ReasonCode::kUnspecifiedError;
     }
-    if (!ok && version_ != Version::k5) {
+    if (!ok && c.terms.version != Version::k5) {
         // 3.1.1 cannot say no, and silence would stall the client: it sends again after connecting.
-        fail(reason, "a publish was refused: quota exceeded", out, Cause::kNotStored);
+        c.fail(reason, "a publish was refused: quota exceeded", out, Cause::kNotStored);
         return;
     }
     if (!qos2) {
         --receiving_;  // [MQTT-4.3.2-5]
         // [MQTT-3.3.4-1] [MQTT-4.3.2-4] [MQTT-2.2.1-5]
-        send(mqtt::Puback{packet_id, reason, {}}, out);
+        c.send(mqtt::Puback{packet_id, reason, {}}, out);
         return;
     }
-    if (Receiving* item = find_receiving(packet_id)) {
+    if (Receiving* item = find_receiving(c, packet_id)) {
         if (ok) {
             item->stage = Stage::kReceived;
         } else {
-            erase_receiving(packet_id);  // [MQTT-4.3.3-9]
+            erase_receiving(c, packet_id);  // [MQTT-4.3.3-9]
         }
     }
-    send(mqtt::Pubrec{packet_id, reason, {}}, out);  // [MQTT-4.3.3-8]
+    c.send(mqtt::Pubrec{packet_id, reason, {}}, out);  // [MQTT-4.3.3-8]
 }
 
-void Session::handle(const mqtt::Pubrel& packet, Effects& out) {
-    Receiving* item = find_receiving(packet.packet_id);
+void Inbound::on_pubrel(Context& c, const mqtt::Pubrel& packet, Effects& out) {
+    Receiving* item = find_receiving(c, packet.packet_id);
     if (item != nullptr && item->stage == Stage::kReceived) {
         item->stage = Stage::kReleasing;
     }
     if (CAUSEWAY_BUG(kPubcompBeforeRelease)) {
         if (item != nullptr) {
-            erase_receiving(packet.packet_id);
+            erase_receiving(c, packet.packet_id);
         }
-        send(mqtt::Pubcomp{packet.packet_id, ReasonCode::kSuccess, {}}, out);
+        c.send(mqtt::Pubcomp{packet.packet_id, ReasonCode::kSuccess, {}}, out);
     }
     causeway::Release release;
-    release.epoch = epoch_;
+    release.epoch = c.epoch;
     release.packet_id = packet.packet_id;
-    submit(make_token(Ticket::kRelease, packet.packet_id), release, {}, out);
+    c.submit(make_token(Ticket::kRelease, packet.packet_id), release, {}, out);
 }
 
-void Session::released(std::uint16_t packet_id, ResultCode code, Effects& out) {
+void Inbound::released(Context& c, std::uint16_t packet_id, ResultCode code, Effects& out) {
     if (CAUSEWAY_BUG(kPubcompBeforeRelease)) {
         return;
     }
     if (code != ResultCode::kOk && code != ResultCode::kNotFound) {
         // The core still has the packet id: after PUBCOMP it would take the next message for a
         // repetition of this one.
-        fail(ReasonCode::kQuotaExceeded, "a PUBREL could not be noted", out, Cause::kNotStored);
+        c.fail(ReasonCode::kQuotaExceeded, "a PUBREL could not be noted", out, Cause::kNotStored);
         return;
     }
-    const Receiving* item = find_receiving(packet_id);
+    const Receiving* item = find_receiving(c, packet_id);
     // An unanswered one is a message that came behind this PUBREL.
     if (item != nullptr && item->stage != Stage::kUnanswered) {
-        erase_receiving(packet_id);  // [MQTT-4.3.3-12]
+        erase_receiving(c, packet_id);  // [MQTT-4.3.3-12]
     }
     const ReasonCode reason = code == ResultCode::kNotFound ? ReasonCode::kPacketIdentifierNotFound
                                                             : ReasonCode::kSuccess;
-    send(mqtt::Pubcomp{packet_id, reason, {}}, out);  // [MQTT-4.3.3-11] [MQTT-4.3.3-13]
+    c.send(mqtt::Pubcomp{packet_id, reason, {}}, out);  // [MQTT-4.3.3-11] [MQTT-4.3.3-13]
 }
 
 }  // namespace causeway::session

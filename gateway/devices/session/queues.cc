@@ -13,7 +13,7 @@
 #include "core/queue/attributes.h"
 #include "core/queue/name.h"
 #include "core/trace/context.h"
-#include "gateway/devices/session/effects.h"
+#include "gateway/devices/session/parts.h"
 
 namespace causeway::session {
 
@@ -94,127 +94,127 @@ void add_trace_context(const LeasedMessage& leased, std::size_t room, std::strin
     }
 }
 
-}  // namespace
-
-// --- subscriptions -----------------------------------------------------------------------------
-
-std::span<const QueueSubscription> Session::queues() const {
-    return consumer() != nullptr ? std::span<const QueueSubscription>(consumer()->queues)
-                                 : std::span<const QueueSubscription>();
-}
-
-const QueueSubscription* Session::find_queue(std::string_view name) const {
-    const auto all = queues();
+const QueueSubscription* find_queue(const Context& c, std::string_view name) {
+    const auto all = queues(c);
     const auto found = std::find_if(all.begin(), all.end(), is_named(name));
     return found == all.end() ? nullptr : &*found;
 }
 
-Session::Consumer& Session::provide_consumer() {
-    std::unique_ptr<Consumer>& own = extras().consumer;
+Consumer& provide_consumer(Context& c) {
+    std::unique_ptr<Consumer>& own = c.extras().consumer;
     if (own == nullptr) {
-        own = std::make_unique<Consumer>(random_);
-        own->flight.passed(direct_count_);
-        if (queue_use_ != QueueUse::kOfSession && outstanding() != 0) {  // else the core tells
-            own->flight.passed(outstanding_.back().n);
+        own = std::make_unique<Consumer>(c.random);
+        own->flight.passed(c.outbound.direct_count());
+        if (c.terms.queue_use != QueueUse::kOfSession &&
+            c.outbound.in_flight().size() != 0) {  // else the core tells
+            own->flight.passed(c.outbound.in_flight().newest());
         }
     }
     return *own;
 }
 
-void Session::open_queues(bool lasts, std::string_view detail, Effects& out) {
-    const std::optional<SessionQueues> kept = queues_of_open(detail);
-    if (!kept) {
-        queue_use_ = lasts ? QueueUse::kRefused : QueueUse::kUndecided;
-        return;
-    }
-    queue_use_ = lasts ? QueueUse::kOfSession : QueueUse::kOfConnection;
-    for (const SessionQueues::Queue& one : kept->queues) {
-        provide_consumer().flight.reserve(kept->first, kept->last);
-        add_queue({std::string(one.name), one.identifier, one.qos}, out);
-    }
-}
-
-void Session::add_queue(QueueSubscription queue, Effects& out) {
-    Consumer& own = provide_consumer();
+void add_queue(Context& c, QueueSubscription queue, Effects& out) {
+    Consumer& own = provide_consumer(c);
     std::erase_if(own.queues, is_named(queue.queue));  // [MQTT-3.8.4-3]
     std::erase_if(own.denied, is_named(queue.queue));
-    if (access() == nullptr ||
-        access()->may_subscribe(std::string(kQueuePrefix).append(queue.queue), queue.qos)) {
+    if (c.access() == nullptr ||
+        c.access()->may_subscribe(std::string(kQueuePrefix).append(queue.queue), queue.qos)) {
         own.queues.push_back(std::move(queue));
-    } else if (queue_use_ == QueueUse::kOfSession) {
+    } else if (c.terms.queue_use == QueueUse::kOfSession) {
         own.denied.push_back(std::move(queue));
     }
     out.queues_changed = true;
 }
 
-void Session::check_queues_again(Effects& out) {
-    if (Consumer* own = consumer()) {
+}  // namespace
+
+// --- subscriptions -----------------------------------------------------------------------------
+
+std::span<const QueueSubscription> queues(const Context& c) {
+    return c.consumer() != nullptr ? std::span<const QueueSubscription>(c.consumer()->queues)
+                                   : std::span<const QueueSubscription>();
+}
+
+void open_queues(Context& c, bool lasts, std::string_view detail, Effects& out) {
+    const std::optional<SessionQueues> kept = queues_of_open(detail);
+    if (!kept) {
+        c.terms.queue_use = lasts ? QueueUse::kRefused : QueueUse::kUndecided;
+        return;
+    }
+    c.terms.queue_use = lasts ? QueueUse::kOfSession : QueueUse::kOfConnection;
+    for (const SessionQueues::Queue& one : kept->queues) {
+        provide_consumer(c).flight.reserve(kept->first, kept->last);
+        add_queue(c, {std::string(one.name), one.identifier, one.qos}, out);
+    }
+}
+
+void check_queues_again(Context& c, Effects& out) {
+    if (Consumer* own = c.consumer()) {
         std::vector<QueueSubscription> all = own->queues;
         all.insert(all.end(), own->denied.begin(), own->denied.end());
         for (QueueSubscription& one : all) {
-            add_queue(std::move(one), out);
+            add_queue(c, std::move(one), out);
         }
     }
 }
 
-std::optional<ReasonCode> Session::subscribe_queue(const mqtt::Subscription& subscription,
-                                                   std::uint32_t identifier,
-                                                   causeway::Subscribe& command,
-                                                   PendingFilters& pending, Effects& out) {
+std::optional<ReasonCode> subscribe_queue(Context& c, const mqtt::Subscription& subscription,
+                                          std::uint32_t identifier, causeway::Subscribe& command,
+                                          PendingFilters& pending, Effects& out) {
     const std::string_view name = queue_of_filter(subscription.filter);
     const auto qos = std::min<std::uint8_t>(subscription.qos, 1);
     if (!is_queue_name(name)) {
         return ReasonCode::kTopicFilterInvalid;
     }
-    if (queue_use_ == QueueUse::kRefused) {
+    if (c.terms.queue_use == QueueUse::kRefused) {
         return ReasonCode::kImplementationSpecificError;
     }
-    if (queue_use_ == QueueUse::kOfSession) {
-        provide_consumer();  // now: the answer may come behind deliveries that it knows nothing of
+    if (c.terms.queue_use == QueueUse::kOfSession) {
+        provide_consumer(c);  // now: the answer may come behind deliveries that it knows nothing of
         command.filters.push_back(SubscriptionRequest{subscription.filter, identifier, qos});
         pending.queues.emplace_back(name);
         return std::nullopt;
     }
-    if (find_queue(name) == nullptr && queues().size() >= kSessionQueuesMax) {
+    if (find_queue(c, name) == nullptr && queues(c).size() >= kSessionQueuesMax) {
         return ReasonCode::kQuotaExceeded;
     }
-    if (queue_use_ == QueueUse::kUndecided) {
-        queue_use_ = QueueUse::kWithoutInbox;
+    if (c.terms.queue_use == QueueUse::kUndecided) {
+        c.terms.queue_use = QueueUse::kWithoutInbox;
     }
-    add_queue({std::string(name), identifier, qos}, out);
+    add_queue(c, {std::string(name), identifier, qos}, out);
     return qos == 0 ? ReasonCode::kSuccess : ReasonCode::kGrantedQos1;
 }
 
-void Session::queues_subscribed(const PendingFilters& pending, std::size_t overtaken,
-                                std::string_view record, Effects& out) {
+void queues_subscribed(Context& c, const PendingFilters& pending, std::size_t overtaken,
+                       std::string_view record, Effects& out) {
     SessionQueues kept;
     if (pending.queues.empty() || !decode(record, kept)) {
         return;
     }
-    consumer()->flight.reserve(kept.first, kept.last);
+    c.consumer()->flight.reserve(kept.first, kept.last);
     for (const SessionQueues::Queue& one : kept.queues) {
         if (std::count(pending.queues.begin(), pending.queues.end(), one.name) == 0) {
             continue;
         }
-        add_queue({std::string(one.name), one.identifier, one.qos}, out);
+        add_queue(c, {std::string(one.name), one.identifier, one.qos}, out);
         for (std::size_t i = 0; i < overtaken; ++i) {
-            std::erase(extras().subscribes[i].queues, one.name);
+            std::erase(c.extras().subscribes[i].queues, one.name);
         }
     }
 }
 
-std::optional<ReasonCode> Session::unsubscribe_queue(std::string_view filter, Effects& out) {
+std::optional<ReasonCode> unsubscribe_queue(Context& c, std::string_view filter, Effects& out) {
     const std::string_view name = queue_of_filter(filter);
     bool known = false;
-    if (Consumer* own = consumer()) {
+    if (Consumer* own = c.consumer()) {
         known = std::erase_if(own->queues, is_named(name)) != 0;
         std::erase_if(own->denied, is_named(name));
-        for (PendingFilters& pending : extras_->subscribes) {
+        for (PendingFilters& pending : c.rare->subscribes) {
             std::erase(pending.queues, name);
         }
     }
     out.queues_changed = out.queues_changed || known;
-    if (queue_use_ == QueueUse::kOfSession) {
+    if (c.terms.queue_use == QueueUse::kOfSession) {
         return std::nullopt;
     }
     return known ? ReasonCode::kSuccess : ReasonCode::kNoSubscriptionExisted;
@@ -222,24 +222,26 @@ std::optional<ReasonCode> Session::unsubscribe_queue(std::string_view filter, Ef
 
 // --- messages ----------------------------------------------------------------------------------
 
-std::uint32_t Session::queue_room() const {
-    if (phase_ != Phase::kOnline || queues().empty() || extras_->held != nullptr) {
+std::uint32_t queue_room(const Context& c) {
+    if (c.phase != Phase::kOnline || queues(c).empty() || c.rare->held != nullptr) {
         return 0;
     }
-    return static_cast<std::uint32_t>(std::min(
-        {shared_window_left(), consumer()->flight.ids_left(oldest_outstanding()), kQueueRoomMax}));
+    return static_cast<std::uint32_t>(
+        std::min({shared_window_left(c),
+                  c.consumer()->flight.ids_left(c.outbound.in_flight().oldest()), kQueueRoomMax}));
 }
 
-bool Session::stands_back(std::string_view queue, MonoMs now) const {
-    return consumer() != nullptr && consumer()->flight.lapses(queue, now);
+bool stands_back(const Context& c, std::string_view queue, MonoMs now) {
+    return c.consumer() != nullptr && c.consumer()->flight.lapses(queue, now);
 }
 
-std::size_t Session::shared_window_left() const {
-    return window() - std::min<std::size_t>(window(), outstanding() + consumer()->flight.size());
+std::size_t shared_window_left(const Context& c) {
+    return c.window() - std::min<std::size_t>(c.window(), c.outbound.in_flight().size() +
+                                                              c.consumer()->flight.size());
 }
 
-void Session::on_queue_message(const LeasedMessage& leased, MonoMs now, Effects& out) {
-    const QueueSubscription* queue = find_queue(leased.queue);
+void on_queue_message(Context& c, const LeasedMessage& leased, MonoMs now, Effects& out) {
+    const QueueSubscription* queue = find_queue(c, leased.queue);
     if (queue == nullptr) {
         out.queue_returned.push_back(leased.source());
         return;
@@ -251,33 +253,35 @@ void Session::on_queue_message(const LeasedMessage& leased, MonoMs now, Effects&
     }
     const BodyView body = parse_body(leased.message.body);
     std::string properties;
-    if (version_ == mqtt::Version::k5) {
+    if (c.terms.version == mqtt::Version::k5) {
         constexpr std::size_t kHeadBytesMax = 32;  // without the queue's name
-        const std::size_t max = client_packet_bytes_max_ == 0 ? SIZE_MAX : client_packet_bytes_max_;
+        const std::size_t max = c.terms.packet_bytes_max == 0 ? SIZE_MAX : c.terms.packet_bytes_max;
         const std::size_t rest = kHeadBytesMax + leased.queue.size() + body.payload.size();
         properties = properties_of(leased, body.properties);
         add_trace_context(leased, max - std::min(max, rest), properties);
     }
     one.message.topic = SharedBytes::copy(std::string(kQueuePrefix).append(leased.queue));
     one.message.body = SharedBytes::take(make_body(properties, body.payload));
-    const HeldBack* held = extras_->held.get();
-    if (held == nullptr && shared_window_left() != 0) {
-        send_queue_message(one, out);
-    } else if ((held == nullptr ? 0 : held->bytes) + one.bytes() <= limits_->waiting_bytes_max) {
-        hold(std::move(one));  // other deliveries took the room for which it was leased
+    const HeldBack* held = c.rare->held.get();
+    if (held == nullptr && shared_window_left(c) != 0) {
+        send_queue_message(c, one, out);
+    } else if ((held == nullptr ? 0 : held->bytes) + one.bytes() <= c.limits->waiting_bytes_max) {
+        c.outbound.hold(c,
+                        std::move(one));  // other deliveries took the room for which it was leased
     } else {
         out.queue_returned.push_back(std::move(*one.source));
     }
 }
 
-void Session::send_queue_message(Held& one, Effects& out) {
-    QueueFlight& flight = consumer()->flight;
-    if (find_queue(one.source->queue) == nullptr || flight.ids_left(oldest_outstanding()) == 0) {
+void send_queue_message(Context& c, Held& one, Effects& out) {
+    QueueFlight& flight = c.consumer()->flight;
+    if (find_queue(c, one.source->queue) == nullptr ||
+        flight.ids_left(c.outbound.in_flight().oldest()) == 0) {
         out.queue_returned.push_back(std::move(*one.source));
         return;
     }
-    const std::uint16_t packet_id = flight.next_id(oldest_outstanding());
-    if (!write_publish(one.delivery, packet_id, one.message, 0, out)) {
+    const std::uint16_t packet_id = flight.next_id(c.outbound.in_flight().oldest());
+    if (!c.outbound.write_publish(c, one.delivery, packet_id, one.message, 0, out)) {
         return;  // too large for the client: its lease runs out, or it would be here again at once
     }
     if (one.delivery.qos == 0) {
@@ -287,26 +291,27 @@ void Session::send_queue_message(Held& one, Effects& out) {
     }
 }
 
-void Session::queue_message_answered(const mqtt::Puback& packet, Effects& out) {
-    auto source = consumer() != nullptr ? consumer()->flight.take(packet.packet_id) : std::nullopt;
+void queue_message_answered(Context& c, const mqtt::Puback& packet, Effects& out) {
+    auto source =
+        c.consumer() != nullptr ? c.consumer()->flight.take(packet.packet_id) : std::nullopt;
     if (!source) {
         return;  // a late answer to an earlier connection's packet
     }
     if (!mqtt::is_error(packet.reason_code)) {  // else its lease runs out
         out.queue_done.push_back(std::move(*source));
     }
-    send_held(last_packet_at_, out);
+    c.outbound.send_held(c, c.timers.last_packet_at(), out);
     out.queue_room = true;
 }
 
-void Session::return_queue_messages(Effects& out) {
-    if (consumer() == nullptr) {
+void return_queue_messages(Context& c, Effects& out) {
+    if (c.consumer() == nullptr) {
         return;
     }
     out.queues_changed = true;
-    consumer()->flight.take_all(out.queue_returned);
-    if (extras_->held != nullptr) {
-        for (Held& one : extras_->held->deliveries) {
+    c.consumer()->flight.take_all(out.queue_returned);
+    if (c.rare->held != nullptr) {
+        for (Held& one : c.rare->held->deliveries) {
             if (one.source) {
                 out.queue_returned.push_back(std::move(*one.source));
             }

@@ -5,7 +5,7 @@
 #include "core/message/body.h"
 #include "core/shadow/model.h"
 #include "gateway/devices/dialect/spoken.h"
-#include "gateway/devices/session/effects.h"
+#include "gateway/devices/session/parts.h"
 
 namespace causeway::session {
 namespace {
@@ -24,8 +24,8 @@ std::optional<dialect::Speaker> speaker_of(const auth::Access* access, const Lim
 
 }  // namespace
 
-void Session::translate_names(mqtt::Packet& packet, Effects& out) const {
-    const auto speaker = peer_.translated ? std::nullopt : speaker_of(access(), *limits_);
+void translate_names(const Context& c, mqtt::Packet& packet, Effects& out) {
+    const auto speaker = c.peer.translated ? std::nullopt : speaker_of(c.access(), *c.limits);
     if (!speaker || speaker->features.dialect == shadow::Dialect::kNone) {
         return;
     }
@@ -48,10 +48,10 @@ void Session::translate_names(mqtt::Packet& packet, Effects& out) const {
     }
 }
 
-std::optional<Message> Session::in_dialect(const Message& message) const {
+std::optional<Message> in_dialect(const Context& c, const Message& message) {
     const auto address = shadow::address_of(message.topic.view());
     const auto speaker =
-        address && !peer_.translated ? speaker_of(access(), *limits_) : std::nullopt;
+        address && !c.peer.translated ? speaker_of(c.access(), *c.limits) : std::nullopt;
     if (!address || !speaker) {
         return std::nullopt;
     }
@@ -67,63 +67,65 @@ std::optional<Message> Session::in_dialect(const Message& message) const {
                    message.expires_at};
 }
 
-bool Session::take_request(const mqtt::Publish& packet, std::string_view topic,
+bool Inbound::take_request(Context& c, const mqtt::Publish& packet, std::string_view topic,
                            const std::optional<trace::Mark>& mark, Effects& out) {
     const auto address = shadow::address_of(topic);
-    const shadow::Features features = address && limits_->features_of
-                                          ? limits_->features_of(address->product)
+    const shadow::Features features = address && c.limits->features_of
+                                          ? c.limits->features_of(address->product)
                                           : shadow::Features();
     if (!address || !features.has(address->area)) {
         const bool only_reads =
-            peer_.translated && packet.properties.forward.response_topic == shadow::kAnswerTopic;
+            c.peer.translated && packet.properties.forward.response_topic == shadow::kAnswerTopic;
         if (only_reads) {
-            refuse_topic(packet, mqtt::ReasonCode::kImplementationSpecificError, out);
+            refuse_topic(c, packet, mqtt::ReasonCode::kImplementationSpecificError, out);
         }
         return only_reads;
     }
     const bool is_request = dialect::is_request(*address, features.dialect);
     if (!is_request && CAUSEWAY_BUG(kForgedAnswerDelivered)) {
-        pass_on(packet, topic, mark, out);
-    } else if (!is_request || access() == nullptr || access()->device_key() != address->device ||
-               !access()->may_publish(topic, packet.qos, false)) {
-        trace_denial(mark, topic, packet.qos, out);
-        deny_publish(packet, out);
+        pass_on(c, packet, topic, mark, out);
+    } else if (!is_request || c.access() == nullptr ||
+               c.access()->device_key() != address->device ||
+               !c.access()->may_publish(topic, packet.qos, false)) {
+        trace_denial(c, mark, topic, packet.qos, out);
+        deny_publish(c, packet, out);
     } else {
         std::string marked;
         if (mark) {
             trace::append_mark(*mark, marked);
         }
-        pass_on(packet, topic, mark, out,
-                dialect::output_of({*address, packet.payload, marked, peer_.translated}, features));
-        out_of_turn_ = results_due_ >= kRequestsUnderWayMax;
+        pass_on(
+            c, packet, topic, mark, out,
+            dialect::output_of({*address, packet.payload, marked, c.peer.translated}, features));
+        c.turn.wait_for_result(c.commands.due >= kRequestsUnderWayMax);
     }
     return true;
 }
 
-bool Session::hold_place(const Delivery& delivery, const Message& message, const Arrival& arrival,
-                         Effects& out) {
-    const Offers::Use use =
-        Offers::use_of(message, access() == nullptr ? std::string_view() : access()->device_key(),
-                       limits_->features_of);
+bool Outbound::hold_place(Context& c, const Delivery& delivery, const Message& message,
+                          const Arrival& arrival, Effects& out) {
+    const Offers::Use use = Offers::use_of(
+        message, c.access() == nullptr ? std::string_view() : c.access()->device_key(),
+        c.limits->features_of);
     if (use != Offers::Use::kMessage && use != Offers::Use::kPlace && delivery.n != 0) {
-        acknowledge(delivery.n, out);
+        acknowledge(c, delivery.n, out);
     }
     if (use == Offers::Use::kAll) {
-        admission_->offers.take_all();
+        c.admission->offers.take_all();
     } else if (use == Offers::Use::kPlace) {
-        admission_->offers.held(message);
-        hold(Held{delivery, message, arrival.set_now, arrival.now, nullptr, Held::Kind::kPlace});
-        extras_->held->qos0_count += delivery.qos == 0 ? 1 : 0;
-        send_held(arrival.now, out);
+        c.admission->offers.held(message);
+        hold(c, Held{delivery, message, arrival.set_now, arrival.now, nullptr, Held::Kind::kPlace});
+        c.rare->held->qos0_count += delivery.qos == 0 ? 1 : 0;
+        send_held(c, arrival.now, out);
     }
     return use != Offers::Use::kMessage;
 }
 
-void Session::offered(std::string_view detail, MonoMs now, Effects& out) {
-    HeldBack& held = *extras_->held;
+void Outbound::offered(Context& c, std::string_view detail, MonoMs now, Effects& out) {
+    HeldBack& held = *c.rare->held;
     Held& place = held.deliveries.front();
-    const bool has_room = place.delivery.qos == 0 || may_send(place.delivery);
-    Offers::Answer answer = admission_->offers.answered(place.message, detail, now, has_room);
+    const bool has_room = place.delivery.qos == 0 || may_send(c, place.delivery);
+    Offers::Answer answer = c.admission->offers.answered(place.message, detail, now, has_room);
     if (!answer.asks_again) {
         held.bytes -= place.bytes();
         place.kind = answer.request ? Held::Kind::kOffer : Held::Kind::kVoid;
@@ -132,26 +134,26 @@ void Session::offered(std::string_view detail, MonoMs now, Effects& out) {
         place.message = std::move(answer.request).value_or(Message{});
         held.bytes += place.bytes();
     }
-    send_held(std::max(now, place.since), out);
+    send_held(c, std::max(now, place.since), out);
 }
 
-void Session::requested(std::uint64_t what, ResultCode code, std::string_view answer,
+void Inbound::requested(Context& c, std::uint64_t what, ResultCode code, std::string_view answer,
                         Effects& out) {
     if (what == kRequestAtQos0) {
         return;
     }
     // A new leader may know only the result's code, which is the same for a rejected request.
     std::string lost;
-    if (peer_.translated && answer.empty() &&
+    if (c.peer.translated && answer.empty() &&
         (code == ResultCode::kOk || code == ResultCode::kNoSubscribers)) {
         encode(shadow::Answer{504, R"({"code":504,"message":"the answer was lost: ask again"})"},
                lost);
         answer = lost;
     }
     if (!answer.empty()) {
-        send(mqtt::Publish{.topic = shadow::kAnswerTopic, .payload = answer}, out);
+        c.send(mqtt::Publish{.topic = shadow::kAnswerTopic, .payload = answer}, out);
     }
-    published(what, code, out);
+    published(c, what, code, out);
 }
 
 }  // namespace causeway::session

@@ -3,11 +3,12 @@
 #include <algorithm>
 
 #include "core/message/run.h"
-#include "gateway/devices/session/effects.h"
+#include "gateway/devices/session/parts.h"
 
 namespace causeway::session {
 
-bool Session::join_run(const mqtt::Publish& packet, std::string_view topic, Effects& out) {
+bool Inbound::join_run(Context& c, const mqtt::Publish& packet, std::string_view topic,
+                       Effects& out) {
     Effects::Run& run = out.run;
     if (run.core == nullptr) {
         return false;
@@ -17,7 +18,7 @@ bool Session::join_run(const mqtt::Publish& packet, std::string_view topic, Effe
         const GroupId set = run.core->home(topic);
         if (run.room != 0 && set == out.submissions.back().set) {
             message.topic = topic;
-        } else if (!begin_run(set, topic, out)) {
+        } else if (!begin_run(c, set, topic, out)) {
             return false;
         }
         run.topic = topic;
@@ -36,24 +37,24 @@ bool Session::join_run(const mqtt::Publish& packet, std::string_view topic, Effe
     run.waits = run.room != 0;
     ++receiving_;
     ++unanswered_;
-    count_command();
+    c.count_command();
     return true;
 }
 
-bool Session::begin_run(GroupId set, std::string_view topic, Effects& out) {
+bool Inbound::begin_run(Context& c, GroupId set, std::string_view topic, Effects& out) {
     out.run.room = out.run.core->run_messages_max(set);
     if (out.run.room == 0) {
         return false;
     }
     PublishRun command;
-    command.epoch = epoch_;
-    command.client_id = client_id_;
-    command.of_version_5 = version_ == mqtt::Version::k5;
+    command.epoch = c.epoch;
+    command.client_id = c.client_id;
+    command.of_version_5 = c.terms.version == mqtt::Version::k5;
     command.topic = topic;
-    command.username = username_;
-    command.peer_host = peer_.host;
-    if (admission_) {
-        command.device = admission_->device;
+    command.username = c.username;
+    command.peer_host = c.peer.host;
+    if (c.admission) {
+        command.device = c.admission->device;
     }
     out.submissions.push_back({make_token(Ticket::kPublish, 0), out.commands.size(), 0, {}, set});
     encode(CommandHeader{}, command, out.commands);
@@ -61,15 +62,16 @@ bool Session::begin_run(GroupId set, std::string_view topic, Effects& out) {
 }
 
 // Behind a successful PUBACK the others of its range differ only in their packet id.
-void Session::run_published(std::string_view packet_ids, ResultCode code, Effects& out) {
+void Inbound::run_published(Context& c, std::string_view packet_ids, ResultCode code,
+                            Effects& out) {
     ByteReader in(packet_ids);
     const bool ok = code == ResultCode::kOk || code == ResultCode::kNoSubscribers;
     const std::size_t first = out.bytes.size();
     do {
-        published(in.u16(), code, out);
-    } while (!ok && online() && !in.at_end());
+        published(c, in.u16(), code, out);
+    } while (!ok && c.online() && !in.at_end());
     const std::size_t count = in.rest().size() / 2;
-    if (!online() || count == 0) {
+    if (!c.online() || count == 0) {
         return;
     }
     const std::size_t size = out.bytes.size() - first;
@@ -81,7 +83,7 @@ void Session::run_published(std::string_view packet_ids, ResultCode code, Effect
         puback[2] = static_cast<char>(packet_id >> 8U);
         puback[3] = static_cast<char>(packet_id);
     }
-    counters_->publishes_ok += count;
+    c.counters->publishes_ok += count;
     unanswered_ -= static_cast<std::uint32_t>(count);
     receiving_ -= static_cast<std::uint32_t>(count);
 }

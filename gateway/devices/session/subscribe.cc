@@ -6,7 +6,7 @@
 #include "core/base/check.h"
 #include "core/message/topic.h"
 #include "core/queue/name.h"
-#include "gateway/devices/session/effects.h"
+#include "gateway/devices/session/parts.h"
 
 namespace causeway::session {
 
@@ -22,53 +22,53 @@ constexpr std::size_t kSubackHeadMax = 14;  // without reason text and codes
 
 }  // namespace
 
-void Session::handle(const mqtt::Subscribe& packet, Effects& out) {
+void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out) {
     causeway::Subscribe command;
-    command.epoch = epoch_;
+    command.epoch = c.epoch;
     causeway::Unsubscribe denied_groups;
     PendingFilters pending;
     pending.packet_id = packet.packet_id;
     for (const mqtt::Subscription& subscription : packet.subscriptions) {
-        if (subscription.filter.size() > limits_->topic_bytes_max ||
-            topic_level_count(subscription.filter) > limits_->topic_levels_max) {
-            ++counters_->limit_topic;
+        if (subscription.filter.size() > c.limits->topic_bytes_max ||
+            topic_level_count(subscription.filter) > c.limits->topic_levels_max) {
+            ++c.counters->limit_topic;
             pending.codes.push_back(ReasonCode::kTopicFilterInvalid);
             continue;
         }
-        if (access() != nullptr &&
-            !access()->may_subscribe(subscription.filter, subscription.qos)) {
-            ++counters_->filters_denied;
+        if (c.access() != nullptr &&
+            !c.access()->may_subscribe(subscription.filter, subscription.qos)) {
+            ++c.counters->filters_denied;
             pending.codes.push_back(ReasonCode::kNotAuthorized);
             // An earlier connection may have joined.
-            if (asked_expiry_s_ != 0 && is_shared_filter(subscription.filter)) {
+            if (c.terms.asked_expiry_s != 0 && is_shared_filter(subscription.filter)) {
                 denied_groups.filters.push_back(subscription.filter);
             }
             continue;
         }
         if (is_queue_filter(subscription.filter)) {
-            pending.codes.push_back(
-                subscribe_queue(subscription, packet.properties.subscription_identifier.value_or(0),
-                                command, pending, out));
+            pending.codes.push_back(subscribe_queue(
+                c, subscription, packet.properties.subscription_identifier.value_or(0), command,
+                pending, out));
             continue;
         }
         // At home the session gets an inbox by it: see QueueUse.
         const bool member = subscription.qos != 0 && is_shared_filter(subscription.filter);
-        if (member && queue_use_ == QueueUse::kWithoutInbox) {
+        if (member && c.terms.queue_use == QueueUse::kWithoutInbox) {
             pending.codes.push_back(ReasonCode::kImplementationSpecificError);
             continue;
         }
-        if (member && queue_use_ == QueueUse::kUndecided) {
-            queue_use_ = QueueUse::kRefused;
+        if (member && c.terms.queue_use == QueueUse::kUndecided) {
+            c.terms.queue_use = QueueUse::kRefused;
         }
-        if (access() != nullptr && is_shared_filter(subscription.filter) &&
-            !note_shared(subscription)) {
+        if (c.access() != nullptr && is_shared_filter(subscription.filter) &&
+            !note_shared(c, subscription)) {
             pending.codes.push_back(ReasonCode::kQuotaExceeded);
             continue;
         }
         pending.codes.push_back(std::nullopt);
-        if (access() != nullptr) {
-            admission_->offers.subscribes(
-                subscription.filter, access()->device_key(),
+        if (c.access() != nullptr) {
+            c.admission->offers.subscribes(
+                subscription.filter, c.access()->device_key(),
                 static_cast<std::uint8_t>(subscription.retain_handling) == 0);
         }
         SubscriptionRequest request;
@@ -77,29 +77,29 @@ void Session::handle(const mqtt::Subscribe& packet, Effects& out) {
         request.qos = subscription.qos;
         // A shared subscription cannot be No Local [MQTT-3.8.3-4].
         request.no_local =
-            subscription.no_local || (bridge_ && !is_shared_filter(subscription.filter));
-        request.retain_as_published = subscription.retain_as_published || bridge_;
+            subscription.no_local || (c.terms.bridge && !is_shared_filter(subscription.filter));
+        request.retain_as_published = subscription.retain_as_published || c.terms.bridge;
         request.retain_handling = static_cast<std::uint8_t>(subscription.retain_handling);
         command.filters.push_back(request);  // [MQTT-3.8.4-5]
     }
-    leave_groups(denied_groups, out);
+    leave_groups(c, denied_groups, out);
     if (command.filters.empty()) {  // nothing to ask the core
         mqtt::Suback answer;
         answer.packet_id = packet.packet_id;
         for (const auto& code : pending.codes) {
             answer.reason_codes.push_back(*code);
         }
-        send_suback(answer, out);
+        send_suback(c, answer, out);
         return;
     }
-    extras().subscribes.push_back(std::move(pending));
-    submit(make_token(Ticket::kSubscribe, packet.packet_id), command, {}, out);
+    c.extras().subscribes.push_back(std::move(pending));
+    c.submit(make_token(Ticket::kSubscribe, packet.packet_id), command, {}, out);
 }
 
 // Not in the order of asking: a filter that other sets must know first takes longer.
-void Session::subscribed(std::uint16_t packet_id, ResultCode code, std::string_view detail,
-                         Effects& out) {
-    auto& subscribes = extras().subscribes;
+void subscribed(Context& c, std::uint16_t packet_id, ResultCode code, std::string_view detail,
+                Effects& out) {
+    auto& subscribes = c.extras().subscribes;
     const auto asked =
         std::find_if(subscribes.begin(), subscribes.end(),
                      [packet_id](const PendingFilters& one) { return one.packet_id == packet_id; });
@@ -107,7 +107,7 @@ void Session::subscribed(std::uint16_t packet_id, ResultCode code, std::string_v
     const PendingFilters pending = std::move(*asked);
     const auto overtaken = static_cast<std::size_t>(asked - subscribes.begin());
     subscribes.erase(asked);
-    drop_idle_extras();
+    c.drop_idle_extras();
     const ReasonCode refused = code == ResultCode::kQuotaExceeded ? ReasonCode::kQuotaExceeded
                                                                   : ReasonCode::kUnspecifiedError;
     mqtt::Suback packet;
@@ -121,38 +121,38 @@ void Session::subscribed(std::uint16_t packet_id, ResultCode code, std::string_v
         }
         packet.reason_codes.push_back(*reason);  // [MQTT-3.8.4-6]
     }
-    queues_subscribed(pending, overtaken, detail.substr(next), out);
-    send_suback(packet, out);
+    queues_subscribed(c, pending, overtaken, detail.substr(next), out);
+    send_suback(c, packet, out);
 }
 
-void Session::send_suback(mqtt::Suback& packet, Effects& out) {
+void send_suback(Context& c, mqtt::Suback& packet, Effects& out) {
     const auto& codes = packet.reason_codes;
-    counters_->limit_subscriptions += static_cast<std::uint64_t>(
+    c.counters->limit_subscriptions += static_cast<std::uint64_t>(
         std::count(codes.begin(), codes.end(), ReasonCode::kQuotaExceeded));
     const bool refused = std::find(codes.begin(), codes.end(),
                                    ReasonCode::kImplementationSpecificError) != codes.end();
     const std::size_t size = kSubackHeadMax + kOwnConnection.size() + codes.size();
-    const bool fits = client_packet_bytes_max_ == 0 || size <= client_packet_bytes_max_;
-    if (refused && fits && !no_problem_information_) {  // [MQTT-3.9.2-1] [MQTT-3.1.2-29]
+    const bool fits = c.terms.packet_bytes_max == 0 || size <= c.terms.packet_bytes_max;
+    if (refused && fits && !c.terms.no_problem_information) {  // [MQTT-3.9.2-1] [MQTT-3.1.2-29]
         packet.properties.reason_string = kOwnConnection;
     }
-    send(packet, out);
+    c.send(packet, out);
 }
 
-void Session::handle(const mqtt::Unsubscribe& packet, Effects& out) {
+void on_unsubscribe(Context& c, const mqtt::Unsubscribe& packet, Effects& out) {
     causeway::Unsubscribe command;
-    command.epoch = epoch_;
+    command.epoch = c.epoch;
     PendingFilters pending;
     pending.packet_id = packet.packet_id;
     for (const std::string_view filter : packet.filters) {
-        pending.codes.push_back(is_queue_filter(filter) ? unsubscribe_queue(filter, out)
+        pending.codes.push_back(is_queue_filter(filter) ? unsubscribe_queue(c, filter, out)
                                                         : std::nullopt);
         if (pending.codes.back()) {
             continue;
         }
         command.filters.push_back(filter);
-        if (extras_) {
-            std::erase_if(extras_->shared,
+        if (c.rare) {
+            std::erase_if(c.rare->shared,
                           [filter](const auto& one) { return one.filter == filter; });
         }
     }
@@ -162,19 +162,19 @@ void Session::handle(const mqtt::Unsubscribe& packet, Effects& out) {
         for (const auto& code : pending.codes) {
             answer.reason_codes.push_back(*code);
         }
-        send(answer, out);
+        c.send(answer, out);
         return;
     }
-    extras().unsubscribes.push_back(std::move(pending));
-    submit(make_token(Ticket::kUnsubscribe, packet.packet_id), command, {}, out);
+    c.extras().unsubscribes.push_back(std::move(pending));
+    c.submit(make_token(Ticket::kUnsubscribe, packet.packet_id), command, {}, out);
 }
 
-void Session::unsubscribed(ResultCode code, std::string_view detail, Effects& out) {
-    auto& unsubscribes = extras().unsubscribes;
+void unsubscribed(Context& c, ResultCode code, std::string_view detail, Effects& out) {
+    auto& unsubscribes = c.extras().unsubscribes;
     CW_CHECK(!unsubscribes.empty(), "a result belongs to an UNSUBSCRIBE");
     const PendingFilters pending = std::move(unsubscribes.front());
     unsubscribes.erase(unsubscribes.begin());
-    drop_idle_extras();
+    c.drop_idle_extras();
     if (pending.packet_id == 0) {
         return;  // leave_groups()
     }
@@ -190,7 +190,7 @@ void Session::unsubscribed(ResultCode code, std::string_view detail, Effects& ou
         }
         packet.reason_codes.push_back(*reason);  // [MQTT-3.10.4-6]
     }
-    send(packet, out);
+    c.send(packet, out);
 }
 
 }  // namespace causeway::session

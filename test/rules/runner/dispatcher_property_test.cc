@@ -247,13 +247,13 @@ private:
     void check_bounds() {
         const DispatchCounters& c = dispatcher_.counters();
         EXPECT_EQ(c.sent, c.delivered + c.retried + c.refused + c.attempts_exceeded +
-                              dispatcher_.in_flight());
-        EXPECT_EQ(dispatcher_.in_flight(), in_flight_.size());
+                              dispatcher_.deliveries().in_flight());
+        EXPECT_EQ(dispatcher_.deliveries().in_flight(), in_flight_.size());
         if (!chaos_.losses) {
             // Only an end that the log is slow to apply is said again.
             EXPECT_EQ(ends_, ended_ + c.ends_repeated);
         }
-        EXPECT_LE(dispatcher_.held(), 30U + 2 * 8U);
+        EXPECT_LE(dispatcher_.deliveries().count(), 30U + 2 * 8U);
         EXPECT_LE(dispatcher_.settled(), 16U + 30U + 8U);
         EXPECT_LE(dispatcher_.deliveries().bytes(), 1'000U + (2 * 8U + 1) * 2'001U);
     }
@@ -271,8 +271,8 @@ private:
             apply_ends(false);
             last = act();
             if (in_flight_.empty() && !read_ && proposed_.empty()) {
-                if (owed_.empty() && dispatcher_.held() == 0 && dispatcher_.settled() == 0 &&
-                    !last.wake_at) {
+                if (owed_.empty() && dispatcher_.deliveries().count() == 0 &&
+                    dispatcher_.settled() == 0 && !last.wake_at) {
                     return check_all();
                 }
                 if (last.wake_at) {

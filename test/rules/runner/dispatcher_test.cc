@@ -119,7 +119,7 @@ TEST_F(DispatcherTest, ReadsStartsAndEnds) {
     EXPECT_EQ(after.ended[0].n, 3U);
     EXPECT_TRUE(after.ended[0].delivered);
     EXPECT_EQ(dispatcher.counters().delivered, 1U);
-    EXPECT_EQ(dispatcher.in_flight(), 1U);
+    EXPECT_EQ(dispatcher.deliveries().in_flight(), 1U);
 }
 
 TEST_F(DispatcherTest, AnEmptyAnswerEndsReadingUntilReady) {
@@ -341,7 +341,7 @@ TEST_F(DispatcherTest, AnAbsentSinkKeepsWhatItIsOwed) {
     policy.max_in_flight = 1;
     answer(begin({owed(1), owed(2)}), {});
     dispatcher.configure(std::nullopt, now);
-    EXPECT_EQ(dispatcher.held(), 1U);
+    EXPECT_EQ(dispatcher.deliveries().count(), 1U);
     DispatchActions actions = end(1, kDelivered);
     EXPECT_EQ(actions.ended.size(), 1U) << "what was in flight still ends";
     EXPECT_TRUE(actions.started.empty());
@@ -405,7 +405,7 @@ TEST_F(DispatcherTest, AFollowerForgetsAndANewLeaderBeginsFromTheFront) {
     dispatcher.lead(false);
     EXPECT_TRUE(dispatcher.poll(now).started.empty());
     dispatcher.taken(actions.read->id, {owed(9)}, kSetNow, now);
-    EXPECT_EQ(dispatcher.held(), 1U) << "a late answer is ignored; 2 is in flight";
+    EXPECT_EQ(dispatcher.deliveries().count(), 1U) << "a late answer is ignored; 2 is in flight";
     dispatcher.lead(true);
     actions = dispatcher.poll(now);
     ASSERT_TRUE(actions.read);

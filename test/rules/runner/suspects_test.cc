@@ -57,7 +57,8 @@ struct Refusals : testing::TestWithParam<Order> {
         if (actions.read) {
             read(*actions.read);
         }
-        EXPECT_LE(dispatcher.held(), DispatchLimits().ahead_items + policy.max_in_flight);
+        EXPECT_LE(dispatcher.deliveries().count(),
+                  DispatchLimits().ahead_items + policy.max_in_flight);
         return actions.read || !answers.empty() ? now + 10 : actions.wake_at;
     }
     void run_for(MonoMs ms) {

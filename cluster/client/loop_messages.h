@@ -1,0 +1,53 @@
+// What a node and its gateway loops tell each other. Plain data.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "cluster/wire/frames.h"
+#include "core/message/slots.h"
+
+namespace causeway::node {
+
+// What the node tells each of its gateway loops.
+struct LeaderIs {
+    GroupId set;
+    NodeId node;  // 0: nobody that is known of
+    Term term;
+};
+// What was under way between this node and that one is gone.
+struct PeerReset {
+    NodeId node;
+};
+// So many nodes of the cluster take clients.
+struct GatewayCount {
+    std::size_t nodes = 1;
+};
+// Who owns each slot, as the control group has it.
+struct LayoutIs {
+    std::shared_ptr<const SlotMap> slots;
+};
+// This campus does not serve, and clients are sent to `reference`, which may be empty. Nothing: it
+// serves again.
+struct Elsewhere {
+    std::optional<std::string> reference;
+};
+// Outputs of a set this node leads itself, shared with the ring of its replica.
+struct LocalNews {
+    GroupId set;
+    wire::Attachment attachment = 0;
+    Index upto;
+    std::shared_ptr<const StreamOutputs> outputs;  // null: none
+};
+using ToLoop = std::variant<LeaderIs, PeerReset, GatewayCount, LayoutIs, Elsewhere, LocalNews,
+                            wire::StreamOpened, wire::Welcome, wire::StreamRefused,
+                            wire::StreamNews, wire::RecordsRead, wire::RecordsChanged>;
+
+struct FromLoop {
+    NodeId to;
+    wire::Frame frame;
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,179 @@
+#include "cluster/client/receiver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/client/streams.h"
+#include "core/message/run.h"
+
+namespace causeway::node {
+
+LoopStream* Receiver::find(GroupId set, wire::Attachment attachment) {
+    const auto found = loop_.streams_.find(set);
+    return found == loop_.streams_.end() || found->second.attachment != attachment ? nullptr
+                                                                                   : &found->second;
+}
+
+void Receiver::take(const wire::StreamOpened& opened) {
+    LoopStream* stream = find(opened.set, opened.attachment);
+    if (stream == nullptr || stream->id != 0) {
+        return;
+    }
+    stream->id = opened.stream;
+    stream->received = opened.index;
+    loop_.division_.follow_opened(*stream, opened);
+    stream->open = true;
+    stream->heard_at = loop_.now_;
+    loop_.flush(*stream);
+    loop_.ask_all(*stream);
+}
+
+void Receiver::take(const wire::Welcome& welcome) {
+    LoopStream* stream = find(welcome.set, welcome.attachment);
+    if (stream == nullptr || stream->id == 0 || stream->open) {
+        return;
+    }
+    stream->open = true;
+    stream->heard_at = loop_.now_;
+    stream->newborn = false;
+    stream->welcomed_at = welcome.applied;
+    // Those it has applied are not sent again; their results follow.
+    stream->commands.send_again(welcome.applied);
+    loop_.flush(*stream);
+    loop_.ask_all(*stream);
+}
+
+void Receiver::take(const wire::StreamRefused& refused) {
+    LoopStream* stream = find(refused.set, refused.attachment);
+    if (stream == nullptr) {
+        return;
+    }
+    if (refused.reason == wire::StreamRefused::Reason::kNotLeader) {
+        loop_.detach(*stream);  // and again when somebody is known to lead, or a little later
+        // A child serves within moments.
+        stream->tried_at =
+            stream->newborn ? loop_.now_ - loop_.options_.retry_ms : stream->tried_at;
+        return;
+    }
+    loop_.lose(*stream);
+}
+
+void Receiver::take(const LocalNews& news) {
+    take_news(news.set, news.attachment, news.upto, news.outputs.get());
+}
+
+void Receiver::take(const wire::StreamNews& news) {
+    loop_.unlogged_dropped_ += news.unlogged_dropped;
+    take_news(news.set, news.attachment, news.upto, &news.outputs);
+}
+
+void Receiver::take_news(GroupId set, wire::Attachment attachment, Index upto,
+                         const StreamOutputs* outputs) {
+    LoopStream* stream = find(set, attachment);
+    // News up to no entry confirms an attach.
+    if (stream == nullptr || (!stream->open && upto)) {
+        return;
+    }
+    stream->heard_at = loop_.now_;
+    if (!stream->open) {
+        stream->welcome_due = true;
+        return;
+    }
+    stream->received = std::max(stream->received, upto);
+    if (outputs == nullptr) {
+        return;
+    }
+    stream->level = std::max(stream->level, outputs->level);
+    if (outputs->brake != Brake::kUnchanged) {
+        stream->set_brake(outputs->brake == Brake::kShut);
+    }
+    stream->unlogged.credit(outputs->unlogged_bytes_done, loop_.now_);
+    // The next attach asks only for what follows these outputs, so all of them are taken first.
+    bool in_step = true;
+    for (const CommandResult& result : outputs->results) {
+        // A split sends all again.
+        if (stream->open && (result.code != ResultCode::kResync || !outputs->child)) {
+            in_step = answer(*stream, result) && in_step;
+        }
+    }
+    if (outputs->child && stream->id != 0 && !(in_step && stream->open)) {
+        loop_.lose(*stream);  // nobody knows what was performed before the split
+    }
+    if (stream->id == 0) {
+        return;
+    }
+    for (const Settled& settled : outputs->settled) {
+        settle(*stream, settled);
+    }
+    if (!outputs->deliveries.empty() || !outputs->takeovers.empty()) {
+        loop_.events_.on_outputs(*outputs);
+    }
+    if (outputs->dead) {
+        loop_.lose(*stream);
+    } else if (outputs->child && stream->open) {
+        loop_.division_.take_split(*stream, outputs->child);
+    } else if (!in_step && stream->open) {
+        loop_.reach(*stream);
+    }
+}
+
+bool Receiver::answer(LoopStream& stream, const CommandResult& result) {
+    if (result.seq < stream.commands.first() || stream.commands.waiting().empty()) {
+        return true;  // answered before
+    }
+    if (result.code == ResultCode::kDead) {
+        loop_.lose(stream);
+        return true;
+    }
+    if (result.seq != stream.commands.first() || result.code == ResultCode::kResync) {
+        return false;
+    }
+    if (loop_.covers_.on_result(stream, result.code) || stream.commands.pop_withdrawn(result)) {
+        return true;
+    }
+    const CommandTag tag = stream.commands.waiting().front().tag;
+    const bool unknown = tag.sent_before && result.code == ResultCode::kQuotaExceeded;
+    const ResultCode code = unknown ? ResultCode::kDuplicate : result.code;  // promise 8
+    if (stream.commands.waiting().front().packet_id != 0) {
+        packet_ids_.clear();
+        stream.commands.pop_range(range_of(result), packet_ids_);
+        loop_.events_.on_result(tag, code, packet_ids_);
+        return true;
+    }
+    const Unanswered::Waiting waiting = stream.commands.pop();
+    if (Pacer::paces(waiting.command)) {
+        stream.pacer.answered(loop_.now_);
+        loop_.go_on(stream);
+    }
+    const auto kind = static_cast<CommandKind>(waiting.command.front());
+    if (kind == CommandKind::kCover) {
+        loop_.covers_.on_answer(stream, waiting.command, result, loop_.now_);
+    } else if (result.code == ResultCode::kLater) {
+        stream.later[result.seq] = {waiting.tag, loop_.now_, waiting.slot};
+        // Of those only an OPEN can be withdrawn, and has kRefused in its place then.
+        if (kind == CommandKind::kOpen || kind == CommandKind::kRefused) {
+            loop_.events_.on_result(waiting.tag, result.code, result.detail);
+        }
+    } else if (tag.generation != 0) {
+        loop_.events_.on_result(tag, code, result.detail);
+    }
+    return true;
+}
+
+void Receiver::settle(LoopStream& stream, const Settled& settled) {
+    if (const auto found = stream.later.extract(settled.seq);
+        found && found.mapped().tag.generation != 0) {
+        loop_.events_.on_result(found.mapped().tag, ResultCode::kOk, settled.detail);
+    }
+}
+
+void Receiver::take(wire::RecordsRead& answer) {
+    const LoopStream* stream = find(answer.set, answer.attachment);
+    const std::uint64_t question = answer.question;
+    if (stream != nullptr && stream->open && !stream->split_ahead() &&
+        loop_.reads_.take(std::move(answer))) {
+        loop_.ask(*stream, question);
+    }
+}
+
+}  // namespace causeway::node

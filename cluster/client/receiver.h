@@ -1,0 +1,37 @@
+// Takes what the leaders of the sets send to one gateway loop, and matches each result with the
+// command that waits for it. Part of Streams.
+#pragma once
+
+#include <string>
+
+#include "cluster/client/loop_messages.h"
+#include "cluster/client/stream.h"
+
+namespace causeway::node {
+
+class Streams;
+
+class Receiver {
+public:
+    explicit Receiver(Streams& loop) : loop_(loop) {}
+
+    void take(const wire::StreamOpened& opened);
+    void take(const wire::Welcome& welcome);
+    void take(const wire::StreamRefused& refused);
+    void take(const LocalNews& news);
+    void take(const wire::StreamNews& news);
+    void take(wire::RecordsRead& answer);
+
+private:
+    LoopStream* find(GroupId set, wire::Attachment attachment);
+    void take_news(GroupId set, wire::Attachment attachment, Index upto,
+                   const StreamOutputs* outputs);
+    // False: the set sees another order than was sent, so the stream must be attached anew.
+    [[nodiscard]] bool answer(LoopStream& stream, const CommandResult& result);
+    void settle(LoopStream& stream, const Settled& settled);
+
+    Streams& loop_;
+    std::string packet_ids_;  // of the range that is being answered
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,54 @@
+// The work of the control group's leader: it creates the cluster, asks the nodes for reports in
+// rounds, and gives the orders that follow from them. Deterministic; core loop only.
+#pragma once
+
+#include <map>
+
+#include "cluster/members/split_steward.h"
+
+namespace causeway::node {
+
+class Control;
+
+class ControlLeader {
+public:
+    explicit ControlLeader(Control& control);
+
+    // Effect: begins a round if one is due. At each tick while this node leads.
+    void lead();
+    // Effect: drops all that the rounds have gathered. At each tick while it does not.
+    void forget();
+    void on_disconnected(NodeId peer);
+
+private:
+    [[nodiscard]] SplitSteward fresh_splits() const;
+    [[nodiscard]] Reports recent_reports() const;
+    void create();
+    void steer(NodeReport own);
+    void steer_growth();
+    void ask_all(bool gateways_too);
+    void remove_silent_gateways(const Reports& reports);
+    void order(const Order& order);
+
+    Control& control_;
+    Balance balance_;
+    SplitSteward splits_;
+    bool creating_ = false;
+    bool reporting_ = false;  // the lanes are asked for this round
+    struct Heard {
+        NodeReport report;
+        MonoMs at = 0;
+    };
+    std::map<NodeId, Heard> heard_;
+    MonoMs asked_at_ = 0;
+    MonoMs asked_all_at_ = 0;  // the quick rounds of a split leave out the gateways
+    struct Sent {
+        Index configuration_at;
+        MonoMs at = 0;
+    };
+    std::map<GroupId, Sent> recording_;
+    std::map<GroupId, Sent> ordered_;
+    std::map<NodeId, MonoMs> silent_ms_;  // of members that are only gateways
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,125 @@
+#include "cluster/sets/declarations.h"
+
+#include <algorithm>
+
+#include "cluster/sets/set_replica.h"
+#include "core/base/seeded_bug.h"
+#include "core/message/command_parts.h"
+#include "core/message/peer.h"
+
+namespace causeway::node {
+
+void Declarations::reset(bool is_new_term) {
+    proposed_limits_.reset();
+    announced_ = 0;
+    prepared_ = 0;
+    proposed_level_ = is_new_term ? 0 : proposed_level_;
+}
+
+void Declarations::propose_layout() {
+    if (view_.slots.sets().size() < 2) {
+        return;  // one set owns every topic, which is what a state without a layout does
+    }
+    set_.propose_own(SetLayout{set_.id(), view_.slots});
+}
+
+void Declarations::propose_queues() {
+    if (!set_.serving()) {
+        return;
+    }
+    for (const QueueDeclaration& queue : view_.queues) {
+        QueueDeclare command;
+        command.queue = queue.name;
+        command.messages_max = queue.messages_max;
+        command.bytes_max = queue.bytes_max;
+        command.visibility_timeout_s = queue.visibility_timeout_s;
+        command.retention_s = queue.retention_s;
+        command.receive_count_max = queue.receive_count_max;
+        command.dead_letter = queue.dead_letter;
+        set_.propose_own(command);
+    }
+}
+
+void Declarations::propose_limits() {
+    StateLimits wanted = view_.limits;
+    wanted.events = view_.router.events();
+    wanted.level = std::max(applied_limits_.level, proposed_level_);
+    const std::uint32_t in_force = CAUSEWAY_BUG(kRiseBeforeTheCluster) ? kLevel : view_.level;
+    // A set does not wait for a replica that is away if it would go on evicting, or if rules make
+    // records, as they do once the cluster has the level. No older program can come back by then.
+    const bool needed = view_.level >= kLevelOfBackpressure ||
+                        (view_.level >= kLevelOfStreaming && view_.router.has_streams());
+    if (wanted.level < in_force && (needed || all_know(in_force))) {
+        wanted.level = in_force;
+    }
+    wanted = limits_by_disk(wanted, proposed_limits_.value_or(applied_limits_), view_.disk,
+                            set_.on_disk());
+    wanted.wills_skip_rules =
+        wanted.level >= kLevelOfStorms && !capturing_.in_charge().reads_messages();
+    wanted.disk_low = wanted.level >= kLevelOfBackpressure && view_.disk_low;
+    reset_later_limits(wanted);
+    if (wanted.level < kLevelOfStreaming) {
+        wanted.streams_bytes_max = StateLimits{}.streams_bytes_max;
+    } else if (view_.disk_low) {
+        // Records from other sets are never refused, so the set counts as full and tells them.
+        wanted.streams_bytes_max = 1;
+    }
+    if (view_.disk_low) {
+        // Events and timers are not refused, and must not fill large outboxes from the reserve.
+        wanted.outbox_bytes_max = std::min(wanted.outbox_bytes_max, StateLimits{}.outbox_bytes_max);
+    }
+    if (wanted == proposed_limits_.value_or(applied_limits_)) {
+        return;
+    }
+    proposed_limits_ = wanted;
+    proposed_level_ = wanted.level;
+    set_.propose_own(wanted);
+}
+
+// Without waiting for a tick: a rule sees every will of what is proposed after it became active.
+void Declarations::notice_new_rules() {
+    prepare_streams();
+    const StateLimits& limits = proposed_limits_ ? *proposed_limits_ : applied_limits_;
+    if (limits.wills_skip_rules && capturing_.in_charge().reads_messages()) {
+        propose_limits();
+    }
+}
+
+// Rules may change between any two messages, so this is also asked after they have run, and
+// before their outputs go into the entry.
+void Declarations::prepare_streams() {
+    const std::uint64_t generation = view_.router.generation();
+    if (generation == prepared_ || view_.level < kLevelOfStreaming) {
+        return;
+    }
+    prepared_ = generation;
+    if (view_.router.has_streams()) {
+        const std::vector<std::string> commands = view_.router.declarations();
+        capturing_.declare(commands);
+        propose_limits();
+        for (const std::string& command : commands) {
+            set_.propose(command);
+        }
+    }
+}
+
+void Declarations::announce(const Announce& command) {
+    if (!set_.serving() || set_.level() < kLevelOfInsight || command.number <= announced_) {
+        return;
+    }
+    announced_ = command.number;
+    set_.propose_own(command);
+}
+
+// Whoever is away may come back with an older program.
+bool Declarations::all_know(std::uint32_t level) const {
+    const raft::Configuration& members = set_.replica().raft().configuration();
+    const auto knows = [this, level](NodeId node) {
+        const auto found = view_.levels.find(node);
+        return node == view_.self || (found != view_.levels.end() && found->second >= level);
+    };
+    return std::all_of(members.voters.begin(), members.voters.end(), knows) &&
+           std::all_of(members.learners.begin(), members.learners.end(), knows);
+}
+
+}  // namespace causeway::node

@@ -1,0 +1,120 @@
+#include "gateway/devices/session/context.h"
+
+#include <algorithm>
+
+#include "gateway/devices/session/parts.h"
+
+namespace causeway::session {
+
+using mqtt::ReasonCode;
+using mqtt::Version;
+
+bool Extras::idle() const {
+    return aliases.empty() && sent_aliases.empty() && held == nullptr && subscribes.empty() &&
+           unsubscribes.empty() && consumer == nullptr && shared.empty() && receiving.empty() &&
+           assigned_client_id.empty() && auth_method.empty() && exchange == nullptr &&
+           paid_messages_us == 0 && paid_bytes_us == 0 && traced.empty();
+}
+
+Extras& Context::extras() {
+    if (!rare) {
+        rare = std::make_unique<Extras>();
+    }
+    return *rare;
+}
+
+void Context::drop_idle_extras() {
+    if (rare && rare->idle()) {
+        rare.reset();
+    }
+}
+
+std::uint16_t Context::window() const {
+    return std::min(terms.receive_maximum, limits->inflight_max);
+}
+
+void Context::submit_close(CloseReason reason, std::optional<std::uint32_t> expiry, Effects& out) {
+    if (commands.stale) {
+        return;
+    }
+    Close close;
+    close.epoch = epoch;
+    close.reason = will_denied(*this) ? CloseReason::kNormal : reason;  // which drops it
+    close.session_expiry_interval_s = expiry;
+    submit(make_token(Ticket::kClose, 0), close, {}, out);
+}
+
+// A 5.0 client that publishes more than Receive Maximum is told so [MQTT-3.3.4-7], which takes
+// reading it: of its commands there are more, as each PUBREL, PUBREC and SUBSCRIBE is one. Results
+// need nothing of the client, so whatever waits behind its unread packets, they go on.
+std::uint32_t Context::commands_max() const {
+    return (terms.version == Version::k5 && !peer.translated ? 2U : 1U) * limits->receive_maximum;
+}
+
+void Context::count_command() {
+    ++commands.due;
+    if (phase == Phase::kOnline && !commands.crowded && commands.due >= commands_max()) {
+        commands.crowded = true;
+        ++counters->limit_receive_maximum;
+    }
+}
+
+void Context::submit_encoded(std::uint64_t token, std::string_view command, Effects& out) {
+    Effects::Submission submission;
+    submission.token = token;
+    submission.begin = out.commands.size();
+    submission.size = command.size();
+    out.commands.append(command);
+    out.submissions.push_back(submission);
+    count_command();
+}
+
+void Context::fail(mqtt::ReasonCode code, std::string_view why, Effects& out, Cause cause,
+                   std::string_view reference) {
+    if (phase == Phase::kEnded) {
+        return;
+    }
+    if (code == ReasonCode::kProtocolError) {
+        ++counters->protocol_errors;
+    }
+    if (terms.version == Version::k5 && phase == Phase::kOnline) {  // [MQTT-3.14.0-1]
+        mqtt::Disconnect packet;
+        packet.reason_code =
+            mqtt::may_carry(mqtt::PacketType::kDisconnect, code, mqtt::Sender::kServer)
+                ? code
+                : ReasonCode::kUnspecifiedError;
+        if (!reference.empty()) {
+            packet.properties.server_reference = reference;
+        }
+        if (!send(packet, out)) {
+            packet.properties = {};
+            send(packet, out);
+        }
+    }
+    if (phase == Phase::kOnline) {
+        submit_close(CloseReason::kLost, std::nullopt, out);
+    }
+    out.code = code;
+    if (cause == Cause::kProtocolError) {
+        out.detail = why;
+    }
+    finish(End::kFlush, why, out, cause);  // [MQTT-3.14.4-1] [MQTT-3.14.4-2] [MQTT-4.13.2-1]
+}
+
+void Context::finish(End end, std::string_view why, Effects& out, Cause cause) {
+    if (phase == Phase::kEnded) {
+        return;
+    }
+    phase = Phase::kEnded;
+    counters->publishes_unanswered += inbound.end();
+    outbound.end();
+    trace_end(*this, why, out);
+    return_queue_messages(*this, out);
+    rare.reset();
+    out.end = end;
+    out.why = why;
+    out.cause = cause;
+    out.deadline_changed = true;
+}
+
+}  // namespace causeway::session

@@ -1,0 +1,235 @@
+// What the parts of one connection's machine share: who the client is, what CONNECT has settled,
+// and the ways to send, submit and end. The parts get it as an argument, so that none of them needs
+// a pointer back and an idle connection stays small. Inside this module.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <vector>
+
+#include "core/base/check.h"
+#include "core/message/session_queues.h"
+#include "gateway/access/auth/acl.h"
+#include "gateway/devices/mqtt/encode.h"
+#include "gateway/devices/session/authentication.h"
+#include "gateway/devices/session/inbound.h"
+#include "gateway/devices/session/offers.h"
+#include "gateway/devices/session/outbound.h"
+#include "gateway/devices/session/queue_flight.h"
+#include "gateway/devices/session/timers.h"
+#include "gateway/devices/session/turn.h"
+
+namespace causeway::session {
+
+// Who is there, as far as the transport knows.
+struct Peer {
+    std::string host;         // address without port
+    bool may_connect = true;  // the listener lets this peer in
+    bool translated = false;  // It speaks another protocol, and knows no Receive Maximum.
+};
+
+// What a client that has proven who it is may do. The driver hands it over before the CONNECT.
+struct Admission {
+    std::unique_ptr<auth::Access> access;  // null: everything
+    std::string client_id;                 // instead of CONNECT's; empty: that
+    std::unique_ptr<AuthMethods> methods;  // that this client may use; null: those of the limits
+    // Beside those of the limits; the lower counts. 0: none.
+    std::uint32_t publish_rate_max = 0;
+    std::uint32_t publish_bytes_rate_max = 0;
+    MonoMs expires_at = 0;  // the connection ends then; 0: it need not
+    // The session ends with its connection, whatever the client asks for.
+    bool ends_with_connection = false;
+    // As Opener has them (core/message/command.h).
+    bool user = false;
+    bool own_id = false;
+    bool refuse_when_full = false;
+    std::uint32_t sessions_max = 0;
+    std::uint64_t incarnation = 0;
+    std::string device{};  // core/message/device_facts.h; empty: it is no registered device
+    Offers offers{};       // It stands here because only a device has any.
+};
+
+enum class Phase : std::uint8_t { kNew, kAuthenticating, kOpening, kOnline, kEnded };
+
+// What a subscription to a queue is for this client.
+enum class QueueUse : std::uint8_t {
+    // Its home was below kLevelOfQueues at CONNECT. It may have either queues or an inbox.
+    kUndecided,
+    kRefused,
+    kWithoutInbox,
+    // From that level on.
+    kOfConnection,  // the session begins and ends with it, so the core need not know
+    kOfSession,
+};
+
+// What CONNECT and its answer have settled.
+struct Terms {
+    std::uint32_t packet_bytes_max = 0;  // that the client takes; 0: no limit
+    std::uint32_t asked_expiry_s = 0;
+    std::uint16_t keep_alive_s = 0;
+    std::uint16_t receive_maximum = 65'535;
+    mqtt::Version version = mqtt::Version::k311;
+    QueueUse queue_use = QueueUse::kUndecided;
+    bool no_problem_information : 1 = false;  // The client wants no reason texts.
+    bool bridge : 1 = false;                  // mqtt::Connect::bridge
+};
+
+// The connection's commands to the core.
+struct Commands {
+    std::uint32_t due = 0;     // They have no result yet.
+    bool crowded = false;      // Too many have none.
+    bool behind_will = false;  // OPEN was answered kLater, and not again yet.
+    bool stale = false;        // The core has detached the session already, so no CLOSE is due.
+    bool readable_changed = false;  // The core is yet to be told what the client may read.
+};
+
+struct PendingFilters {
+    std::uint16_t packet_id = 0;
+    std::vector<std::optional<mqtt::ReasonCode>> codes;  // nullopt: the core decides
+    std::vector<std::string> queues;  // of a SUBSCRIBE, unless a later packet has decided
+};
+// What the core goes on with by itself, to be checked again when permissions change.
+struct LeftWill {
+    std::string topic;
+    std::uint8_t qos = 0;
+    bool retain = false;
+};
+struct SharedFilter {
+    std::string filter;
+    std::uint8_t qos = 0;
+};
+// A client has this from its first queue on.
+struct Consumer {
+    explicit Consumer(std::uint64_t random) : flight(random) {}
+
+    std::vector<QueueSubscription> queues;
+    std::vector<QueueSubscription> denied;  // the session has them, but not the permission
+    QueueFlight flight;
+};
+// A traced message that waits for an answer, the core's or the client's.
+struct Traced {
+    trace::Mark mark;
+    std::uint64_t n = 0;          // of a delivery,
+    std::uint16_t packet_id = 0;  // or of the client's own publish
+};
+// What few connections need, or only for a moment: an idle one has none (drop_idle_extras).
+struct Extras {
+    std::vector<std::string> aliases;       // the client's, by topic alias - 1
+    std::vector<std::string> sent_aliases;  // ours to it
+    std::unique_ptr<HeldBack> held;         // null: nothing waits
+    std::vector<PendingFilters> subscribes;
+    std::vector<PendingFilters> unsubscribes;
+    std::unique_ptr<Consumer> consumer;
+    std::vector<SharedFilter> shared;  // asked for on this connection, by who has permissions
+    std::vector<Receiving> receiving;  // sorted by packet id
+    std::string assigned_client_id;    // until CONNACK
+    std::string auth_method;           // of CONNECT
+    std::string auth_data;             // for CONNACK
+    std::string pending_open;          // the command, until the client is authenticated
+    std::unique_ptr<AuthExchange> exchange;
+    std::vector<Traced> traced;
+    std::uint8_t auth_steps = 0;
+    // When what was published is paid for at the limit's rate, in microseconds.
+    std::uint64_t paid_messages_us = 0;
+    std::uint64_t paid_bytes_us = 0;
+
+    [[nodiscard]] bool idle() const;
+};
+
+struct Context {
+    [[nodiscard]] bool online() const { return phase == Phase::kOnline; }
+    [[nodiscard]] bool half_open() const {
+        return phase == Phase::kNew || phase == Phase::kAuthenticating;
+    }
+    [[nodiscard]] bool takes_packets() const {
+        return half_open() || (online() && inbound.held_until() == 0 && !commands.crowded &&
+                               !commands.behind_will && !turn.waits());
+    }
+    [[nodiscard]] std::string_view client_id_for(std::string_view connect_client_id) const {
+        return admission && !admission->client_id.empty() ? admission->client_id
+                                                          : connect_client_id;
+    }
+    // Null: the client may do everything.
+    [[nodiscard]] const auth::Access* access() const {
+        return admission ? admission->access.get() : nullptr;
+    }
+    [[nodiscard]] Consumer* consumer() const { return rare ? rare->consumer.get() : nullptr; }
+    // How many deliveries may be in flight.
+    [[nodiscard]] std::uint16_t window() const;
+    Extras& extras();
+    void drop_idle_extras();
+
+    // False: the packet is larger than the client takes; nothing was sent, and unless it was
+    // CONNACK or DISCONNECT the connection has been failed. Always the last thing a handler does.
+    template <typename Packet>
+    bool send(const Packet& packet, Effects& out);
+    template <typename Command>
+    void submit(std::uint64_t token, const Command& command, std::string_view topic, Effects& out);
+    void submit_encoded(std::uint64_t token, std::string_view command, Effects& out);
+    void submit_close(CloseReason reason, std::optional<std::uint32_t> expiry, Effects& out);
+    // One more command waits for its result.
+    void count_command();
+    // So many may wait. Then the client is not read until half of them have their results.
+    [[nodiscard]] std::uint32_t commands_max() const;
+
+    // Ends the connection with DISCONNECT (5.0) and the reason. The will is published.
+    void fail(mqtt::ReasonCode code, std::string_view why, Effects& out,
+              Cause cause = Cause::kProtocolError, std::string_view reference = {});
+    void finish(End end, std::string_view why, Effects& out, Cause cause);
+
+    const Limits* limits = nullptr;
+    Counters* counters = nullptr;
+    std::uint64_t nonce = 0;
+    std::uint64_t random = 0;
+    Peer peer;
+    Timers timers;
+    std::uint64_t epoch = 0;
+    std::string client_id{};
+    std::string username{};
+    std::unique_ptr<Admission> admission{};  // null: a client that needs none
+    std::unique_ptr<LeftWill> will{};        // null: there is none, or it may be anything
+    std::unique_ptr<Extras> rare{};
+    Tally tally{};
+    Commands commands{};
+    Inbound inbound{};
+    Outbound outbound{};
+    Turn turn{};
+    [[no_unique_address]] Terms terms{};
+    Phase phase = Phase::kNew;
+};
+
+template <typename Packet>
+bool Context::send(const Packet& packet, Effects& out) {
+    const std::size_t before = out.bytes.size();
+    // Our own packets are within every limit of the encoding.
+    CW_CHECK(mqtt::encode(mqtt::Packet(packet), terms.version, out.bytes));
+    if (terms.packet_bytes_max == 0 || out.bytes.size() - before <= terms.packet_bytes_max) {
+        return true;
+    }
+    out.bytes.resize(before);
+    constexpr bool kFirstOrLast =
+        std::is_same_v<Packet, mqtt::Connack> || std::is_same_v<Packet, mqtt::Disconnect>;
+    if constexpr (!kFirstOrLast) {
+        fail(mqtt::ReasonCode::kPacketTooLarge, "MQTT-3.1.2-24", out, Cause::kTakesTooLittle);
+    }
+    return false;
+}
+
+template <typename Command>
+void Context::submit(std::uint64_t token, const Command& command, std::string_view topic,
+                     Effects& out) {
+    Effects::Submission submission;
+    submission.token = token;
+    submission.begin = out.commands.size();
+    submission.topic = topic;
+    encode(CommandHeader{}, command, out.commands);
+    submission.size = out.commands.size() - submission.begin;
+    out.submissions.push_back(submission);
+    count_command();
+}
+
+}  // namespace causeway::session

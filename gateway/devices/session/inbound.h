@@ -1,0 +1,71 @@
+// What a client publishes, from PUBLISH to PUBACK or PUBCOMP (MQTT 5.0 §4.3). publish.cc has the
+// packets, runs.cc the publishes in a row, and requests.cc those for shadows and commands.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "gateway/devices/mqtt/packet.h"
+#include "gateway/devices/session/types.h"
+
+namespace causeway::session {
+
+struct Context;
+
+// A QoS 2 packet id of the client, from PUBLISH to PUBCOMP.
+enum class Stage : std::uint8_t { kUnanswered, kReceived, kReleasing };
+struct Receiving {
+    std::uint16_t packet_id = 0;
+    Stage stage = Stage::kUnanswered;
+};
+
+class Inbound {
+public:
+    void on_publish(Context& c, const mqtt::Publish& packet, Effects& out);
+    void on_pubrel(Context& c, const mqtt::Pubrel& packet, Effects& out);
+    // These four take the results of the core. `packet_ids` is as in SubmitterEvents::on_result().
+    void published(Context& c, std::uint64_t what, ResultCode code, Effects& out);
+    void run_published(Context& c, std::string_view packet_ids, ResultCode code, Effects& out);
+    void requested(Context& c, std::uint64_t what, ResultCode code, std::string_view answer,
+                   Effects& out);
+    void released(Context& c, std::uint16_t packet_id, ResultCode code, Effects& out);
+
+    // The topic of the packet, by its alias if that is known.
+    [[nodiscard]] std::string_view topic_of(const Context& c, const mqtt::Publish& packet) const;
+    // How many publishes have no PUBACK or PUBREC yet.
+    [[nodiscard]] std::uint32_t unanswered() const { return unanswered_; }
+    // The client is above its publish rate, and is not read until then. 0: it is not.
+    [[nodiscard]] MonoMs held_until() const { return held_until_; }
+    void resume() { held_until_ = 0; }
+    // Effect: forgets the unanswered publishes, and returns their number.
+    std::uint32_t end() { return std::exchange(unanswered_, 0); }
+
+private:
+    // Counts a publish at the client's rate.
+    void pay(Context& c, const mqtt::Publish& packet, Effects& out);
+    bool resolve_alias(Context& c, const mqtt::Publish& packet, std::string_view& topic,
+                       Effects& out);
+    // Answers a publish that is not permitted, or closes the connection.
+    void deny_publish(Context& c, const mqtt::Publish& packet, Effects& out);
+    void refuse_topic(Context& c, const mqtt::Publish& packet, mqtt::ReasonCode code, Effects& out);
+    void pass_on(Context& c, const mqtt::Publish& packet, std::string_view topic,
+                 const std::optional<trace::Mark>& mark, Effects& out,
+                 std::string_view request = {});
+    // False: it is an ordinary publish, and nothing was done.
+    bool take_request(Context& c, const mqtt::Publish& packet, std::string_view topic,
+                      const std::optional<trace::Mark>& mark, Effects& out);
+    // For a publish at QoS 1 whose body is in `out`. False: its set takes no runs.
+    bool join_run(Context& c, const mqtt::Publish& packet, std::string_view topic, Effects& out);
+    bool begin_run(Context& c, GroupId set, std::string_view topic, Effects& out);
+    // Null: the client has no such QoS 2 packet in flight.
+    Receiving* find_receiving(Context& c, std::uint16_t packet_id);
+    void erase_receiving(Context& c, std::uint16_t packet_id);
+
+    MonoMs held_until_ = 0;
+    std::uint32_t receiving_ = 0;  // QoS 1 and 2 publishes, until PUBACK or PUBCOMP
+    std::uint32_t unanswered_ = 0;
+};
+
+}  // namespace causeway::session

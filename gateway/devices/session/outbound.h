@@ -1,0 +1,101 @@
+// What a client is sent, and its acknowledgements. deliver.cc has the packets, and requests.cc the
+// places of commands.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <string_view>
+
+#include "core/message/output.h"
+#include "gateway/devices/mqtt/packet.h"
+#include "gateway/devices/session/byte_window.h"
+#include "gateway/devices/session/in_flight.h"
+#include "gateway/devices/session/types.h"
+
+namespace causeway::session {
+
+struct Context;
+
+// A delivery that waits until the client's Receive Maximum and the window of bytes allow it, and
+// its packet id is free.
+struct Held {
+    Delivery delivery;
+    Message message;
+    SetMs set_now = 0;  // both when it came
+    MonoMs since = 0;
+    std::unique_ptr<QueueDelivery> source;  // null: from a subscription
+    // A place for a request (offers.h) becomes one of the last two with the set's answer.
+    enum class Kind : std::uint8_t { kMessage, kPlace, kOffer, kVoid };
+    Kind kind = Kind::kMessage;
+
+    [[nodiscard]] std::size_t bytes() const;
+};
+
+struct HeldBack {
+    std::deque<Held> deliveries;
+    std::size_t bytes = 0;
+    std::size_t qos0_count = 0;  // of subscriptions
+    bool lacks_bytes = false;    // the first waits for the ByteWindow
+};
+
+class Outbound {
+public:
+    void on_delivery(Context& c, const Delivery& delivery, const Message& message,
+                     const Arrival& arrival, Effects& out);
+    void on_release(Context& c, const Delivery& delivery, Effects& out);
+    void on_puback(Context& c, const mqtt::Puback& packet, Effects& out);
+    void on_pubrec(Context& c, const mqtt::Pubrec& packet, Effects& out);
+    void on_pubcomp(Context& c, const mqtt::Pubcomp& packet, Effects& out);
+    // The core has noted the client's PUBREC of number n.
+    void noted(Context& c, std::uint64_t n, ResultCode code, Effects& out);
+    // The device's set has answered the question about the first held place.
+    void offered(Context& c, std::string_view detail, MonoMs now, Effects& out);
+    void limit_inflight(Context& c, std::uint32_t bytes_max);
+    void allow_aliases(std::uint16_t count) { client_alias_maximum_ = count; }
+    void end() { in_flight_ = {}; }
+
+    // False: the client would not take so large a packet.
+    bool write_publish(Context& c, const Delivery& delivery, std::uint16_t packet_id,
+                       const Message& own, SetMs now, Effects& out);
+    void hold(Context& c, Held one);
+    void send_held(Context& c, MonoMs now, Effects& out);
+    // When the held deliveries go on without an acknowledgement; 0: never.
+    [[nodiscard]] MonoMs held_deadline(const Context& c) const;
+
+    [[nodiscard]] const InFlight& in_flight() const { return in_flight_; }
+    // How many deliveries above QoS 0 were sent before the session had an inbox.
+    [[nodiscard]] std::uint64_t direct_count() const { return direct_count_; }
+    // The inbox's number for the delivery that this connection has sent as `n`; 0: it has none.
+    [[nodiscard]] std::uint64_t inbox_number(std::uint64_t n) const {
+        return n > direct_count_ ? n - direct_count_ : 0;
+    }
+
+private:
+    void deliver_qos0(Context& c, const Delivery& delivery, const Message& message,
+                      const Arrival& arrival, Effects& out);
+    // Sends at QoS 1 or 2, under the core's number or the next of this connection.
+    void send_numbered(Context& c, const Delivery& delivery, const Message& message,
+                       const Arrival& at, Effects& out);
+    // Whether that may be done now, if nothing waits in front of the delivery.
+    [[nodiscard]] bool may_send(const Context& c, const Delivery& delivery) const;
+    [[nodiscard]] bool has_bytes_for(const Context& c, const Message& message, MonoMs now) const;
+    void send_waited(Context& c, const Held& one, MonoMs now, Effects& out);
+    void send_pubrel(Context& c, std::uint16_t packet_id, mqtt::ReasonCode code, Effects& out);
+    // Names a known topic by its alias, and gives a new topic one as long as there are any.
+    void choose_alias(Context& c, mqtt::PublishHead& head);
+    // False: it is an ordinary delivery, and nothing was done.
+    bool hold_place(Context& c, const Delivery& delivery, const Message& message,
+                    const Arrival& arrival, Effects& out);
+    void ask_for_inbox(const Context& c, const Message& message, Effects& out) const;
+    void acknowledge(Context& c, std::uint64_t n, Effects& out);
+    void complete(Context& c, Outstanding& item, Effects& out);
+
+    std::uint64_t direct_count_ = 0;
+    ByteWindow byte_window_;
+    [[no_unique_address]] InFlight in_flight_;
+    std::uint16_t unflushed_acks_ = 0;
+    std::uint16_t client_alias_maximum_ = 0;
+};
+
+}  // namespace causeway::session

@@ -1,0 +1,115 @@
+// The parts of a connection's machine that have no members in an idle connection. What they keep
+// for a time is in Extras. Inside this module; session.h explains those that the driver calls.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "gateway/devices/session/context.h"
+
+namespace causeway::session {
+
+// In the token of a request, in the place of a packet id.
+inline constexpr std::uint64_t kRequestAtQos0 = 0;
+
+// The core's message expiry interval, where 0 means none. 0 on the wire is the least there is: for
+// whoever is there now.
+inline std::uint32_t expiry_of(std::optional<std::uint32_t> wire_s) {
+    return wire_s ? std::max<std::uint32_t>(*wire_s, 1) : 0;
+}
+
+// connect.cc: CONNECT to CONNACK, and the end.
+void on_connect(Context& c, const mqtt::Connect& packet, bool core_available, Effects& out);
+void opened(Context& c, ResultCode code, std::string_view detail, Effects& out);
+void on_refused(Context& c, const mqtt::Connect& packet, mqtt::ReasonCode code,
+                std::uint32_t retry_after_s, Effects& out);
+void on_elsewhere(Context& c, const mqtt::Connect& packet, std::string_view reference,
+                  Effects& out);
+void refuse_connect(Context& c, mqtt::ReasonCode code, Effects& out, Cause cause,
+                    const mqtt::ConnackProperties& properties = {});
+void on_disconnect(Context& c, const mqtt::Disconnect& packet, Effects& out);
+void on_shutdown(Context& c, mqtt::ReasonCode code, Effects& out, Cause cause);
+
+// authenticate.cc: AUTH.
+void on_auth(Context& c, const mqtt::Auth& packet, Effects& out);
+// False: there is no such method here.
+bool begin_authentication(Context& c, std::string_view method);
+void authenticate(Context& c, std::string_view data, Effects& out);
+
+// subscribe.cc: SUBSCRIBE and UNSUBSCRIBE.
+void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out);
+void on_unsubscribe(Context& c, const mqtt::Unsubscribe& packet, Effects& out);
+void subscribed(Context& c, std::uint16_t packet_id, ResultCode code, std::string_view detail,
+                Effects& out);
+void unsubscribed(Context& c, ResultCode code, std::string_view detail, Effects& out);
+// Adds a reason text where there is something that the client can do.
+void send_suback(Context& c, mqtt::Suback& packet, Effects& out);
+
+// permissions.cc: what a client may do, and what it may do no more.
+void on_policy(Context& c, std::shared_ptr<const auth::Policy> policy, Effects& out);
+// For a publish or a will.
+[[nodiscard]] bool may_publish(const Context& c, std::string_view topic, std::uint8_t qos,
+                               bool retain);
+// The client has left a will that it may not publish.
+[[nodiscard]] bool will_denied(const Context& c);
+// Its views are of the admission and of `readable`, which it fills.
+[[nodiscard]] Opener opener(const Context& c, std::string& readable);
+// Effect: the core is told what the client may read now, if that has changed.
+void tell_readable(Context& c, Effects& out);
+// False: the client has too many shared subscriptions.
+bool note_shared(Context& c, const mqtt::Subscription& subscription);
+// Effect: the session is in none of these groups any more. The client is not told.
+void leave_groups(Context& c, const causeway::Unsubscribe& groups, Effects& out);
+
+// queues.cc: consuming queues.
+[[nodiscard]] std::span<const QueueSubscription> queues(const Context& c);
+[[nodiscard]] std::uint32_t queue_room(const Context& c);
+[[nodiscard]] bool stands_back(const Context& c, std::string_view queue, MonoMs now);
+void on_queue_message(Context& c, const LeasedMessage& leased, MonoMs now, Effects& out);
+// `lasts`: the session began before this connection or may end after it. `detail`: of its OPEN.
+void open_queues(Context& c, bool lasts, std::string_view detail, Effects& out);
+void check_queues_again(Context& c, Effects& out);
+// Both return nullopt if the core decides.
+std::optional<mqtt::ReasonCode> subscribe_queue(Context& c, const mqtt::Subscription& subscription,
+                                                std::uint32_t identifier,
+                                                causeway::Subscribe& command,
+                                                PendingFilters& pending, Effects& out);
+std::optional<mqtt::ReasonCode> unsubscribe_queue(Context& c, std::string_view filter,
+                                                  Effects& out);
+// So many SUBSCRIBEs were `overtaken` by this one. `record` is a SessionQueues.
+void queues_subscribed(Context& c, const PendingFilters& pending, std::size_t overtaken,
+                       std::string_view record, Effects& out);
+// For queues and other deliveries together. Precondition: the client has a Consumer.
+[[nodiscard]] std::size_t shared_window_left(const Context& c);
+void send_queue_message(Context& c, Held& one, Effects& out);
+void queue_message_answered(Context& c, const mqtt::Puback& packet, Effects& out);
+void return_queue_messages(Context& c, Effects& out);
+[[nodiscard]] inline bool is_queue_message(const Context& c, std::uint16_t packet_id) {
+    return c.consumer() != nullptr && c.consumer()->flight.uses(packet_id);
+}
+
+// requests.cc: the dialect of a device's product.
+void translate_names(const Context& c, mqtt::Packet& packet, Effects& out);
+// Nothing: the message is sent as it is. One without a topic is not sent at all.
+[[nodiscard]] std::optional<Message> in_dialect(const Context& c, const Message& message);
+
+// steps.cc: tracing. Each but the first does nothing for a message that is not traced.
+std::optional<trace::Mark> mark_publish(Context& c, const mqtt::Publish& packet,
+                                        std::string_view topic, Effects& out);
+void trace_refusal(Context& c, const std::optional<trace::Mark>& mark, std::string_view why,
+                   Effects& out);
+void trace_denial(Context& c, const std::optional<trace::Mark>& mark, std::string_view topic,
+                  std::uint8_t qos, Effects& out);
+void trace_answer(Context& c, std::uint16_t packet_id, bool qos2, bool accepted, Effects& out);
+void trace_delivery(Context& c, const Delivery& delivery, const Message& message, Effects& out);
+void trace_loss(Context& c, std::string_view body, std::string_view why, Effects& out,
+                trace::StepKind kind = trace::StepKind::kDropped);
+void trace_acknowledgement(Context& c, std::uint64_t n, std::string_view packet,
+                           mqtt::ReasonCode code, Effects& out);
+void trace_end(Context& c, std::string_view why, Effects& out);
+
+}  // namespace causeway::session

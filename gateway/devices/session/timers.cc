@@ -1,0 +1,126 @@
+#include "gateway/devices/session/timers.h"
+
+#include <algorithm>
+
+#include "gateway/devices/session/parts.h"
+
+namespace causeway::session {
+
+using mqtt::ReasonCode;
+
+MonoMs Timers::deadline(const Context& c) const {
+    switch (c.phase) {
+        case Phase::kNew:
+        case Phase::kAuthenticating:
+        case Phase::kOpening:
+            return last_packet_at_ + std::uint64_t{c.limits->connect_timeout_s} * 1000;
+        case Phase::kOnline:
+            return online_deadline(c);
+        case Phase::kEnded:
+            return 0;
+    }
+    return 0;
+}
+
+MonoMs Timers::online_deadline(const Context& c) const {
+    const MonoMs expiry = c.admission ? c.admission->expires_at : 0;
+    const auto first = [](MonoMs a, MonoMs b) {  // 0: never
+        return a == 0 || b == 0 ? std::max(a, b) : std::min(a, b);
+    };
+    // What a client sends that is not read is not seen: neither a packet nor its end can be due.
+    if (unread_since_ != 0) {
+        return first(unread_since_ + std::uint64_t{c.limits->unread_timeout_s} * 1000, expiry);
+    }
+    if (c.inbound.held_until() != 0) {
+        return first(c.inbound.held_until(), expiry);
+    }
+    // One and a half times the keep alive [MQTT-3.1.2-22].
+    const MonoMs silent = c.terms.keep_alive_s == 0
+                              ? 0
+                              : last_packet_at_ + std::uint64_t{c.terms.keep_alive_s} * 1500;
+    const MonoMs partial = partial_deadline(c);
+    return first(first(silent, partial), first(expiry, c.outbound.held_deadline(c)));
+}
+
+MonoMs Timers::partial_deadline(const Context& c) const {
+    return partial_since_ == 0 || c.limits->packet_timeout_s == 0
+               ? 0
+               : partial_since_ + std::uint64_t{c.limits->packet_timeout_s} * 1000;
+}
+
+void Timers::on_partial(Context& c, MonoMs now, Effects& out) {
+    if (c.phase == Phase::kOnline && partial_since_ == 0 && c.limits->packet_timeout_s != 0) {
+        partial_since_ = now;
+        out.deadline_changed = true;
+    }
+}
+
+void Timers::on_unread(MonoMs now, Effects& out) {
+    unread_since_ = now;
+    out.deadline_changed = true;
+}
+
+void Timers::on_read_again(Context& c, MonoMs now, Effects& out) {
+    unread_since_ = 0;
+    on_not_read(c, now);
+    out.deadline_changed = true;
+}
+
+void Timers::on_not_read(Context& c, MonoMs now) {
+    partial_since_ = partial_since_ == 0 ? 0 : now;
+    if (c.phase == Phase::kOnline) {  // before, the time is CONNECT's
+        last_packet_at_ = now;
+    }
+}
+
+void Timers::on_timer(Context& c, MonoMs now, Effects& out) {
+    const MonoMs due = deadline(c);
+    if (due == 0 || now < due) {
+        return;
+    }
+    if (c.phase == Phase::kNew) {
+        c.finish(End::kNow, "no CONNECT in time", out, Cause::kNoConnect);
+        return;
+    }
+    if (c.phase == Phase::kOpening) {
+        out.withdraw = make_token(Ticket::kOpen, 0);
+        return;
+    }
+    if (c.phase == Phase::kAuthenticating) {
+        refuse_connect(c, ReasonCode::kNotAuthorized, out, Cause::kNoConnect);
+        return;
+    }
+    if (c.admission && c.admission->expires_at != 0 && c.admission->expires_at <= now) {
+        ++c.counters->credentials_expired;
+        c.fail(ReasonCode::kNotAuthorized, "the credentials have expired", out, Cause::kExpired);
+        return;
+    }
+    if (unread_since_ != 0) {
+        ++c.counters->slow_closed;
+        c.fail(ReasonCode::kQuotaExceeded, "the client does not read what it is sent", out,
+               Cause::kNotReading);
+        return;
+    }
+    if (c.inbound.held_until() != 0) {
+        c.inbound.resume();
+        last_packet_at_ = now;
+        out.deadline_changed = true;
+        return;
+    }
+    if (const MonoMs held = c.outbound.held_deadline(c); held != 0 && held <= now) {
+        c.outbound.send_held(c, now, out);
+        out.deadline_changed = true;
+        return;
+    }
+    if (const MonoMs partial = partial_deadline(c); partial != 0 && partial <= now) {
+        ++c.counters->packet_timeouts;
+        c.fail(ReasonCode::kImplementationSpecificError, "a packet was not complete in time", out,
+               Cause::kPacketTimeout);
+        return;
+    }
+    ++c.counters->keep_alive_timeouts;
+    out.detail = std::to_string(c.terms.keep_alive_s) + " s";
+    c.fail(ReasonCode::kKeepAliveTimeout, "keep alive timeout", out, Cause::kKeepAlive);
+}
+
+}  // namespace causeway::session

@@ -1,0 +1,38 @@
+// The deadlines of one connection: CONNECT, keep alive, half packets, unread output and expiring
+// credentials. session.h explains the functions that the driver calls.
+#pragma once
+
+#include "core/base/time.h"
+#include "gateway/devices/session/types.h"
+
+namespace causeway::session {
+
+struct Context;
+
+class Timers {
+public:
+    explicit Timers(MonoMs now) : last_packet_at_(now) {}
+
+    void on_packet(MonoMs now) {
+        last_packet_at_ = now;
+        partial_since_ = 0;
+    }
+    void on_partial(Context& c, MonoMs now, Effects& out);
+    void on_not_read(Context& c, MonoMs now);
+    void on_unread(MonoMs now, Effects& out);
+    void on_read_again(Context& c, MonoMs now, Effects& out);
+    void on_timer(Context& c, MonoMs now, Effects& out);
+    [[nodiscard]] MonoMs deadline(const Context& c) const;
+    // While a packet is handled, this is the time now.
+    [[nodiscard]] MonoMs last_packet_at() const { return last_packet_at_; }
+
+private:
+    [[nodiscard]] MonoMs online_deadline(const Context& c) const;
+    [[nodiscard]] MonoMs partial_deadline(const Context& c) const;
+
+    MonoMs last_packet_at_;
+    MonoMs partial_since_ = 0;  // The beginning of a packet came then. 0: no packet is incomplete.
+    MonoMs unread_since_ = 0;   // The client leaves so much unread that it is not read. 0: it is.
+};
+
+}  // namespace causeway::session
