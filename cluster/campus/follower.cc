@@ -17,7 +17,8 @@ void Follower::on_answer(const Word& first, std::uint64_t asked_ms) {
     if (std::string why = against_following(site_.model(), first); !why.empty()) {
         trouble_ = std::move(why);
     } else if (first.cut.sets.empty() || first.cut.era != first.era) {
-        trouble_ = first.trouble.empty() ? trouble_ : first.name + ": " + first.trouble;
+        trouble_ =
+            first.progress.trouble.empty() ? trouble_ : first.name + ": " + first.progress.trouble;
     } else if (Result<Round> round = round_of(first, asked_ms)) {
         round_ = std::move(*round);
     } else {
@@ -185,9 +186,9 @@ Cut Follower::cut() const {
 void Follower::describe(Word& own) const {
     own.cut = cut();
     own.digest = digest_;
-    own.lag_ms = own.wall_ms - std::min(own.wall_ms, own.cut.seen_ms);
-    own.doing = copier_.doing();
-    own.trouble = own.trouble.empty() ? trouble_ : own.trouble;
+    own.progress.lag_ms = own.wall_ms - std::min(own.wall_ms, own.cut.seen_ms);
+    own.progress.doing = copier_.doing();
+    own.progress.trouble = own.progress.trouble.empty() ? trouble_ : own.progress.trouble;
 }
 
 }  // namespace causeway::campus

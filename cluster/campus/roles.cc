@@ -76,7 +76,8 @@ bool is_superseded(Role role, SealCause cause) {
 bool is_caught_up(const Word& first, const Word& second) {
     constexpr std::uint64_t kLagMsMax = 3'000;
     return first.role == Role::kFirst && second.role == Role::kSecond &&
-           second.cut.era == first.era && second.lag_ms <= kLagMsMax && second.doing.empty();
+           second.cut.era == first.era && second.progress.lag_ms <= kLagMsMax &&
+           second.progress.doing.empty();
 }
 
 void seal(SealCause cause, control::Campus& own) {
@@ -212,7 +213,7 @@ std::vector<std::string> against_promote(const control::Campus& own, const Statu
         return {own.role == Role::kSealed ? "not all sets of this campus are sealed yet"
                                           : "this campus has no whole copy yet"};
     }
-    if (!trouble.empty() && !status.own.doing.starts_with("copy")) {
+    if (!trouble.empty() && !status.own.progress.doing.starts_with("copy")) {
         return {trouble};
     }
     return {};
@@ -252,7 +253,8 @@ std::vector<std::string> against_switch(const control::Model& model, const Statu
     // A sealed set cannot be copied, so the second campus must have the child of the last split.
     if (!is_caught_up(serving, second) || (first && second.cut.sets.size() != model.sets)) {
         reasons.push_back(StrCat(second.name, " has not caught up",
-                                 second.trouble.empty() ? "" : ": ", second.trouble));
+                                 second.progress.trouble.empty() ? "" : ": ",
+                                 second.progress.trouble));
     }
     if (first && control::is_growing(model)) {
         reasons.emplace_back("sets are splitting: wait, or run `causeway cluster grow --cancel`");

@@ -140,7 +140,7 @@ void Steward::call() {
         }
         if (follower_ && wants_cut) {
             follower_->on_answer(*other, asked_ms);
-            const bool soon = !given && other->trouble.empty() &&
+            const bool soon = !given && other->progress.trouble.empty() &&
                               against_following(site_.model(), *other).empty();
             other_.call_at = soon ? site_.now() + kHurryMs : other_.call_at;
         }
@@ -335,19 +335,20 @@ Word Steward::own_word() const {
     }
     word.has_own_rules = model.active_rules == 0;
     word.wall_ms = site_.core.clock().wall_ms();
-    word.trouble = own.role == Role::kAlone ? "" : orders_.trouble();
+    word.progress.trouble = own.role == Role::kAlone ? "" : orders_.trouble();
     if (own.role == Role::kSecond && follower_) {
         follower_->describe(word);
-        word.lag_bytes = other_.word.lag_bytes;
+        word.progress.lag_bytes = other_.word.progress.lag_bytes;
     } else if (own.role == Role::kFirst) {
         const bool follows = other_.word.role == Role::kSecond;
-        word.lag_ms = follows ? other_.word.lag_ms + (now - other_.heard_at) : now - role_since_;
-        word.lag_bytes = latest_.cut.era == own.era ? lag_bytes() : 0;
+        word.progress.lag_ms =
+            follows ? other_.word.progress.lag_ms + (now - other_.heard_at) : now - role_since_;
+        word.progress.lag_bytes = latest_.cut.era == own.era ? lag_bytes() : 0;
         if (!latest_.fault.empty() && now - latest_.taken_at >= kQuietFaultMs) {
-            word.trouble = "no cut can be taken, because " + latest_.fault;
+            word.progress.trouble = "no cut can be taken, because " + latest_.fault;
         }
         if (!other_.word.name.empty() && other_.word.role == Role::kAlone) {
-            word.trouble =
+            word.progress.trouble =
                 own.other + " serves alone and does not follow: stop it, or let it follow";
         }
     } else if (own.role == Role::kSealed && own.cause == SealCause::kSwitch && role_ == own.role &&
@@ -369,7 +370,7 @@ Status Steward::describe() const {
         status.own.cut = own.cut;
     }
     if (own.role != Role::kAlone && !other_.fault.empty() && status.silent_ms >= kQuietFaultMs) {
-        status.own.trouble = own.other + " does not answer: " + other_.fault;
+        status.own.progress.trouble = own.other + " does not answer: " + other_.fault;
     }
     return status;
 }

@@ -39,10 +39,10 @@ void fields(auto& a, flat::Is<Word> auto& v) {
     a.field(16, "wall clock in ms", v.wall_ms);
     a.field(17, "digest of rules and documents", v.digest);
     a.field(18, "snapshot of the control group", v.content);
-    a.field(19, "lag in ms", v.lag_ms);
-    a.field(20, "lag in bytes", v.lag_bytes);
-    a.field(21, "what it is doing", v.doing);
-    a.field(22, "trouble", v.trouble);
+    a.field(19, "lag in ms", v.progress.lag_ms);
+    a.field(20, "lag in bytes", v.progress.lag_bytes);
+    a.field(21, "what it is doing", v.progress.doing);
+    a.field(22, "trouble", v.progress.trouble);
     a.since(kLevelOfCampuses, !v.sets.now.sets.empty(),
             [&] { a.field(23, "its sets now, as a cut without entries", v.sets.now); });
 }

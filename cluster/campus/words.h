@@ -69,7 +69,6 @@ struct Request {
 };
 
 // What a campus says of itself, in a question and in the answer.
-// Large because it is a plain record of all that either side decides by.
 struct Word {
     enum class Wish : std::uint8_t {
         kNone = 0,
@@ -98,10 +97,12 @@ struct Word {
     std::uint64_t wall_ms = 0;
     std::uint64_t digest = 0;  // Of rules and documents (content.h).
     std::string content{};     // With a cut, if the digests differ: the control group's snapshot.
-    std::uint64_t lag_ms = 0;
-    std::uint64_t lag_bytes = 0;
-    std::string doing{};    // What takes long at the moment.
-    std::string trouble{};  // What keeps it from that, and the remedy.
+    struct {
+        std::uint64_t lag_ms = 0;
+        std::uint64_t lag_bytes = 0;
+        std::string doing{};    // What takes long at the moment.
+        std::string trouble{};  // What keeps it from that, and the remedy.
+    } progress{};
 };
 
 struct Status {

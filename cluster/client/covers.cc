@@ -103,7 +103,7 @@ bool Covers::divert(GroupId set, const std::string& command, const CommandTag& t
 
 // One that was never open has no last word.
 bool Covers::is_silent(const LoopStream& stream, MonoMs now) {
-    return stream.id == 0 || now - stream.heard_at >= kSilentMs;
+    return stream.id == 0 || now - stream.contact.heard_at >= kSilentMs;
 }
 
 void Covers::on_tick(MonoMs now) {
@@ -144,7 +144,7 @@ LoopStream* Covers::partner_for(GroupId set, const Cover& cover, MonoMs now) {
     for (std::size_t left = all.size() - 1; left != 0; --left) {
         at = std::next(at) == all.end() ? all.begin() : std::next(at);
         LoopStream& other = at->second;
-        if (other.open && now - other.heard_at < kPartnerHeardMs && !is_away(other.set) &&
+        if (other.open && now - other.contact.heard_at < kPartnerHeardMs && !is_away(other.set) &&
             (!cover.away || other.set == cover.partner)) {
             return cover.asked.contains(other.set) ? nullptr : &other;
         }

@@ -16,8 +16,8 @@ LoopStream& Division::add_stream(GroupId set, Pacer pacer) {
     LoopStream& stream = loop_.streams_[set];
     stream.set = set;
     stream.pacer = std::move(pacer);
-    stream.closed_at = loop_.now_;
-    stream.heard_at = loop_.now_;
+    stream.contact.closed_at = loop_.now_;
+    stream.contact.heard_at = loop_.now_;
     stream.unlogged = Uncredited(loop_.options_.window_bytes);
     if (const auto told = early_leaders_.extract(set)) {
         stream.leader = told.mapped().node;
@@ -69,10 +69,10 @@ std::vector<GroupId> Division::adopt(const LoopStream& parent, const SlotMap& la
 }
 
 void Division::take_split(LoopStream& parent, GroupId child) {
-    if (child <= parent.last_child) {
+    if (child <= parent.split.last_child) {
         return;
     }
-    parent.last_child = child;
+    parent.split.last_child = child;
     // The control group may have told of it while this stream was being opened.
     if (loop_.streams_.contains(child)) {
         divide(parent, {}, kSplitLeap);
@@ -83,7 +83,7 @@ void Division::take_split(LoopStream& parent, GroupId child) {
     half.id = parent.id;
     half.level = parent.level;
     half.commands = Unanswered(parent.commands.first());
-    half.newborn = true;
+    half.split.newborn = true;
     divide(parent, {child}, kSplitLeap);
 }
 
@@ -101,7 +101,7 @@ void Division::divide(LoopStream& parent, const std::vector<GroupId>& children,
     for (const GroupId set : halves) {
         if (LoopStream& half = loop_.stream_of(set); half.id != 0 && leap != 0) {
             half.commands = Unanswered(half.commands.first() + leap);
-            half.owes_crossed = true;
+            half.split.owes_crossed = true;
         }
     }
     move_commands(parent, before, halves);
@@ -231,7 +231,7 @@ void Division::go_on_crossing() {
     }
     crosses_ = !crossing_.empty();
     for (auto& [set, stream] : loop_.streams_) {
-        if (!crosses_ && std::exchange(stream.owes_crossed, false)) {
+        if (!crosses_ && std::exchange(stream.split.owes_crossed, false)) {
             loop_.add(stream, kept_form(Crossed{}), {});
         }
         loop_.flush(stream);

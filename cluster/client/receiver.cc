@@ -23,7 +23,7 @@ void Receiver::take(const wire::StreamOpened& opened) {
     stream->received = opened.index;
     loop_.division_.follow_opened(*stream, opened);
     stream->open = true;
-    stream->heard_at = loop_.now_;
+    stream->contact.heard_at = loop_.now_;
     loop_.flush(*stream);
     loop_.ask_all(*stream);
 }
@@ -34,9 +34,9 @@ void Receiver::take(const wire::Welcome& welcome) {
         return;
     }
     stream->open = true;
-    stream->heard_at = loop_.now_;
-    stream->newborn = false;
-    stream->welcomed_at = welcome.applied;
+    stream->contact.heard_at = loop_.now_;
+    stream->split.newborn = false;
+    stream->contact.welcomed_at = welcome.applied;
     // Those it has applied are not sent again; their results follow.
     stream->commands.send_again(welcome.applied);
     loop_.flush(*stream);
@@ -51,8 +51,8 @@ void Receiver::take(const wire::StreamRefused& refused) {
     if (refused.reason == wire::StreamRefused::Reason::kNotLeader) {
         loop_.detach(*stream);  // and again when somebody is known to lead, or a little later
         // A child serves within moments.
-        stream->tried_at =
-            stream->newborn ? loop_.now_ - loop_.options_.retry_ms : stream->tried_at;
+        stream->contact.tried_at =
+            stream->split.newborn ? loop_.now_ - loop_.options_.retry_ms : stream->contact.tried_at;
         return;
     }
     loop_.lose(*stream);
@@ -74,9 +74,9 @@ void Receiver::take_news(GroupId set, wire::Attachment attachment, Index upto,
     if (stream == nullptr || (!stream->open && upto)) {
         return;
     }
-    stream->heard_at = loop_.now_;
+    stream->contact.heard_at = loop_.now_;
     if (!stream->open) {
-        stream->welcome_due = true;
+        stream->contact.welcome_due = true;
         return;
     }
     stream->received = std::max(stream->received, upto);

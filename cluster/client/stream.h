@@ -14,8 +14,6 @@
 
 namespace causeway::node {
 
-// Large because it is a plain record of all that a new attachment to one set must carry over or
-// reset.
 struct LoopStream {
     // A command that waits for other sets: a SUBSCRIBE, or an OPEN that has its answer already.
     struct Later {
@@ -35,18 +33,22 @@ struct LoopStream {
     std::map<std::uint64_t, Later> later;  // answered kLater, by number
     Pacer pacer;
     UnsentAcks acks;
-    MonoMs tried_at = 0;
-    MonoMs heard_at = 0;            // the last word of a leader
-    MonoMs closed_at = 0;           // since when it is not open; meaningful while !open
-    std::uint64_t welcomed_at = 0;  // Welcome::applied
-    std::uint32_t level = 0;        // StreamOutputs::level
-    GroupId last_child;
+    struct {
+        MonoMs tried_at = 0;
+        MonoMs heard_at = 0;            // the last word of a leader
+        MonoMs closed_at = 0;           // since when it is not open; meaningful while !open
+        std::uint64_t welcomed_at = 0;  // Welcome::applied
+        bool welcome_due = false;  // the leader has confirmed the attach, so it is not tried again
+    } contact{};
+    std::uint32_t level = 0;  // StreamOutputs::level
+    struct {
+        GroupId last_child;
+        bool newborn = false;  // it was made by a split, and has not been open since
+        bool owes_crossed = false;
+    } split{};
     bool open = false;             // attached: commands may be sent
-    bool welcome_due = false;      // the leader has confirmed the attach, so it is not tried again
     bool listed = false;           // among those with work
     mutable bool blocked = false;  // somebody was told that there is no room
-    bool newborn = false;          // it was made by a split, and has not been open since
-    bool owes_crossed = false;
     bool braked = false;
     // The connections, by slot, of which a standby publish was refused while the commands below
     // `upto` were under way. Only this set knows to refuse theirs too (INV-refusal-order).
@@ -62,10 +64,10 @@ struct LoopStream {
         received = {};
         level = 0;
         acks = {};
-        heard_at = now;
+        contact.heard_at = now;
         unlogged = Uncredited(window_bytes);
-        welcomed_at = 0;
-        newborn = owes_crossed = false;
+        contact.welcomed_at = 0;
+        split.newborn = split.owes_crossed = false;
     }
     void set_brake(bool shut) {
         blocked = blocked || (braked && !shut);  // so that those who wait are told of room
@@ -82,7 +84,7 @@ struct LoopStream {
         return commands.first() < refused.upto && refused.slots.contains(tag.slot);
     }
     // The set has split, and the news of that is still to come.
-    [[nodiscard]] bool split_ahead() const { return welcomed_at >= commands.next(); }
+    [[nodiscard]] bool split_ahead() const { return contact.welcomed_at >= commands.next(); }
 };
 
 }  // namespace causeway::node

@@ -164,7 +164,7 @@ void Streams::send_acks(Stream& stream) {
 
 bool Streams::submit_unlogged(std::string_view key, const Publish& publish) {
     Stream& stream = stream_of(key);
-    if ((!stream.open && !stream.newborn) || covers_.is_away(stream.set)) {
+    if ((!stream.open && !stream.split.newborn) || covers_.is_away(stream.set)) {
         ++unlogged_dropped_;  // there is no leader (INV-qos0-unlogged)
         return true;
     }
@@ -224,7 +224,8 @@ bool Streams::available(GroupId set) const {
         return false;
     }
     const Stream& stream = found->second;
-    return stream.open || (stream.id != 0 && now_ - stream.closed_at < options_.unavailable_ms);
+    return stream.open ||
+           (stream.id != 0 && now_ - stream.contact.closed_at < options_.unavailable_ms);
 }
 
 void Streams::flush() {
@@ -279,7 +280,7 @@ void Streams::take(std::vector<ToLoop>& messages, MonoMs now) {
 // Asks the leader; the answer is StreamOpened, Welcome or StreamRefused.
 void Streams::reach(Stream& stream) {
     detach(stream);
-    stream.tried_at = now_;
+    stream.contact.tried_at = now_;
     if (!stream.leader || elsewhere_) {
         return;
     }
@@ -298,13 +299,13 @@ void Streams::reach(Stream& stream) {
 }
 
 void Streams::detach(Stream& stream) {
-    stream.welcome_due = false;
+    stream.contact.welcome_due = false;
     if (!stream.open) {
         return;
     }
     stir();
     stream.open = false;
-    stream.closed_at = now_;
+    stream.contact.closed_at = now_;
     stream.set_brake(false);
     // QoS 0 that was under way is gone; everything else is sent again.
     stream.unlogged = Uncredited(options_.window_bytes);
@@ -388,7 +389,7 @@ void Streams::give_up_silent(MonoMs now) {
     }
     MonoMs heard_at = now;
     for (auto& [set, stream] : streams_) {
-        const MonoMs last_word = std::max(stream.heard_at, covers_.confirmed_at(set));
+        const MonoMs last_word = std::max(stream.contact.heard_at, covers_.confirmed_at(set));
         if (stream.id != 0 && (stalled || now - last_word >= options_.give_up_ms)) {
             lose(stream);
         }
@@ -409,8 +410,8 @@ MonoMs Streams::on_tick(MonoMs now) {
             send_acks(stream);
         }
         division_.follow_told_layout(stream);
-        if (!stream.open && !stream.welcome_due && stream.leader &&
-            now - stream.tried_at >= options_.retry_ms) {
+        if (!stream.open && !stream.contact.welcome_due && stream.leader &&
+            now - stream.contact.tried_at >= options_.retry_ms) {
             reach(stream);
         }
         // The client that asked is gone, or it would have been settled. Its connection counts until

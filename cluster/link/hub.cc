@@ -28,7 +28,7 @@ Hub::Hub(io::Loop& on, const LinkOptions& with, LinkEvents& to)
       random(with.seed),
       loops(on, with.loops),
       hook_(on.at_turn_end([this] { turn_end(); })) {
-    CW_CHECK(server != nullptr && client != nullptr && options.backoff_min_ms > 0);
+    CW_CHECK(server != nullptr && client != nullptr && options.times.backoff_min_ms > 0);
 }
 
 Hub::~Hub() = default;
@@ -198,7 +198,7 @@ std::unique_ptr<Conduit> Hub::connect(const Place& place, std::shared_ptr<ssl_ct
     to.port = place.port;
     to.tls = std::move(tls);
     to.any_server_name = true;  // Who it is: certified_name().
-    return loops.connect({to, static_cast<unsigned>(options.silence_ms)}, owner);
+    return loops.connect({to, static_cast<unsigned>(options.times.silence_ms)}, owner);
 }
 
 MonoMs Hub::until_tick(MonoMs silence_ms) const {

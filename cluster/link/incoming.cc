@@ -17,7 +17,7 @@ Incoming::Incoming(Hub& hub, ConnectionId id, io::StreamPtr stream)
       stream_(hub.loops.accept(std::move(stream), hub.server, *this)),
       reader_(wire::kHelloBytesMax + 1),
       timer_(hub.loop, [this] { on_timer(); }) {
-    timer_.start(hub_.options.handshake_ms);
+    timer_.start(hub_.options.times.handshake_ms);
 }
 
 void Incoming::on_timer() {
@@ -41,8 +41,8 @@ void Incoming::on_timer() {
 }
 
 void Incoming::tick_later() {
-    const MonoMs silence =
-        remote_.id || splice_ ? hub_.options.silence_ms : hub_.options.caller_silence_ms;
+    const MonoMs silence = remote_.id || splice_ ? hub_.options.times.silence_ms
+                                                 : hub_.options.times.caller_silence_ms;
     timer_.start(hub_.until_tick(silence));
 }
 

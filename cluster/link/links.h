@@ -71,7 +71,6 @@ struct PeerAddress {
     bool operator==(const PeerAddress&) const = default;
 };
 
-// Large because tests shorten each of its times and limits. It is plain data.
 struct LinkOptions {
     NodeId self;             // 0: joining.
     std::string name;        // Must be that of our certificate.
@@ -90,12 +89,15 @@ struct LinkOptions {
     std::size_t relayed_max = 64;  // Connections that this node relays for others.
     std::size_t loops = 0;         // Threads for the sockets and their TLS; 0: the owner's loop.
     std::uint64_t seed = 1;        // Of the jitter.
-    MonoMs backoff_min_ms = 50;    // Before a connection is tried again; doubles up to the max.
-    MonoMs backoff_max_ms = 1000;  // Jitter: between half of it and all.
-    MonoMs handshake_ms = 2000;    // For connecting, TLS and hello together.
-    MonoMs silence_ms = 3000;      // Without a word of a peer, or an acknowledgement of its TCP.
-    MonoMs relay_after_ms = 400;   // The head start of a direct try, and the pause between relays.
-    MonoMs caller_silence_ms = 30'000;  // The same for a joining node.
+    struct {
+        MonoMs backoff_min_ms = 50;    // Before a connection is tried again; doubles up to the max.
+        MonoMs backoff_max_ms = 1000;  // Jitter: between half of it and all.
+        MonoMs handshake_ms = 2000;    // For connecting, TLS and hello together.
+        MonoMs silence_ms = 3000;  // Without a word of a peer, or an acknowledgement of its TCP.
+        MonoMs relay_after_ms =
+            400;  // The head start of a direct try, and the pause between relays.
+        MonoMs caller_silence_ms = 30'000;  // The same for a joining node.
+    } times{};
 };
 
 // The other end of a connection, as certificate and handshake say.

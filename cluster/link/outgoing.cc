@@ -23,7 +23,7 @@ Outgoing::Outgoing(Hub& hub, const PeerAddress& address, Route route)
       address_(address),
       route_(route),
       wanted_(address.dialed && route == Route::kDirect),
-      backoff_ms_(hub.options.backoff_min_ms),
+      backoff_ms_(hub.options.times.backoff_min_ms),
       timer_(hub.loop, [this] { on_timer(); }) {
     if (route == Route::kDirect && !address.name.empty()) {
         detour_ = std::make_unique<Outgoing>(hub, address, Route::kRelayed);
@@ -72,7 +72,7 @@ void Outgoing::dial() {
             hub_.loop, looked_up_, [this](auto found) { on_resolved(std::move(found)); });
     }
     state_ = State::kResolving;
-    timer_.start(hub_.options.handshake_ms);
+    timer_.start(hub_.options.times.handshake_ms);
 }
 
 // Each pair of nodes begins with another relay, which spreads the load.
@@ -137,7 +137,7 @@ void Outgoing::await_handshake(std::unique_ptr<Conduit> stream) {
     // Until it is open the peer sends its hello, or a refusal in words.
     reader_ = wire::FrameReader(wire::kHelloBytesMax + 1);
     stream_ = std::move(stream);
-    timer_.start(hub_.options.handshake_ms);
+    timer_.start(hub_.options.times.handshake_ms);
 }
 
 void Outgoing::on_timer() {
@@ -147,11 +147,12 @@ void Outgoing::on_timer() {
         connect(addresses_);  // the lookup goes on, for the next try
     } else if (state_ == State::kConnecting) {
         ++counters_.timeouts;
-        close("no answer within " + std::to_string(hub_.options.handshake_ms) + " ms");
+        close("no answer within " + std::to_string(hub_.options.times.handshake_ms) + " ms");
     } else if (is_open() && ++silent_ticks_ >= kSilentTicksMax) {
-        close_and_tell("no sign of life for " + std::to_string(hub_.options.silence_ms) + " ms");
+        close_and_tell("no sign of life for " + std::to_string(hub_.options.times.silence_ms) +
+                       " ms");
     } else if (is_open()) {
-        timer_.start(hub_.until_tick(hub_.options.silence_ms));
+        timer_.start(hub_.until_tick(hub_.options.times.silence_ms));
     }
 }
 
@@ -199,7 +200,7 @@ void Outgoing::want(bool wanted) {
 void Outgoing::try_again_now() {
     stream_.reset();
     untried_.clear();
-    backoff_ms_ = hub_.options.backoff_min_ms;
+    backoff_ms_ = hub_.options.times.backoff_min_ms;
     relays_tried_ = 0;
     route_ == Route::kDirect ? dial() : wait();
 }
@@ -273,7 +274,7 @@ bool Outgoing::on_hello(const SharedBytes& body) {
     timer_.stop();
     both_relay_ = both_relay(hub_.options, *remote);
     if (both_relay_) {
-        timer_.start(hub_.until_tick(hub_.options.silence_ms));
+        timer_.start(hub_.until_tick(hub_.options.times.silence_ms));
     }
     if (route_ == Route::kRelayed) {
         relays_tried_ = 0;
@@ -386,8 +387,8 @@ void Outgoing::close(std::string_view why) {
     if (state_ == State::kOpen) {
         ++counters_.disconnects;
         // A connection that never lasts must not be tried ever so fast.
-        if (hub_.loop.now_ms() - opened_ms_ >= hub_.options.backoff_max_ms) {
-            backoff_ms_ = hub_.options.backoff_min_ms;
+        if (hub_.loop.now_ms() - opened_ms_ >= hub_.options.times.backoff_max_ms) {
+            backoff_ms_ = hub_.options.times.backoff_min_ms;
         }
     }
     wait();
@@ -397,10 +398,10 @@ void Outgoing::wait() {
     state_ = State::kWaiting;
     if (route_ == Route::kRelayed) {
         const MonoMs factor = relays_tried_ < kQuickRelayTries ? 1 : kSlowRelayFactor;
-        return timer_.start(hub_.options.relay_after_ms * factor);
+        return timer_.start(hub_.options.times.relay_after_ms * factor);
     }
     timer_.start(backoff_ms_ - hub_.random.below(backoff_ms_ / 2 + 1));
-    backoff_ms_ = std::min(backoff_ms_ * 2, hub_.options.backoff_max_ms);
+    backoff_ms_ = std::min(backoff_ms_ * 2, hub_.options.times.backoff_max_ms);
 }
 
 void Outgoing::fill(PeerStatus& status) const {

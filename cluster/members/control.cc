@@ -11,7 +11,6 @@
 namespace causeway::node {
 namespace {
 
-constexpr MonoMs kCallMs = 1'000;
 constexpr MonoMs kKeepMs = 5'000;
 
 }  // namespace

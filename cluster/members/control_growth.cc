@@ -44,7 +44,8 @@ void Control::found_newcomer(GroupId set) {
     settle_elections();
     core_.tell_lane(set, [set](Lane& lane) {
         if (SetReplica* empty = lane.find_set(set)) {
-            empty->found_standby();
+            // It becomes the only voter of a set that stands by, as only one node may.
+            empty->snapshots().found_empty(state::standby_chunk());
         }
     });
 }

@@ -13,11 +13,8 @@ namespace causeway::node {
 
 namespace {
 
-constexpr MonoMs kCallMs = 1'000;
 // A node whose last report is older is not counted on.
 constexpr MonoMs kReportMs = 2'000;
-// A split has about twenty steps, and each takes a round or two.
-constexpr MonoMs kQuickRoundMs = 50;
 // A node can be removed until the record names it, so it gets no vote before that.
 bool waits_for_record(const placement::Step& step, const control::Model& model) {
     const control::Members& recorded = model.groups.at(step.group);

@@ -8,6 +8,10 @@
 
 namespace causeway::node {
 
+inline constexpr MonoMs kCallMs = 1'000;
+// A split has about twenty steps, and each takes a round or two.
+inline constexpr MonoMs kQuickRoundMs = 50;
+
 class Control;
 
 class ControlLeader {

@@ -49,8 +49,8 @@ Result<> CampusLink::open() {
     options.client = options_.client;
     options.seed = data_.options().random;
     options.accepted_max = 2 * control::kCoreNodesMax;
-    options.handshake_ms = options.silence_ms = kCampusSilenceMs;
-    options.caller_silence_ms = kIdleMs;
+    options.times.handshake_ms = options.times.silence_ms = kCampusSilenceMs;
+    options.times.caller_silence_ms = kIdleMs;
     auto links = link::Links::open(loop_, options, *this);
     if (!links) {
         return fail("campus.bind: " + links.error().message);

@@ -225,7 +225,7 @@ void LaneHost::on_applied(std::vector<replica::Applied>& all) {
         if (held != nullptr && held->serving()) {
             loss_log_.add(applied.losses);
         }
-        if (applied.late_messages != 0 || !applied.covers.over.empty()) {
+        if (applied.exchange.late_messages != 0 || !applied.covers.over.empty()) {
             note_covers(applied);
         }
         lane_.on_applied(applied);
@@ -237,7 +237,7 @@ void LaneHost::note_covers(const replica::Applied& applied) {
     if (led == nullptr || !led->serving()) {
         return;
     }
-    if (applied.late_messages != 0) {
+    if (applied.exchange.late_messages != 0) {
         share_.gauges.change(applied.group,
                              [this](SetGauge& gauge) { gauge.late_at = share_.clock.mono_ms(); });
     }

@@ -44,8 +44,8 @@ Opened Node::Runtime::start() {
     // Behind the links' hook and before that of a lane, which may be given work by both.
     hook_ = loop.at_turn_end([this] {
         host.core().end_turn();
-        if (resting_ && !may_rest()) {
-            resting_ = false;
+        if (pace_.resting && !may_rest()) {
+            pace_.resting = false;
             tick_.start(kTickMs, kTickMs);
         }
     });
@@ -81,12 +81,12 @@ void Node::Runtime::on_tick() {
         taken += lane->taken();
     }
     scheduling_.set_busy(load_.is_busy(taken, now));
-    if (now - maintained_at_ >= kMaintenanceMs) {
-        maintained_at_ = now;
+    if (now - pace_.maintained_at >= kMaintenanceMs) {
+        pace_.maintained_at = now;
         on_maintenance();
     }
     if (may_rest()) {
-        resting_ = true;
+        pace_.resting = true;
         tick_.start(io::until_beat(now, lanes.options().ping_ms), kTickMs);
     }
 }

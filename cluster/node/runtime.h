@@ -15,7 +15,6 @@
 namespace causeway::node {
 
 // Each part may use those above it.
-// Large because it holds all parts of a node.
 class Node::Runtime {
     std::unique_ptr<DataDirectory> data_;
 
@@ -58,11 +57,13 @@ private:
                     const std::function<bool(SetReplica&)>& of_set);
 
     io::Timer tick_{loop, [this] { on_tick(); }};
-    MonoMs maintained_at_ = 0;
+    struct {
+        MonoMs maintained_at = 0;
+        bool resting = false;  // It ticks only with its pings.
+    } pace_{};
     io::TurnHook hook_;
     io::LoadGauge load_;
     io::Scheduling scheduling_;
-    bool resting_ = false;  // It ticks only with its pings.
     bool stopped_ = false;
     std::thread thread_;
 };

@@ -8,7 +8,7 @@ namespace causeway::node {
 
 void SetOutputs::on_applied(replica::Applied& applied) {
     // Queues that got something: only if somebody waits for it now. Other nodes hear at the tick.
-    if (applied.urgent || (!applied.ready_queues.empty() && loops_.queues_are_waited_for())) {
+    if (applied.urgent || (!applied.ready.queues.empty() && loops_.queues_are_waited_for())) {
         applied_.push(std::move(applied));
     } else {
         applied_.push_quietly(std::move(applied));

@@ -66,7 +66,7 @@ void Declarations::propose_limits() {
     }
     if (view_.disk_low) {
         // Events and timers are not refused, and must not fill large outboxes from the reserve.
-        wanted.outbox_bytes_max = std::min(wanted.outbox_bytes_max, StateLimits{}.outbox_bytes_max);
+        wanted.outbox.bytes_max = std::min(wanted.outbox.bytes_max, StateLimits{}.outbox.bytes_max);
     }
     if (wanted == proposed_limits_.value_or(applied_limits_)) {
         return;

@@ -44,11 +44,11 @@ StateLimits limits_before_shares(const DiskPlan& plan) {
     const std::uint64_t disk = plan.disk_bytes;
     const std::uint64_t sets = std::max<std::uint32_t>(plan.founding_sets, 1);
     StateLimits limits;
-    limits.inbox_bytes_max = 256U << 20;
+    limits.inbox.bytes_max = 256U << 20;
     limits.all_inboxes_bytes_max =
         (disk == 0 ? kInboxShareMax : std::min(disk / 4, kInboxShareMax)) / sets;
-    limits.outbox_bytes_max =
-        std::max(disk / 8 / std::min<std::uint64_t>(sets, 8), limits.outbox_bytes_max);
+    limits.outbox.bytes_max =
+        std::max(disk / 8 / std::min<std::uint64_t>(sets, 8), limits.outbox.bytes_max);
     return limits;
 }
 
@@ -56,10 +56,10 @@ StateLimits limits_of_shares(const SetOnDisk& set, const StateLimits& logged) {
     const DiskBytes& allowed = set.allowed;
     const DiskBytes& used = set.used;
     StateLimits limits;
-    limits.inbox_bytes_max = kNeverReached;
+    limits.inbox.bytes_max = kNeverReached;
     limits.all_inboxes_bytes_max =
         sparing(allowed.inboxes, used.inboxes, logged.all_inboxes_bytes_max);
-    limits.outbox_bytes_max = for_one_of_many(allowed.outboxes, used.outboxes);
+    limits.outbox.bytes_max = for_one_of_many(allowed.outboxes, used.outboxes);
     // The defaults of these two bound the time of a snapshot and of a hand-back.
     limits.streams_bytes_max = sparing(std::min(allowed.streams, limits.streams_bytes_max),
                                        used.streams, logged.streams_bytes_max);
@@ -67,8 +67,8 @@ StateLimits limits_of_shares(const SetOnDisk& set, const StateLimits& logged) {
         std::min(for_one_of_many(allowed.covers, used.covers), limits.cover_bytes_max);
     limits.parked_bytes_max =
         std::max(sparing(allowed.parked, used.parked, logged.parked_bytes_max), kOneOfManyBytesMin);
-    limits.peer_bytes_max = in_steps(allowed.ways);
-    limits.peer_messages_max = kNeverReached;
+    limits.peer.bytes_max = in_steps(allowed.ways);
+    limits.peer.messages_max = kNeverReached;
     return limits;
 }
 
@@ -110,12 +110,17 @@ StateLimits limits_by_disk(StateLimits wanted, const StateLimits& logged, const 
                            const SetOnDisk& set) {
     const StateLimits derived = wanted.level < kLevelOfBackpressure ? limits_before_shares(plan)
                                                                     : limits_of_shares(set, logged);
-    for (const auto limit : {&StateLimits::inbox_bytes_max, &StateLimits::all_inboxes_bytes_max,
-                             &StateLimits::outbox_bytes_max, &StateLimits::streams_bytes_max,
-                             &StateLimits::cover_bytes_max, &StateLimits::peer_bytes_max,
-                             &StateLimits::peer_messages_max, &StateLimits::parked_bytes_max}) {
-        wanted.*limit = wanted.*limit == kByDisk ? derived.*limit : wanted.*limit;
-    }
+    const auto derive = [](std::uint64_t& limit, std::uint64_t by_disk) {
+        limit = limit == kByDisk ? by_disk : limit;
+    };
+    derive(wanted.inbox.bytes_max, derived.inbox.bytes_max);
+    derive(wanted.all_inboxes_bytes_max, derived.all_inboxes_bytes_max);
+    derive(wanted.outbox.bytes_max, derived.outbox.bytes_max);
+    derive(wanted.streams_bytes_max, derived.streams_bytes_max);
+    derive(wanted.cover_bytes_max, derived.cover_bytes_max);
+    derive(wanted.peer.bytes_max, derived.peer.bytes_max);
+    derive(wanted.peer.messages_max, derived.peer.messages_max);
+    derive(wanted.parked_bytes_max, derived.parked_bytes_max);
     return wanted;
 }
 

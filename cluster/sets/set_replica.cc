@@ -392,8 +392,8 @@ void SetReplica::on_applied(replica::Applied& applied) {
     if (born || (stood_by != applied.campus.standby && replica_.serving())) {
         on_role(id(), true);
     }
-    counters_.unlogged_dropped += applied.unlogged_dropped;
-    from_peers_bytes_ -= std::min(from_peers_bytes_, applied.from_peers_done);
+    counters_.unlogged_dropped += applied.exchange.unlogged_dropped;
+    from_peers_bytes_ -= std::min(from_peers_bytes_, applied.exchange.from_peers_done);
     for (const CommandResult& result : applied.leader) {
         if (auto found = waiting_.extract(result.seq)) {
             found.mapped()(result);
@@ -406,23 +406,23 @@ void SetReplica::on_applied(replica::Applied& applied) {
         declarations_.notice_new_rules();
     }
     if (applied.reign == reign_) {
-        costs_.update(applied.widths, applied.accepted.has_value());
+        costs_.update(applied.exchange.widths, applied.exchange.accepted.has_value());
         std::move(applied.self_items.begin(), applied.self_items.end(),
                   std::back_inserter(in_order_));
-        if (applied.accepted) {
-            arrivals_.begin(*applied.accepted);
+        if (applied.exchange.accepted) {
+            arrivals_.begin(*applied.exchange.accepted);
         }
     }
-    if (!applied.ready_queues.empty()) {
-        view_.ready_queues.insert(applied.ready_queues.begin(), applied.ready_queues.end());
-        view_.ports.queues_ready(std::move(applied.ready_queues));
+    if (!applied.ready.queues.empty()) {
+        view_.ready_queues.insert(applied.ready.queues.begin(), applied.ready.queues.end());
+        view_.ports.queues_ready(std::move(applied.ready.queues));
     }
-    if (!applied.ready_sinks.empty()) {
-        view_.ports.sinks_ready(id(), std::move(applied.ready_sinks));
+    if (!applied.ready.sinks.empty()) {
+        view_.ports.sinks_ready(id(), std::move(applied.ready.sinks));
     }
     // In front of the items that came behind it.
     counters_.unlogged_dropped +=
-        send_unlogged(view_, id(), replica_.term(), applied.unlogged_peers);
+        send_unlogged(view_, id(), replica_.term(), applied.exchange.unlogged_peers);
     ways_.on_applied(applied);
     note_changed(view_, id(), replica_.applied(), applied.changed_records);
     step_at_ = applied.next_timer;

@@ -76,6 +76,7 @@ public:
     void step(raft::Message message);
     [[nodiscard]] std::uint64_t messages_heard() const { return messages_heard_; }
     SnapshotExchange& snapshots() { return snapshots_; }
+    [[nodiscard]] const SnapshotExchange& snapshots() const { return snapshots_; }
     // The log may be compacted up to here and no further.
     [[nodiscard]] Index compaction_limit() const;
 
@@ -104,9 +105,6 @@ public:
     // A second campus (docs/decisions/0052-second-campus.md).
     CampusSide& campus() { return campus_; }
     [[nodiscard]] const CampusSide& campus() const { return campus_; }
-    // Effect: the empty replica becomes the only voter of a set that stands by. Only one node may
-    // ever be told so for a set.
-    void found_standby() { snapshots_.found_empty(state::standby_chunk()); }
     // Its log is kept behind this entry for the other campus, while there is room; 0: it is not.
     [[nodiscard]] Index kept_for_campus() const {
         return view_.keeps_for_campus ? campus_.status().kept : Index{};

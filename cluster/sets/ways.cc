@@ -14,17 +14,17 @@ void Ways::reset() {
 }
 
 void Ways::on_applied(replica::Applied& applied) {
-    for (const state::PeerStatus& status : applied.ready_peers) {
+    for (const state::PeerStatus& status : applied.ready.peers) {
         way_to(status.set).on_appended(status);
     }
-    for (replica::PeerRead& read : applied.peer_reads) {
+    for (replica::PeerRead& read : applied.exchange.peer_reads) {
         send(read);
         pump(read.set);
     }
-    for (const state::PeerStatus& status : applied.ready_peers) {
+    for (const state::PeerStatus& status : applied.ready.peers) {
         pump(status.set);
     }
-    if (!applied.ready_peers.empty()) {
+    if (!applied.ready.peers.empty()) {
         adjust_brake();
     }
 }

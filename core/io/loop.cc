@@ -26,24 +26,24 @@ void wake(const LoopState& state) {
 }
 
 void take_mail(LoopState& state) {
-    state.mail_taken_at = boot_ms();
+    state.taken.at = boot_ms();
     {
         const std::lock_guard lock(state.mutex);
-        state.running.swap(state.posted);
-        state.draining.swap(state.ready);
+        state.taken.running.swap(state.posted);
+        state.taken.draining.swap(state.ready);
         state.signalled = false;
     }
-    for (Task& task : state.running) {
+    for (Task& task : state.taken.running) {
         task();
     }
-    state.running.clear();
+    state.taken.running.clear();
     // By index: a mailbox destroyed by the one before it has become null.
-    for (std::size_t i = 0; i < state.draining.size(); ++i) {
-        if (state.draining[i] != nullptr) {
-            state.draining[i]->drain();
+    for (std::size_t i = 0; i < state.taken.draining.size(); ++i) {
+        if (state.taken.draining[i] != nullptr) {
+            state.taken.draining[i]->drain();
         }
     }
-    state.draining.clear();
+    state.taken.draining.clear();
 }
 
 void on_wake(uv_poll_t* handle, int /*status*/, int /*events*/) {
@@ -84,7 +84,7 @@ bool mark_signalled(LoopState& state) { return !std::exchange(state.signalled, t
 }  // namespace
 
 void take_overdue_mail(LoopState& state) {
-    if (boot_ms() - state.mail_taken_at >= kMailOverdueMs) {
+    if (boot_ms() - state.taken.at >= kMailOverdueMs) {
         take_mail(state);
     }
 }
@@ -217,8 +217,8 @@ TurnHook Loop::at_turn_end(Task hook) {
 
 void Loop::set_handshakes_per_turn(unsigned count) {
     CW_CHECK(count > 0);
-    state_->handshakes_per_turn = count;
-    state_->handshakes_left = count;
+    state_->handshakes.per_turn = count;
+    state_->handshakes.left = count;
 }
 
 void Loop::again() { stay_awake(*state_); }
@@ -238,7 +238,7 @@ void Loop::notify(MailboxBase* mailbox) {
 void Loop::forget(MailboxBase* mailbox) {
     const std::lock_guard lock(state_->mutex);
     std::erase(state_->ready, mailbox);
-    std::replace(state_->draining.begin(), state_->draining.end(), mailbox,
+    std::replace(state_->taken.draining.begin(), state_->taken.draining.end(), mailbox,
                  static_cast<MailboxBase*>(nullptr));
 }
 

@@ -29,8 +29,6 @@ inline constexpr std::size_t kLargeSpareQueuesMax = 64;
 inline constexpr std::size_t kSmallQueueBytes = 1024;
 inline constexpr unsigned kHandshakesPerTurn = 4;  // About 3 ms on one core.
 
-// Large because it is a plain record: libuv's handles, and the lists that the streams of a loop
-// share so that none needs a buffer of its own.
 struct LoopState {
     uv_loop_t uv{};
     // Other threads' way in: an eventfd, not a uv_async_t, whose receiver spins for as long as a
@@ -47,9 +45,12 @@ struct LoopState {
     std::vector<MailboxBase*> ready;
     bool signalled = false;
 
-    std::vector<Task> running;
-    std::vector<MailboxBase*> draining;
-    MonoMs mail_taken_at = 0;
+    // What the loop has taken from other threads.
+    struct {
+        std::vector<Task> running;
+        std::vector<MailboxBase*> draining;
+        MonoMs at = 0;
+    } taken{};
 
     struct Hook {
         std::uint64_t id;
@@ -62,18 +63,22 @@ struct LoopState {
     } turn_hooks;
     std::uint64_t next_hook_id = 1;
 
-    std::vector<TcpStream*> dirty;      // Streams to flush at the turn's end.
-    std::vector<TcpStream*> flushing;   // The same while they are being flushed.
-    std::deque<TcpStream*> late;        // Beyond a turn's share; first in, first out.
-    std::uint32_t late_first = 0;       // The number of late.front().
-    std::size_t urgent_streams = 0;     // Among dirty and late.
-    std::uint64_t flushed_at_ns = 0;    // The end of the last flush that left streams waiting.
-    std::vector<TcpStream*> lingering;  // Ownerless streams that still send their last bytes.
+    struct {
+        std::vector<TcpStream*> dirty;      // Streams to flush at the turn's end.
+        std::vector<TcpStream*> flushing;   // The same while they are being flushed.
+        std::deque<TcpStream*> late;        // Beyond a turn's share; first in, first out.
+        std::uint32_t late_first = 0;       // The number of late.front().
+        std::size_t urgent_streams = 0;     // Among dirty and late.
+        std::uint64_t flushed_at_ns = 0;    // The end of the last flush that left streams waiting.
+        std::vector<TcpStream*> lingering;  // Ownerless streams that still send their last bytes.
+    } writes{};
 
-    unsigned handshakes_per_turn = kHandshakesPerTurn;
-    unsigned handshakes_left = kHandshakesPerTurn;  // In this turn.
-    std::uint64_t handshakes_us = 0;                // Spent in this turn.
-    std::deque<TcpStream*> deferred;                // Handshakes that go on in a later turn.
+    struct {
+        unsigned per_turn = kHandshakesPerTurn;
+        unsigned left = kHandshakesPerTurn;  // In this turn.
+        std::uint64_t spent_us = 0;          // Spent in this turn.
+        std::deque<TcpStream*> deferred;     // Handshakes that go on in a later turn.
+    } handshakes{};
 
     // Accepted streams whose peers have gone, and whose owners are told in a later turn.
     struct {

@@ -31,7 +31,7 @@ struct StreamCallbacks {
     static void alloc(uv_handle_t* handle, std::size_t, uv_buf_t* buffer) {
         auto& state = *static_cast<LoopState*>(handle->loop->data);
         const auto& stream = *static_cast<const TcpStream*>(handle->data);
-        const bool later = state.handshakes_left == 0 && stream.handshaking_with_client();
+        const bool later = state.handshakes.left == 0 && stream.handshaking_with_client();
         // Without a buffer libuv reads nothing and reports UV_ENOBUFS.
         *buffer = uv_buf_init(state.read_buffer.get(), later ? 0 : kReadBufferBytes);
     }
@@ -53,12 +53,13 @@ struct StreamCallbacks {
     static void check_lingering(uv_timer_t* timer) {
         auto& state = *static_cast<LoopState*>(timer->data);
         const MonoMs now = boot_ms();
-        for (std::size_t i = state.lingering.size(); i-- > 0;) {
-            if (static_cast<std::uint32_t>(now) - state.lingering[i]->lingers_since_ >= kLingerMs) {
-                state.lingering[i]->close();
+        for (std::size_t i = state.writes.lingering.size(); i-- > 0;) {
+            if (static_cast<std::uint32_t>(now) - state.writes.lingering[i]->lingers_since_ >=
+                kLingerMs) {
+                state.writes.lingering[i]->close();
             }
         }
-        if (state.lingering.empty()) {
+        if (state.writes.lingering.empty()) {
             uv_timer_stop(timer);
         }
     }
@@ -162,21 +163,21 @@ bool TcpStream::handshaking_with_client() const {
 void TcpStream::defer_handshake() {
     pause_reading();
     deferred_ = true;
-    state_->deferred.push_back(this);
+    state_->handshakes.deferred.push_back(this);
 }
 
 void TcpStream::stop_deferring() {
     if (deferred_) {
         deferred_ = false;
-        std::erase(state_->deferred, this);
+        std::erase(state_->handshakes.deferred, this);
     }
 }
 
 void resume_handshakes(LoopState& state) {
-    state.handshakes_left = state.handshakes_per_turn;
-    state.handshakes_us = 0;
-    for (unsigned i = 0; i < state.handshakes_per_turn && !state.deferred.empty(); ++i) {
-        TcpStream& next = *state.deferred.front();
+    state.handshakes.left = state.handshakes.per_turn;
+    state.handshakes.spent_us = 0;
+    for (unsigned i = 0; i < state.handshakes.per_turn && !state.handshakes.deferred.empty(); ++i) {
+        TcpStream& next = *state.handshakes.deferred.front();
         next.stop_deferring();
         next.resume_reading();
     }
@@ -221,16 +222,16 @@ bool TcpStream::take_plaintext(std::string_view bytes) {
 }
 
 void TcpStream::on_ciphertext(std::string_view bytes) {
-    const bool counts = handshaking_with_client() && state_->handshakes_left > 0;
+    const bool counts = handshaking_with_client() && state_->handshakes.left > 0;
     const std::uint64_t began_us = counts ? boot_us() : 0;
-    state_->handshakes_left -= counts ? 1 : 0;
+    state_->handshakes.left -= counts ? 1 : 0;
     const bool waited = !tls_->wanted_psk().empty();
     after_tls(tls_->feed(
         bytes, [this](std::string_view plaintext) { return take_plaintext(plaintext); }, cipher_));
     if (counts) {
-        state_->handshakes_us += boot_us() - began_us;
-        if (state_->handshakes_us >= kHandshakesTurnUs) {
-            state_->handshakes_left = 0;
+        state_->handshakes.spent_us += boot_us() - began_us;
+        if (state_->handshakes.spent_us >= kHandshakesTurnUs) {
+            state_->handshakes.left = 0;
         }
     }
     if (!closing_ && !failed_ && !waited && !tls_->wanted_psk().empty() && owner_ != nullptr) {
@@ -358,7 +359,7 @@ void TcpStream::close_after_flush(StreamPtr stream) {
     self->lingering_ = true;
     self->finishing_ = true;
     self->lingers_since_ = static_cast<std::uint32_t>(boot_ms());
-    state.lingering.push_back(self);
+    state.writes.lingering.push_back(self);
     if (uv_is_active(reinterpret_cast<uv_handle_t*>(&state.linger_timer)) == 0) {
         uv_timer_start(&state.linger_timer, StreamCallbacks::check_lingering, kLingerCheckMs,
                        kLingerCheckMs);
@@ -376,12 +377,12 @@ void TcpStream::close() {
     stop_deferring();
     state_->ends.status.erase(this);
     if (dirty_) {
-        (late_ ? state_->late[dirty_index_ - state_->late_first] : state_->dirty[dirty_index_]) =
-            nullptr;
+        (late_ ? state_->writes.late[dirty_index_ - state_->writes.late_first]
+               : state_->writes.dirty[dirty_index_]) = nullptr;
         mark_clean();
     }
     if (lingering_) {
-        std::erase(state_->lingering, this);
+        std::erase(state_->writes.lingering, this);
     }
     abandon_connect();
     release_output();
@@ -389,8 +390,8 @@ void TcpStream::close() {
 }
 
 void close_lingering(LoopState& state) {
-    while (!state.lingering.empty()) {
-        state.lingering.back()->close();
+    while (!state.writes.lingering.empty()) {
+        state.writes.lingering.back()->close();
     }
 }
 

@@ -27,8 +27,9 @@ constexpr std::uint64_t kLongTurnNs = 1'000'000;
 // work, the more of it joins output that waits anyway. But a small share would starve the streams
 // where the rest of a turn is long.
 std::size_t flush_share(const LoopState& state) {
-    const bool long_turn = !state.late.empty() && uv_hrtime() - state.flushed_at_ns > kLongTurnNs;
-    return long_turn || state.urgent_streams != 0 ? kFlushesPerTurn : kFlushesPerShortTurn;
+    const bool long_turn =
+        !state.writes.late.empty() && uv_hrtime() - state.writes.flushed_at_ns > kLongTurnNs;
+    return long_turn || state.writes.urgent_streams != 0 ? kFlushesPerTurn : kFlushesPerShortTurn;
 }
 
 uv_buf_t to_buf(std::string_view bytes) {
@@ -184,18 +185,18 @@ void TcpStream::mark_dirty() {
     const bool much = backlog_ != nullptr || (out_ != nullptr && out_->size() > kUrgentOutputBytes);
     if (!urgent_ && (much || finishing_ || !accepted_)) {
         urgent_ = true;
-        ++state_->urgent_streams;
+        ++state_->writes.urgent_streams;
     }
     if (dirty_) {
         return;
     }
     dirty_ = true;
-    dirty_index_ = static_cast<std::uint32_t>(state_->dirty.size());
-    state_->dirty.push_back(this);
+    dirty_index_ = static_cast<std::uint32_t>(state_->writes.dirty.size());
+    state_->writes.dirty.push_back(this);
 }
 
 void TcpStream::mark_clean() {
-    state_->urgent_streams -= urgent_ ? 1 : 0;
+    state_->writes.urgent_streams -= urgent_ ? 1 : 0;
     urgent_ = false;
     dirty_ = false;
     late_ = false;
@@ -203,31 +204,32 @@ void TcpStream::mark_clean() {
 
 void flush_streams(LoopState& state) {
     const std::size_t share = flush_share(state);
-    state.flushing.swap(state.dirty);
-    std::erase(state.flushing, nullptr);
-    for (std::size_t i = share; i < state.flushing.size(); ++i) {
-        TcpStream& stream = *state.flushing[i];
+    state.writes.flushing.swap(state.writes.dirty);
+    std::erase(state.writes.flushing, nullptr);
+    for (std::size_t i = share; i < state.writes.flushing.size(); ++i) {
+        TcpStream& stream = *state.writes.flushing[i];
         stream.late_ = true;
-        stream.dirty_index_ = state.late_first + static_cast<std::uint32_t>(state.late.size());
-        state.late.push_back(&stream);
+        stream.dirty_index_ =
+            state.writes.late_first + static_cast<std::uint32_t>(state.writes.late.size());
+        state.writes.late.push_back(&stream);
     }
-    state.flushing.resize(std::min(state.flushing.size(), share));
-    for (std::size_t i = 0; i < share && !state.late.empty(); ++i) {
-        if (state.late.front() != nullptr) {
-            state.flushing.push_back(state.late.front());
+    state.writes.flushing.resize(std::min(state.writes.flushing.size(), share));
+    for (std::size_t i = 0; i < share && !state.writes.late.empty(); ++i) {
+        if (state.writes.late.front() != nullptr) {
+            state.writes.flushing.push_back(state.writes.late.front());
         }
-        state.late.pop_front();
-        ++state.late_first;
+        state.writes.late.pop_front();
+        ++state.writes.late_first;
     }
-    for (TcpStream* stream : state.flushing) {
+    for (TcpStream* stream : state.writes.flushing) {
         stream->mark_clean();
     }
-    for (TcpStream* stream : state.flushing) {
+    for (TcpStream* stream : state.writes.flushing) {
         stream->flush_at_turn_end();  // Closed meanwhile: still there, closes after the turn.
     }
-    state.flushing.clear();
-    if (!state.dirty.empty() || !state.late.empty()) {
-        state.flushed_at_ns = uv_hrtime();
+    state.writes.flushing.clear();
+    if (!state.writes.dirty.empty() || !state.writes.late.empty()) {
+        state.writes.flushed_at_ns = uv_hrtime();
         stay_awake(state);
     }
 }

@@ -393,21 +393,35 @@ struct RecordLimits {
 // What apply decides by. Part of the replicated state. The values here are those of a set before
 // its first kSetLimits: logs are replayed by them, so they never change. What a configuration
 // leaves out is in gateway/program/config/config.h.
-// Large because it is one record of the log, with a field for each limit.
 struct StateLimits {
     std::uint64_t sessions_max = 1'000'000;
     std::uint64_t subscriptions_per_session_max = 1'000;
     std::uint32_t session_expiry_max_s = 7 * 86'400;
-    std::uint64_t inbox_messages_max = 1'000;
-    std::uint64_t inbox_bytes_max = 16U << 20;
-    std::uint64_t retained_messages_max = 1'000'000;
-    std::uint64_t retained_bytes_max = 1U << 30;
-    std::uint64_t queue_messages_max = 1'000'000;  // of a queue nobody declared
-    std::uint64_t queue_bytes_max = 1U << 30;
-    std::uint64_t outbox_messages_max = 100'000;
-    std::uint64_t outbox_bytes_max = 256U << 20;
-    std::uint64_t peer_messages_max = 100'000;  // of the stream to one other set
-    std::uint64_t peer_bytes_max = 256U << 20;  // from kLevelOfBackpressure on, of all together
+    struct Inbox {
+        std::uint64_t messages_max = 1'000;
+        std::uint64_t bytes_max = 16U << 20;
+        bool operator==(const Inbox&) const = default;
+    } inbox{};
+    struct Retained {
+        std::uint64_t messages_max = 1'000'000;
+        std::uint64_t bytes_max = 1U << 30;
+        bool operator==(const Retained&) const = default;
+    } retained{};
+    struct Queue {
+        std::uint64_t messages_max = 1'000'000;  // of a queue nobody declared
+        std::uint64_t bytes_max = 1U << 30;
+        bool operator==(const Queue&) const = default;
+    } queue{};
+    struct Outbox {
+        std::uint64_t messages_max = 100'000;
+        std::uint64_t bytes_max = 256U << 20;
+        bool operator==(const Outbox&) const = default;
+    } outbox{};
+    struct Peer {
+        std::uint64_t messages_max = 100'000;  // of the stream to one other set
+        std::uint64_t bytes_max = 256U << 20;  // from kLevelOfBackpressure on, of all together
+        bool operator==(const Peer&) const = default;
+    } peer{};
     std::uint64_t fences_max = 65'536;          // clients of other sets whose epoch is remembered
     std::uint64_t waiting_subscribes_max = 16'384;
     RecordLimits records{};

@@ -65,17 +65,17 @@ void fields(auto& a, flat::Is<StateLimits> auto& v) {
     a.varint("sessions max", v.sessions_max);
     a.varint("subscriptions per session max", v.subscriptions_per_session_max);
     a.varint("session expiry max in s", v.session_expiry_max_s);
-    a.varint("inbox messages max", v.inbox_messages_max);
-    a.varint("inbox bytes max", v.inbox_bytes_max);
-    a.varint("retained messages max", v.retained_messages_max);
-    a.varint("retained bytes max", v.retained_bytes_max);
-    a.varint("queue messages max", v.queue_messages_max);
-    a.varint("queue bytes max", v.queue_bytes_max);
-    a.varint("outbox messages max", v.outbox_messages_max);
-    a.varint("outbox bytes max", v.outbox_bytes_max);
+    a.varint("inbox messages max", v.inbox.messages_max);
+    a.varint("inbox bytes max", v.inbox.bytes_max);
+    a.varint("retained messages max", v.retained.messages_max);
+    a.varint("retained bytes max", v.retained.bytes_max);
+    a.varint("queue messages max", v.queue.messages_max);
+    a.varint("queue bytes max", v.queue.bytes_max);
+    a.varint("outbox messages max", v.outbox.messages_max);
+    a.varint("outbox bytes max", v.outbox.bytes_max);
     a.appended([&] {
-        a.varint("peer messages max", v.peer_messages_max);
-        a.varint("peer bytes max", v.peer_bytes_max);
+        a.varint("peer messages max", v.peer.messages_max);
+        a.varint("peer bytes max", v.peer.bytes_max);
         a.varint("fences max", v.fences_max);
         a.varint("waiting subscribes max", v.waiting_subscribes_max);
     });

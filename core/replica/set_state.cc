@@ -125,16 +125,16 @@ void SetState::hand_out_steps(Index index) {
 // Hands out and keeps what one entry gave.
 void SetState::hand_out_outputs(Index index, std::string_view entry) {
     move_to_end(outputs_.leader, news_.leader);
-    move_to_end(outputs_.ready_queues, news_.ready_queues);
-    move_to_end(outputs_.ready_sinks, news_.ready_sinks);
+    move_to_end(outputs_.ready_queues, news_.ready.queues);
+    move_to_end(outputs_.ready_sinks, news_.ready.sinks);
     move_to_end(outputs_.changed_records, news_.changed_records);
     if (!outputs_.losses.empty()) {
         news_.losses.add(std::exchange(outputs_.losses, {}));
     }
     const std::uint64_t gave_way = std::exchange(outputs_.unlogged_dropped, 0);
-    news_.unlogged_dropped += serving_ ? gave_way : 0;
+    news_.exchange.unlogged_dropped += serving_ ? gave_way : 0;
     outputs_.opened.clear();
-    news_.late_messages += std::exchange(outputs_.late_messages, 0);
+    news_.exchange.late_messages += std::exchange(outputs_.late_messages, 0);
     outputs_.closed.clear();
     // The leader knows of these before any gateway can act on this entry.
     if (serving_ && (!outputs_.self_items.empty() || machine_->captures() != reported_captures_)) {
@@ -236,7 +236,7 @@ void SetState::drop_unlogged() {
 
 void SetState::end_first_unlogged() {
     if (unlogged_.front().stream == 0) {
-        news_.from_peers_done += unlogged_.front().frames.size();
+        news_.exchange.from_peers_done += unlogged_.front().frames.size();
         touched_ = true;
     }
     unlogged_.pop_front();
@@ -285,7 +285,7 @@ std::size_t SetState::publish_unlogged(std::string_view command, const Unlogged&
     }
     // It was routed before a split, and would pass the commands that its loop now sends again.
     if (header.seq != 0 && header.seq + kSplitLeap / 2 < from.position) {
-        ++news_.unlogged_dropped;
+        ++news_.exchange.unlogged_dropped;
         touched_ = true;
         return bytes;
     }
@@ -313,15 +313,15 @@ void SetState::hand_out_unlogged() {
         }
     }
     outputs_.streams.clear();
-    news_.unlogged_dropped += std::exchange(outputs_.unlogged_dropped, 0);
+    news_.exchange.unlogged_dropped += std::exchange(outputs_.unlogged_dropped, 0);
     if (!outputs_.unlogged_peers.empty()) {
-        move_to_end(outputs_.unlogged_peers, news_.unlogged_peers);
+        move_to_end(outputs_.unlogged_peers, news_.exchange.unlogged_peers);
         touched_ = true;
     }
 }
 
 void SetState::perform(ReadPeer& work) {
-    PeerRead& read = news_.peer_reads.emplace_back(PeerRead{work.set, work.after});
+    PeerRead& read = news_.exchange.peer_reads.emplace_back(PeerRead{work.set, work.after});
     for (std::uint64_t bytes = 0;
          read.batches.size() < work.batches_max && bytes <= work.bytes_max;) {
         state::PeerBatch batch = machine_->read_peer(work.set, work.after, work.batch_bytes);
@@ -376,12 +376,12 @@ void SetState::perform(Serve& work) {
         news_.self_items = machine_->read_self(0, kAll);
         for (const QueueStatus& outbox : machine_->statistics().outboxes) {
             if (outbox.messages != 0) {
-                news_.ready_sinks.push_back(outbox.name);
+                news_.ready.sinks.push_back(outbox.name);
             }
         }
-        news_.accepted.emplace();
+        news_.exchange.accepted.emplace();
         for (const state::PeerStatus& peer : machine_->peers()) {
-            news_.accepted->emplace(peer.set, peer.accepted);
+            news_.exchange.accepted->emplace(peer.set, peer.accepted);
             if (peer.messages != 0) {
                 outputs_.ready_peers.push_back(peer.set);
             }
@@ -500,19 +500,20 @@ void SetState::report() {
     news_.has_quiet_work = machine_->has_quiet_work();
     news_.limits = machine_->limits();
     news_.disk_use = machine_->disk_use();
-    news_.widths = machine_->take_width_changes(news_.accepted.has_value());
+    news_.exchange.widths = machine_->take_width_changes(news_.exchange.accepted.has_value());
     news_.captures = reported_captures_ = machine_->captures();
     for (const GroupId set : outputs_.ready_peers) {
         if (serving_) {
-            news_.ready_peers.push_back(machine_->peer(set));
+            news_.ready.peers.push_back(machine_->peer(set));
         }
     }
     outputs_.ready_peers.clear();
     news_.urgent =
         serving_ && (news_.has_work || !news_.leader.empty() || !news_.self_items.empty() ||
-                     !news_.ready_sinks.empty() || !news_.ready_peers.empty() ||
-                     !news_.unlogged_peers.empty() || !news_.peer_reads.empty() || news_.accepted ||
-                     !news_.changed_records.empty() || !news_.widths.empty());
+                     !news_.ready.sinks.empty() || !news_.ready.peers.empty() ||
+                     !news_.exchange.unlogged_peers.empty() || !news_.exchange.peer_reads.empty() ||
+                     news_.exchange.accepted || !news_.changed_records.empty() ||
+                     !news_.exchange.widths.empty());
     news_.split = machine_->split();
     if (news_.split.stage != reported_split_.stage || news_.split.child != reported_split_.child) {
         store();  // who is told of a prepare may copy the table

@@ -54,7 +54,6 @@ struct PeerRead {
 };
 
 // What apply tells the loop that drives the replica.
-// Large because it is a plain record: all that one round of apply has to tell, sent as one value.
 struct Applied {
     GroupId group;
     // Somebody waits for it: else it is only told how far apply has come.
@@ -67,25 +66,31 @@ struct Applied {
     bool has_quiet_work = false;  // Machine::has_quiet_work()
     StateLimits limits;
     state::DiskBytes disk_use;
-    state::WidthChanges widths;  // They count from nothing if `accepted` is set.
+    struct {
+        state::WidthChanges widths;  // They count from nothing if `accepted` is set.
+        std::vector<state::UnloggedPeers> unlogged_peers;
+        std::uint64_t unlogged_dropped =
+            0;                            // QoS 0 without room for other sets, or late for a split
+        std::size_t from_peers_done = 0;  // bytes of UnloggedFromPeer, handed out or dropped
+        std::vector<PeerRead> peer_reads;
+        // Once when it begins to lead: how far it has applied the stream of each other set.
+        std::optional<std::map<GroupId, std::uint64_t>> accepted;
+        std::uint64_t late_messages = 0;
+    } exchange{};
     SplitStatus split;
     CampusStatus campus;
     CoverStatus covers;
     streaming::Captures captures;
     std::vector<CommandResult> leader;  // results of the leader's own commands
     std::vector<state::SelfItem> self_items;
-    std::vector<std::string> ready_queues;
-    std::vector<std::string> ready_sinks;
-    std::vector<state::PeerStatus> ready_peers;  // sets there are new items for
-    std::vector<state::UnloggedPeers> unlogged_peers;
-    std::uint64_t unlogged_dropped = 0;  // QoS 0 without room for other sets, or late for a split
-    std::size_t from_peers_done = 0;     // bytes of UnloggedFromPeer, handed out or dropped
-    std::vector<PeerRead> peer_reads;
-    // Once when it begins to lead: how far it has applied the stream of each other set.
-    std::optional<std::map<GroupId, std::uint64_t>> accepted;
+    // What has something new to hand out.
+    struct {
+        std::vector<std::string> queues;
+        std::vector<std::string> sinks;
+        std::vector<state::PeerStatus> peers;  // sets there are new items for
+    } ready{};
     std::vector<std::string> changed_records;  // keys
     Losses losses;
-    std::uint64_t late_messages = 0;
 };
 
 enum class AttachRefusal : std::uint8_t {

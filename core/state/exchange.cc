@@ -49,7 +49,7 @@ ResultCode Exchange::accept(const PeerItems& command, std::string& answer) {
         while (next_peer_item(in, n, item)) {
             if (n > peer->accepted) {
                 peer->accepted = n;
-                ++context_.counters().peer_accepted;
+                ++context_.counters().peer.accepted;
                 apply(command.from, item);
             }
         }
@@ -64,16 +64,16 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
     PeerItem item;
     Counters& counters = context_.counters();
     if (!decode(bytes, item)) {
-        ++counters.peer_invalid;
+        ++counters.peer.invalid;
         context_.lose(Loss::kUnreadable, std::to_string(from.value()));
         return;
     }
     if (item.expires_at != 0 && item.expires_at <= context_.now()) {
-        ++counters.peer_expired;
+        ++counters.peer.expired;
         steps::note(context_, item.body, steps::Kind::kExpired, {}, "on the way between two sets");
         return;
     }
-    ++counters.peer_done;
+    ++counters.peer.done;
     splitting_.arrives(from, item.kind);
     if (item.kind == PeerItemKind::kShortage) {
         shortages_.hear(from, item.body);

@@ -56,7 +56,6 @@ struct Memory {
     Memory& operator+=(const Memory& other);
 };
 
-// Large because it is a plain record of what each part of the state counts.
 struct Statistics {
     std::uint64_t sessions = 0;
     std::uint64_t attached = 0;
@@ -71,10 +70,12 @@ struct Statistics {
     Counters counters;
     std::vector<QueueStatus> queues;
     std::vector<QueueStatus> outboxes;
-    std::uint64_t held_interests = 0;      // filters other sets want
-    std::uint64_t asked_interests = 0;     // filters this set told others it wants
-    std::uint64_t waiting_subscribes = 0;  // answered kLater and not settled
-    std::uint64_t fences = 0;
+    struct {
+        std::uint64_t held_interests = 0;      // filters other sets want
+        std::uint64_t asked_interests = 0;     // filters this set told others it wants
+        std::uint64_t waiting_subscribes = 0;  // answered kLater and not settled
+        std::uint64_t fences = 0;
+    } exchange{};
     std::uint64_t parked_work = 0;
     std::vector<PeerStatus> peers;  // by set
     Memory memory;

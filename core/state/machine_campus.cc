@@ -123,7 +123,7 @@ bool Machine::holds_data() const {
     const Parts& p = *parts_;
     const Counters& counters = p.context.meta.counters;
     return p.sessions.table.size() != 0 || p.records.count() != 0 || counters.publishes != 0 ||
-           counters.queue_made != 0 || p.stream_service.totals().records.appended != 0;
+           counters.queue.made != 0 || p.stream_service.totals().records.appended != 0;
 }
 
 }  // namespace causeway::state

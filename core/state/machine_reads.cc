@@ -15,11 +15,11 @@ SetFigures set_figures(const Context& context, const Peers& peers) {
     for (const auto& [set, peer] : peers.all()) {
         figures.ways[set.value()] = {peer.tail, peer.acked, peer.messages, peer.bytes};
         bytes += peer.own_bytes();
-        fullest = std::max({fullest, percent_full(peer.own_bytes(), limits.peer_bytes_max),
-                            percent_full(peer.own_messages(), limits.peer_messages_max)});
+        fullest = std::max({fullest, percent_full(peer.own_bytes(), limits.peer.bytes_max),
+                            percent_full(peer.own_messages(), limits.peer.messages_max)});
     }
     if (context.since(kLevelOfBackpressure)) {
-        fullest = std::max(fullest, percent_full(bytes, limits.peer_bytes_max));
+        fullest = std::max(fullest, percent_full(bytes, limits.peer.bytes_max));
     }
     // A way may be full before the share is, since a part of that is reserved for the other ways.
     figures.ways_full_percent = peers.any_is_full(false) ? 100 : fullest;
@@ -178,8 +178,8 @@ void Machine::survey_queues(QueueSurvey& survey) const {
         parts_->shadows.survey(survey.stopped_jobs);
         for (const QueueStatus& outbox : parts_->queues.status(QueueKind::kOutbox)) {
             std::uint64_t& full = survey.outboxes_full_percent[outbox.name];
-            full = std::max({full, percent_full(outbox.messages, limits().outbox_messages_max),
-                             percent_full(outbox.bytes, limits().outbox_bytes_max)});
+            full = std::max({full, percent_full(outbox.messages, limits().outbox.messages_max),
+                             percent_full(outbox.bytes, limits().outbox.bytes_max)});
         }
     }
     parts_->queue_service.survey(survey);
@@ -222,10 +222,10 @@ Statistics Machine::statistics() const {
     all.queues = p.context.since(kLevelOfQueues) ? p.queue_service.status()
                                                  : p.queues.status(QueueKind::kOperator);
     all.outboxes = p.queues.status(QueueKind::kOutbox);
-    all.held_interests = p.sessions.index.held_interests();
-    all.asked_interests = p.interests.asked();
-    all.waiting_subscribes = p.interests.waiting();
-    all.fences = p.fences.size();
+    all.exchange.held_interests = p.sessions.index.held_interests();
+    all.exchange.asked_interests = p.interests.asked();
+    all.exchange.waiting_subscribes = p.interests.waiting();
+    all.exchange.fences = p.fences.size();
     all.parked_work = p.work.parked().size();
     all.streams = p.stream_service.totals();
     all.shadows = p.shadows.totals();

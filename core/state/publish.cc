@@ -200,8 +200,8 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
             !queues_.has_room(kind, output.target, 1, item.bytes()) &&
             !(origin.checked && queues_.forwards(kind, output.target))) {
             auto& counters = context_.counters();
-            ++(kind == QueueKind::kOutbox ? counters.sink_made : counters.queue_made);
-            ++(kind == QueueKind::kOutbox ? counters.sink_evicted : counters.queue_evicted);
+            ++(kind == QueueKind::kOutbox ? counters.sink_made : counters.queue.made);
+            ++(kind == QueueKind::kOutbox ? counters.sink_evicted : counters.queue.evicted);
             context_.lose(kind == QueueKind::kOutbox ? Loss::kOutboxFull : Loss::kQueueFull,
                           output.target);
             steps::dropped(context_, output.body, copy_for(output), "it is full");
@@ -388,8 +388,8 @@ void Publisher::publish_held(const Publish& command) {
     perform_outputs(command.outputs,
                     {command.topic, command.client_id, message.expires_at, true, command.body});
     if (expired) {
-        --context_.counters().peer_done;
-        ++context_.counters().peer_expired;
+        --context_.counters().peer.done;
+        ++context_.counters().peer.expired;
         steps::note(context_, command.body, steps::Kind::kExpired, {}, "while its set was away");
     } else if (fanout_.deliver(message) == 0 && command.outputs.empty()) {
         steps::unwanted(context_, message.body);

@@ -31,10 +31,10 @@ bool would_receive(const FullInbox& inbox, std::string_view topic) {
 
 // Another member is connected, and so takes what would go to this one.
 bool has_stand_in(const Group* group, const Session& session) {
-    return group != nullptr && !session.attached &&
+    return group != nullptr && !session.connection.attached &&
            std::ranges::any_of(group->members, [](const Member& member) {
                return member.session != nullptr
-                          ? member.session->attached
+                          ? member.session->connection.attached
                           : member.presence && member.presence->connected != 0;
            });
 }
@@ -147,7 +147,7 @@ void Shortages::review_inboxes() {
     std::vector<FullInbox> inboxes;
     for (const std::uint64_t id : std::exchange(context_.filled_inboxes, {})) {
         const Session* session = uses_.table.find(id);
-        if (session == nullptr || !session->refuses_when_full ||
+        if (session == nullptr || !session->connection.refuses_when_full ||
             context_.is_ghost(session->client_id) || inboxes.size() == kFullInboxesMax) {
             continue;
         }
@@ -172,8 +172,8 @@ void Shortages::end_entry() {
     };
     set_flag(own.disk, meta.limits.disk_low);
     set_flag(own.ways, uses_.peers.any_is_full(own.ways));
-    set_flag(own.retained, meta.retained_messages > meta.limits.retained_messages_max ||
-                               meta.retained_bytes > meta.limits.retained_bytes_max);
+    set_flag(own.retained, meta.retained_messages > meta.limits.retained.messages_max ||
+                               meta.retained_bytes > meta.limits.retained.bytes_max);
     if (!own.inboxes.empty() || !context_.filled_inboxes.empty()) {
         review_inboxes();
     }

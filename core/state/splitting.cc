@@ -171,12 +171,12 @@ void Splitting::divide(Index index) {
 // What was over before the split stays in the parent's counters alone.
 void Splitting::count_anew() {
     Counters counters;
-    counters.inbox_made = uses_.sessions.store.total_messages();
+    counters.inbox.made = uses_.sessions.store.total_messages();
     for (const QueueStatus& queue : uses_.queue_service.status()) {
-        counters.queue_made += queue.messages;
+        counters.queue.made += queue.messages;
     }
     for (const auto& [set, peer] : uses_.peers.all()) {
-        counters.peer_made += peer.messages;
+        counters.peer.made += peer.messages;
     }
     context_.counters() = counters;
     context_.meta.losses = {};
@@ -285,7 +285,7 @@ bool Splitting::do_slice() {
 bool Splitting::walk_sessions(bool ghosts) {
     SessionParts& sessions = uses_.sessions;
     std::uint64_t after = ByteReader(row_.cursor).varint();
-    const std::uint64_t made = context_.counters().peer_made;
+    const std::uint64_t made = context_.counters().peer.made;
     for (std::size_t done = 0; done < kSplitSlice && !uses_.peers.slice_is_full(made);) {
         const auto next = sessions.table.all().upper_bound(after);
         if (next == sessions.table.all().end()) {

@@ -76,7 +76,7 @@ steer::Answer Steering::clear_inbox(Session& session, const steer::Command& comm
     };
     const Inbox& inbox = *session.inbox;
     const std::uint64_t first =
-        session.attached ? inbox.cursor : sessions_.store.before_first(inbox);
+        session.connection.attached ? inbox.cursor : sessions_.store.before_first(inbox);
     const std::uint64_t after = std::max(first, std::min(command.after, inbox.tail));
     std::vector<Found> found;
     steer::Answer answer;
@@ -101,7 +101,7 @@ steer::Answer Steering::clear_inbox(Session& session, const steer::Command& comm
         }
         sessions_.inboxes.withdraw(session, item.n, item.body_id, item.bytes);
     }
-    context_.counters().inbox_evicted += found.size();
+    context_.counters().inbox.evicted += found.size();
     answer.removed = found.size();
     answer.left = inbox.messages;
     return answer;

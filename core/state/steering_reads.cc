@@ -110,14 +110,15 @@ steer::View Steering::read(steer::Query query) const {
 }
 
 steer::SessionView Steering::summary(const Session& session) const {
-    steer::SessionView view{.client_id = session.client_id,
-                            .id = session.id,
-                            .connected = session.attached && streams_.alive(session.stream),
-                            .expiry_s = session.expiry_s,
-                            .expires_at = session.expires_at,
-                            .receive_maximum = session.receive_maximum,
-                            .subscription_count = session.subscriptions.size(),
-                            .incoming = session.incoming.size()};
+    steer::SessionView view{
+        .client_id = session.client_id,
+        .id = session.id,
+        .connected = session.connection.attached && streams_.alive(session.stream),
+        .expiry_s = session.expiry_s,
+        .expires_at = session.expires_at,
+        .receive_maximum = session.connection.receive_maximum,
+        .subscription_count = session.subscriptions.size(),
+        .incoming = session.incoming.size()};
     if (const Inbox* inbox = session.inbox.get()) {
         view.inbox_messages = inbox->messages;
         view.inbox_bytes = inbox->bytes;
@@ -175,7 +176,7 @@ steer::View Steering::list_sessions(const steer::Query& query) const {
             break;
         }
         budget.look(query.text.size());
-        if ((!query.backlog || (*at)->in_backlog) && !context_.is_ghost((*at)->client_id)) {
+        if ((!query.backlog || (*at)->listed.backlog) && !context_.is_ghost((*at)->client_id)) {
             view.sessions.push_back(summary(**at));
             budget.show((*at)->client_id.size());
         }

@@ -29,7 +29,7 @@ void Reclaimer::note_erased() { erased_ = true; }
 bool Reclaimer::must_wait() const {
     std::uint64_t snapshots = 0;
     impl_.db->GetIntProperty(rocksdb::DB::Properties::kNumSnapshots, &snapshots);
-    return snapshots != 0 || closing_ || impl_.stopping || impl_.out_of_space;
+    return snapshots != 0 || closing_ || impl_.stopping || impl_.space.lacking;
 }
 
 void Reclaimer::run() {
@@ -78,7 +78,7 @@ void Reclaimer::sweep_segments() {
     impl_.segments.remove_retired();
     const std::uint64_t flushed_seq = impl_.flushed_seq;
     const auto began = Steady::now();
-    if (swept_seq_ == flushed_seq || began < sweep_at_ || impl_.commits_wait) {
+    if (swept_seq_ == flushed_seq || began < sweep_at_ || impl_.space.commits_wait) {
         return;
     }
     const auto wasted = find_wasted_segments(impl_, Sweep::kThrifty);

@@ -63,15 +63,15 @@ public:
         if (!is_no_space(*error)) {
             impl_.die("a background job", *error);
         }
-        impl_.out_of_space = true;
+        impl_.space.lacking = true;
         if (error->severity() >= rocksdb::Status::kHardError) {
-            impl_.commits_wait = true;
+            impl_.space.commits_wait = true;
         }
     }
     void OnErrorRecoveryEnd(const rocksdb::BackgroundErrorRecoveryInfo& info) override {
         if (info.new_bg_error.ok()) {
-            impl_.out_of_space = false;
-            impl_.commits_wait = false;
+            impl_.space.lacking = false;
+            impl_.space.commits_wait = false;
         }
     }
     void OnFlushCompleted(rocksdb::DB* /*db*/, const rocksdb::FlushJobInfo& info) override {
@@ -216,13 +216,13 @@ bool Store::Impl::had_space(const rocksdb::Status& status) {
 
 bool Store::Impl::append(std::span<const std::string_view> values, SegmentFiles::Appended& where) {
     while (!had_space(segments.append(SegmentFiles::Age::kNew, values, where))) {
-        appends_wait = true;
+        space.appends_wait = true;
         if (stopping) {
             return false;
         }
         std::this_thread::sleep_for(kSpaceRetry);
     }
-    appends_wait = false;
+    space.appends_wait = false;
     return true;
 }
 
@@ -235,11 +235,11 @@ bool Store::Impl::write_once(rocksdb::WriteBatch& batch) {
 bool Store::Impl::write(rocksdb::WriteBatch& batch) {
     while (true) {
         if (const std::shared_lock lock(write_mutex); write_once(batch)) {
-            commits_wait.store(false, std::memory_order_relaxed);
+            space.commits_wait.store(false, std::memory_order_relaxed);
             return true;
         }
-        out_of_space = true;
-        commits_wait = true;
+        space.lacking = true;
+        space.commits_wait = true;
         if (stopping) {
             return false;
         }
@@ -258,18 +258,18 @@ void Store::Impl::yield_to_commits() {
                (db->GetProperty(rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &count) &&
                 std::stoi(count) >= kFirstLevelFilesMax);
     };
-    for (int looks = 0; looks < kLooksMax && !stopping && !out_of_space && is_behind(); ++looks) {
+    for (int looks = 0; looks < kLooksMax && !stopping && !space.lacking && is_behind(); ++looks) {
         std::this_thread::sleep_for(kFlushRetry);
     }
 }
 
 // The flag is set first: RocksDB's own recovery may end at any moment, and clears it.
 bool Store::Impl::resume() {
-    out_of_space = true;
+    space.lacking = true;
     if (!db->Resume().ok()) {
         return false;
     }
-    out_of_space = false;
+    space.lacking = false;
     return true;
 }
 
@@ -453,7 +453,7 @@ Result<> Store::flush() { return impl_->flush(); }
 Result<> Store::Impl::flush() {
     const std::uint64_t target = db->GetLatestSequenceNumber();
     for (int attempt = 0; attempt < kFlushAttempts; ++attempt) {
-        if (commits_wait && !resume()) {
+        if (space.commits_wait && !resume()) {
             return fail("the store has no space to flush");
         }
         const rocksdb::Status status = db->Flush(rocksdb::FlushOptions());
@@ -476,7 +476,7 @@ Result<> Store::Impl::flush() {
 }
 
 void Store::flush_async() {
-    if (impl_->commits_wait) {
+    if (impl_->space.commits_wait) {
         return;  // RocksDB's recovery flushes all that was committed.
     }
     rocksdb::FlushOptions options;
@@ -494,10 +494,10 @@ Index Store::flushed_applied(GroupId group) const {
     return Index(impl_->number(persisted, applied_key(group)));
 }
 
-bool Store::commits_wait() const { return impl_->commits_wait || impl_->appends_wait; }
+bool Store::commits_wait() const { return impl_->space.commits_wait || impl_->space.appends_wait; }
 
 std::uint64_t Store::pulse() {
-    if ((impl_->out_of_space || impl_->commits_wait) &&
+    if ((impl_->space.lacking || impl_->space.commits_wait) &&
         FileActivity::Clock::now() - impl_->files.last_at.load() < kRecoveryPauseMax) {
         ++impl_->beats;
     }
@@ -507,7 +507,7 @@ std::uint64_t Store::pulse() {
 StoreStatus Store::status() const {
     rocksdb::DB& db = *impl_->db;
     return StoreStatus{
-        .out_of_space = impl_->out_of_space || impl_->appends_wait,
+        .out_of_space = impl_->space.lacking || impl_->space.appends_wait,
         .unflushed_bytes = property(db, rocksdb::DB::Properties::kCurSizeAllMemTables),
         .files_bytes = property(db, rocksdb::DB::Properties::kTotalSstFilesSize) +
                        impl_->segments.total_bytes(),

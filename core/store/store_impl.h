@@ -39,7 +39,6 @@ std::string applied_key(GroupId group);
 std::string generation_key(GroupId group);
 std::string snapshot_key(GroupId group);
 
-// Large because it holds the flags that RocksDB's threads share with every user of the store.
 struct Store::Impl {
     Impl(StoreOptions given, const std::string& directory)
         : options(std::move(given)), segments(*this, directory) {}
@@ -73,9 +72,11 @@ struct Store::Impl {
     std::uint64_t next_generation(GroupId group);
 
     StoreOptions options;
-    std::atomic<bool> out_of_space = false;
-    std::atomic<bool> commits_wait = false;  // A compaction without space does not stop them.
-    std::atomic<bool> appends_wait = false;  // for space in a segment
+    struct {
+        std::atomic<bool> lacking = false;
+        std::atomic<bool> commits_wait = false;  // A compaction without space does not stop them.
+        std::atomic<bool> appends_wait = false;  // for space in a segment
+    } space{};
     std::atomic<bool> opened = false;
     std::atomic<bool> stopping = false;
     std::atomic<bool> dying = false;

@@ -70,7 +70,7 @@ void Writer::stop() {
     }
     {
         const std::lock_guard lock(mutex_);
-        helper_stopping_ = true;
+        job_.stopping = true;
         wake_helper_.notify_one();
     }
     if (helper_.joinable()) {
@@ -85,9 +85,9 @@ WriterStatus Writer::status() const {
     status.queued_bytes = pending_bytes_;
     status.queued_count = pending_count_;
     status.stalled = stalled_;
-    status.syncs = syncs_;
-    status.sync_latency = sync_latency_;
-    status.sync_us = static_cast<std::uint64_t>(sync_time_ / std::chrono::microseconds(1));
+    status.syncs = syncs_.count;
+    status.sync_latency = syncs_.latency;
+    status.sync_us = static_cast<std::uint64_t>(syncs_.time / std::chrono::microseconds(1));
     if (pending_count_ > 0) {
         const auto since = committing_since_ ? *committing_since_ : queue_.front().since;
         const auto waited =
@@ -113,7 +113,7 @@ bool Writer::take() {
         if (stopping_) {
             return false;
         }
-        pause = task_ || Clock::now() < retry_at_ ? 1 : pause;
+        pause = job_.task || Clock::now() < job_.retry_at ? 1 : pause;
         const auto quiet =
             wake_.wait_for(lock, std::chrono::milliseconds(pause * options_.retry_ms));
         if (quiet == std::cv_status::timeout && queue_.empty() && !stopping_) {
@@ -173,13 +173,13 @@ tl::expected<void, LogError> Writer::commit_with_room() {
         auto result = log_->commit();
         const Clock::duration took = Clock::now() - began;
         std::unique_lock lock(mutex_);
-        syncs_ += result ? 1 : 0;
-        sync_time_ += took;
+        syncs_.count += result ? 1 : 0;
+        syncs_.time += took;
         if (result) {
-            sync_latency_.add(static_cast<std::uint64_t>(took / std::chrono::microseconds(1)));
+            syncs_.latency.add(static_cast<std::uint64_t>(took / std::chrono::microseconds(1)));
         }
         stalled_ = !result && result.error().fault == LogFault::kNoSpace;
-        if (!stalled_ || (stopping_ && !task_ && Clock::now() < retry_at_)) {
+        if (!stalled_ || (stopping_ && !job_.task && Clock::now() < job_.retry_at)) {
             return result;
         }
         poll_jobs();
@@ -210,21 +210,21 @@ void Writer::complete(std::size_t begin, std::size_t end,
 }
 
 void Writer::poll_jobs() {
-    if (task_ && task_outcome_) {
-        log_->finish_job(*task_, *task_outcome_);
-        if (!*task_outcome_) {
-            retry_at_ = Clock::now() + std::chrono::milliseconds(options_.retry_ms);
+    if (job_.task && job_.outcome) {
+        log_->finish_job(*job_.task, *job_.outcome);
+        if (!*job_.outcome) {
+            job_.retry_at = Clock::now() + std::chrono::milliseconds(options_.retry_ms);
         }
-        task_.reset();
-        task_outcome_.reset();
+        job_.task.reset();
+        job_.outcome.reset();
     }
     const Clock::time_point now = Clock::now();
-    if (!task_ && now >= retry_at_) {
-        if (auto job = log_->next_job(now < keep_spare_until_)) {
+    if (!job_.task && now >= job_.retry_at) {
+        if (auto job = log_->next_job(now < job_.keep_spare_until)) {
             if (job->target != 0) {
-                keep_spare_until_ = now + std::chrono::milliseconds(options_.keep_spare_ms);
+                job_.keep_spare_until = now + std::chrono::milliseconds(options_.keep_spare_ms);
             }
-            task_.emplace(disk_, *std::move(job));
+            job_.task.emplace(disk_, *std::move(job));
             wake_helper_.notify_one();
         }
     }
@@ -234,19 +234,19 @@ void Writer::run_helper() {
     ::pthread_setname_np(::pthread_self(), "wal-segments");
     std::unique_lock lock(mutex_);
     while (true) {
-        wake_helper_.wait(lock, [&] { return helper_stopping_ || (task_ && !task_outcome_); });
-        if (helper_stopping_) {
+        wake_helper_.wait(lock, [&] { return job_.stopping || (job_.task && !job_.outcome); });
+        if (job_.stopping) {
             return;
         }
         lock.unlock();
-        const auto step = task_->step();
+        const auto step = job_.task->step();
         lock.lock();
         if (!step) {
-            task_outcome_ = tl::unexpected(step.error());
+            job_.outcome = tl::unexpected(step.error());
         } else if (*step) {
-            task_outcome_ = DiskResult<>();
+            job_.outcome = DiskResult<>();
         }
-        if (task_outcome_) {
+        if (job_.outcome) {
             wake_.notify_one();
         }
     }

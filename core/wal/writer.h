@@ -75,8 +75,6 @@ struct WriterStatus {
     LatencyCounts sync_latency;
 };
 
-// Large because its two threads wait for each other under one mutex, and status() reports both from
-// under it.
 class Writer {
 public:
     // `disk` is the one the log was opened on and must outlive the writer.
@@ -139,14 +137,19 @@ private:
     AppendSeq last_seq_;
     bool stopping_ = false;
     bool stalled_ = false;
-    std::uint64_t syncs_ = 0;
-    Clock::duration sync_time_{};
-    LatencyCounts sync_latency_;
-    std::optional<SegmentTask> task_;  // Being run by the helper, or run and not yet collected.
-    std::optional<DiskResult<>> task_outcome_;
-    Clock::time_point retry_at_;
-    Clock::time_point keep_spare_until_;
-    bool helper_stopping_ = false;
+    struct {
+        std::uint64_t count = 0;
+        Clock::duration time{};
+        LatencyCounts latency;
+    } syncs_{};
+    // The helper thread's work on a segment.
+    struct {
+        std::optional<SegmentTask> task;  // Being run by the helper, or run and not yet collected.
+        std::optional<DiskResult<>> outcome;
+        Clock::time_point retry_at;
+        Clock::time_point keep_spare_until;
+        bool stopping = false;
+    } job_{};
 
     std::thread helper_;
     std::thread thread_;

@@ -122,21 +122,21 @@ void forward_message(const MessageView& message, MappedTopic to, std::vector<Pro
     out.push_back({std::string(kBridgedTopic), std::move(to.topic)});
     add(kBridgedQos, std::to_string(std::min(message.qos, to.qos_max)));
     add(kBridgedRetain, message.retain ? "true" : "false");
-    add(kBridgedContentType, message.content_type);
-    add(kBridgedResponseTopic, message.response_topic);
-    if (message.payload_is_utf8) {
-        add(kBridgedIsUtf8, *message.payload_is_utf8 ? "true" : "false");
+    add(kBridgedContentType, message.properties.content_type);
+    add(kBridgedResponseTopic, message.properties.response_topic);
+    if (message.properties.payload_is_utf8) {
+        add(kBridgedIsUtf8, *message.properties.payload_is_utf8 ? "true" : "false");
     }
-    if (message.message_expiry_s) {
-        add(kBridgedExpiry, std::to_string(*message.message_expiry_s));
+    if (message.properties.message_expiry_s) {
+        add(kBridgedExpiry, std::to_string(*message.properties.message_expiry_s));
     }
     constexpr std::size_t kPartBytes = 48'000;
-    const auto& data = message.correlation_data;
+    const auto& data = message.properties.correlation_data;
     for (std::size_t at = 0; data && at <= data->size(); at += kPartBytes) {
         add(kBridgedCorrelation, "");
         append_base64(data->substr(at, kPartBytes), out.back().value);
     }
-    for (const auto& [name, value] : message.user_properties) {
+    for (const auto& [name, value] : message.properties.user) {
         add(std::string(name.starts_with(':') ? ":" : "").append(name), value);
     }
 }
@@ -160,7 +160,7 @@ std::optional<Rule> read_bridge(const FileReader& file, const JsonNode& object,
 
 bool has_passed_bridge(const Action& action, const MessageView& message) {
     return action.kind == ActionKind::kMqtt &&
-           std::ranges::any_of(message.user_properties, [&](const UserProperty& one) {
+           std::ranges::any_of(message.properties.user, [&](const UserProperty& one) {
                return one.name == kPassedBridge && one.value == action.bridge;
            });
 }
@@ -189,7 +189,7 @@ std::optional<RenderError> make_bridged(const Action& action, const MessageView&
             return wrong("'retain' made neither true nor false");
         }
     }
-    for (const auto& [name, value] : message.user_properties) {
+    for (const auto& [name, value] : message.properties.user) {
         if (name == kPassedBridge) {
             made.properties.push_back({std::string(name), std::string(value)});
         }

@@ -296,15 +296,15 @@ MessageView view_of(const CapturedMessage& message, ViewParts& parts) {
         view.username = *message.username;
     }
     view.peerhost = message.peerhost;
-    view.content_type = message.content_type;
-    view.response_topic = message.response_topic;
+    view.properties.content_type = message.content_type;
+    view.properties.response_topic = message.response_topic;
     if (!message.device.product.empty()) {
-        view.product = message.device.product;
+        view.registry.product = message.device.product;
     }
     if (!message.device.name.empty()) {
-        view.device = message.device.name;
+        view.registry.device = message.device.name;
     }
-    view.device_tags = message.device.tags;
+    view.registry.tags = message.device.tags;
     view.topic = message.topic;
     view.payload = message.payload;
     view.qos = message.qos;
@@ -312,7 +312,7 @@ MessageView view_of(const CapturedMessage& message, ViewParts& parts) {
     view.timestamp_ms = message.timestamp_ms;
     view.received_at_ms = message.timestamp_ms;
     view.node = "test";
-    view.user_properties = parts.properties;
+    view.properties.user = parts.properties;
     view.session_epoch = message.session_epoch;
     return view;
 }

@@ -170,18 +170,18 @@ void Evaluator::Impl::follow_republishes(const MessageView& first, std::uint64_t
         view.retain = next.retain;
         view.dup = false;
         view.timestamp_ms = at_ms;
-        view.content_type.reset();
-        view.response_topic.reset();
-        view.correlation_data.reset();
-        view.payload_is_utf8.reset();
+        view.properties.content_type.reset();
+        view.properties.response_topic.reset();
+        view.properties.correlation_data.reset();
+        view.properties.payload_is_utf8.reset();
         view.birth.reset();
-        view.hops = next.hops;
-        view.trail = next.trail;
+        view.republished.hops = next.hops;
+        view.republished.trail = next.trail;
         user_properties.clear();
         for (const Property& property : next.properties) {
             user_properties.push_back({property.name, property.value});
         }
-        view.user_properties = user_properties;
+        view.properties.user = user_properties;
         message(view);
     }
 }
@@ -319,7 +319,7 @@ void Evaluator::Impl::remember_birth(const MessageView& message) {
     }
     // An entry of the log has room for one such addition.
     const std::size_t own = budget.own_room(OutputBudget::kKept);
-    const std::size_t room = own + (message.hops == 0 ? limits.output_bytes : 0);
+    const std::size_t room = own + (message.republished.hops == 0 ? limits.output_bytes : 0);
     observation = birth_observation(std::move(topic->key), message.payload, room);
     observation.at = message.timestamp_ms;
     Remembered& remembered = out->remembered.emplace_back(Remembered{observation.key, {}});
@@ -333,9 +333,10 @@ bool Evaluator::Impl::ask_for_birth(const Rule& rule, const MessageView& message
         return false;
     }
     auto topic = sparkplug(message);
-    if (!topic || (!rule.program.decodes_sparkplug &&
-                   (!message.product || message.hops != 0 ||
-                    set->definitions->decoder_of(*message.product) != &sparkplug_codec()))) {
+    if (!topic ||
+        (!rule.program.decodes_sparkplug &&
+         (!message.registry.product || message.republished.hops != 0 ||
+          set->definitions->decoder_of(*message.registry.product) != &sparkplug_codec()))) {
         return false;
     }
     observation = birth_question(std::move(topic->key), message.payload, rule.id_hash);
@@ -348,7 +349,7 @@ void Evaluator::Impl::rule(const RuleRun& run) {
     const auto& [index, message, recall, owed] = run;
     RuleCounters& count = counters[index];
     ++(recall == nullptr ? count.matched : count.recalled);
-    if (contains(message.trail, set->rules[index].id_hash)) {
+    if (contains(message.republished.trail, set->rules[index].id_hash)) {
         ++count.cut;
         ++out->loops_cut;
         return;
@@ -433,7 +434,7 @@ void Evaluator::Impl::note_spending(RuleCounters& count, const MessageView& mess
 
 // A republish that would be the hop too many, or a message for the bridge that it came by.
 bool Evaluator::Impl::is_cut(const Action& action, const MessageView& message) {
-    return action.kind == ActionKind::kRepublish ? message.hops >= context->hops_max
+    return action.kind == ActionKind::kRepublish ? message.republished.hops >= context->hops_max
                                                  : has_passed_bridge(action, message);
 }
 
@@ -486,8 +487,8 @@ void Evaluator::Impl::run_actions(const RuleRun& run, const Value& output, std::
 
 void Evaluator::Impl::emit(const Action& action, Output&& made, const MessageView& message) {
     if (action.kind == ActionKind::kRepublish) {
-        made.hops = static_cast<std::uint8_t>(message.hops + 1);
-        made.trail.assign(message.trail.begin(), message.trail.end());
+        made.hops = static_cast<std::uint8_t>(message.republished.hops + 1);
+        made.trail.assign(message.republished.trail.begin(), message.republished.trail.end());
         made.trail.push_back(set->rules[made.rule].id_hash);
         ++republishes;
         if (context->evaluates_here(made.target)) {

@@ -10,6 +10,170 @@
 #include "rules/engine/machine.h"
 
 namespace causeway::rules {
+namespace {
+
+Value optional_string(const std::optional<std::string_view>& text) {
+    return text ? Value::string(*text) : Value{};
+}
+
+Value unsigned_integer(std::uint64_t value) {
+    return Value::integer(static_cast<std::int64_t>(value & 0x7FFF'FFFF'FFFF'FFFFU));
+}
+
+Value optional_boolean(const std::optional<bool>& value) {
+    return value ? Value::boolean(*value) : Value{};
+}
+
+// What the message of an event has; of an event without one it is undefined.
+bool lacks(const Machine& machine, Field field) {
+    if (machine.message().event == nullptr || machine.message().event->has_message) {
+        return false;
+    }
+    return field == Field::kDup || field == Field::kRetain ||
+           (machine.message().topic.empty() && (field == Field::kTopic || field == Field::kQos));
+}
+
+Value scalar_field(Machine& machine, Field field) {
+    const MessageView& m = machine.message();
+    if (lacks(machine, field)) {
+        return {};
+    }
+    switch (field) {
+        case Field::kId:
+            return Value::string(m.id);
+        case Field::kClientid:
+            return Value::string(m.clientid);
+        case Field::kUsername:
+            return optional_string(m.username);
+        case Field::kProduct:
+            return optional_string(m.registry.product);
+        case Field::kDevice:
+            return optional_string(m.registry.device);
+        case Field::kTopic:
+            return Value::string(m.topic);
+        case Field::kQos:
+            return Value::integer(m.qos);
+        case Field::kRetain:
+            return Value::boolean(m.retain);
+        case Field::kDup:
+            return Value::boolean(m.dup);
+        case Field::kTimestamp:
+            return unsigned_integer(m.timestamp_ms);
+        case Field::kReceivedAt:
+            return unsigned_integer(m.received_at_ms);
+        case Field::kPeerhost:
+            return optional_string(m.peerhost);
+        case Field::kNode:
+            return Value::string(m.node);
+        case Field::kContentType:
+            return optional_string(m.properties.content_type);
+        case Field::kResponseTopic:
+            return optional_string(m.properties.response_topic);
+        case Field::kCorrelationData:
+            return m.properties.correlation_data ? Value::bytes(*m.properties.correlation_data)
+                                                 : Value{};
+        case Field::kMessageExpiry:
+            return m.properties.message_expiry_s ? Value::integer(*m.properties.message_expiry_s)
+                                                 : Value{};
+        case Field::kSessionEpoch:
+            return unsigned_integer(m.session_epoch);
+        default:
+            break;
+    }
+    return {};
+}
+
+Value registry(Machine& machine, Field field, std::span<const sql::Segment> path) {
+    if (path[0].name == "name") {
+        return walk(scalar_field(machine, field), path.subspan(1));
+    }
+    if (field != Field::kDevice || path[0].name != "tags" || !machine.message().registry.device) {
+        return {};
+    }
+    constexpr std::size_t kTagsMax = 16;
+    auto* members = machine.arena().make<Member>(kTagsMax);
+    if (members == nullptr) {
+        return out_of_memory(machine);
+    }
+    std::size_t count = 0;
+    for (ByteReader in(machine.message().registry.tags); !in.at_end() && count < kTagsMax;
+         ++count) {
+        members[count].key = in.string();
+        members[count].value = Value::string(in.string());
+    }
+    return walk(Value::object({members, count}), path.subspan(1));
+}
+
+// What a rule has republished is no longer in the device's format.
+const Codec* decoder(const Machine& machine) {
+    return machine.message().registry.product && machine.message().republished.hops == 0 &&
+                   machine.definitions() != nullptr
+               ? machine.definitions()->decoder_of(*machine.message().registry.product)
+               : nullptr;
+}
+
+Value user_properties(Machine& machine, std::span<const sql::Segment> path) {
+    const auto given = machine.message().properties.user;
+    if (!machine.charge(given.size())) {
+        return {};
+    }
+    if (path.size() == 1 && path[0].kind == sql::Segment::Kind::kName) {
+        for (std::size_t i = given.size(); i-- > 0;) {
+            if (given[i].name == path[0].name) {
+                return Value::string(given[i].value);
+            }
+        }
+        return {};
+    }
+    // A name may be given more than once; the last one counts.
+    auto* members = machine.arena().make<Member>(given.size());
+    if (members == nullptr || !machine.charge(given.size() * given.size() / 16)) {
+        return machine.fail(FailReason::kBudget, "the evaluation took too much memory");
+    }
+    std::size_t count = 0;
+    for (const UserProperty& property : given) {
+        Member* const end = members + count;
+        Member* const at = std::find_if(
+            members, end, [&](const Member& member) { return member.key == property.name; });
+        *at = Member{property.name, Value::string(property.value)};
+        count += at == end ? 1 : 0;
+    }
+    return walk(Value::object({members, count}), path);
+}
+
+Value event_field(Machine& machine, Field field, std::span<const sql::Segment> path) {
+    const EventView& event = *machine.message().event;
+    switch (field) {
+        case Field::kEvent:
+            return Value::string(causeway::name(event.kind));
+        case Field::kReason:
+            return optional_string(event.reason);
+        case Field::kFromClientid:
+            return optional_string(event.from_clientid);
+        case Field::kSessionPresent:
+            return optional_boolean(event.session_present);
+        case Field::kCleanStart:
+            return optional_boolean(event.clean_start);
+        case Field::kSessionExpiry:
+            return event.session_expiry_s ? Value::integer(*event.session_expiry_s) : Value{};
+        case Field::kQueue:
+            return optional_string(event.queue);
+        case Field::kSink:
+            return optional_string(event.sink);
+        case Field::kDeadLetter:
+            return optional_string(event.dead_letter);
+        case Field::kKey:
+            return optional_string(event.key);
+        case Field::kRule:
+            return optional_string(event.rule);
+        case Field::kFailures:
+            return event.failures ? walk(machine.failures(*event.failures), path) : Value{};
+        default:
+            return {};
+    }
+}
+
+}  // namespace
 
 Value Machine::field(Field field, std::span<const sql::Segment> path) {
     if (field == Field::kPayload) {
@@ -80,167 +244,6 @@ Value Machine::payload(std::span<const sql::Segment> path) {
     }
     return fail(FailReason::kBudget, "the evaluation took too much memory");
 }
-
-namespace {
-
-Value optional_string(const std::optional<std::string_view>& text) {
-    return text ? Value::string(*text) : Value{};
-}
-
-Value unsigned_integer(std::uint64_t value) {
-    return Value::integer(static_cast<std::int64_t>(value & 0x7FFF'FFFF'FFFF'FFFFU));
-}
-
-Value optional_boolean(const std::optional<bool>& value) {
-    return value ? Value::boolean(*value) : Value{};
-}
-
-// What the message of an event has; of an event without one it is undefined.
-bool lacks(const Machine& machine, Field field) {
-    if (machine.message().event == nullptr || machine.message().event->has_message) {
-        return false;
-    }
-    return field == Field::kDup || field == Field::kRetain ||
-           (machine.message().topic.empty() && (field == Field::kTopic || field == Field::kQos));
-}
-
-Value scalar_field(Machine& machine, Field field) {
-    const MessageView& m = machine.message();
-    if (lacks(machine, field)) {
-        return {};
-    }
-    switch (field) {
-        case Field::kId:
-            return Value::string(m.id);
-        case Field::kClientid:
-            return Value::string(m.clientid);
-        case Field::kUsername:
-            return optional_string(m.username);
-        case Field::kProduct:
-            return optional_string(m.product);
-        case Field::kDevice:
-            return optional_string(m.device);
-        case Field::kTopic:
-            return Value::string(m.topic);
-        case Field::kQos:
-            return Value::integer(m.qos);
-        case Field::kRetain:
-            return Value::boolean(m.retain);
-        case Field::kDup:
-            return Value::boolean(m.dup);
-        case Field::kTimestamp:
-            return unsigned_integer(m.timestamp_ms);
-        case Field::kReceivedAt:
-            return unsigned_integer(m.received_at_ms);
-        case Field::kPeerhost:
-            return optional_string(m.peerhost);
-        case Field::kNode:
-            return Value::string(m.node);
-        case Field::kContentType:
-            return optional_string(m.content_type);
-        case Field::kResponseTopic:
-            return optional_string(m.response_topic);
-        case Field::kCorrelationData:
-            return m.correlation_data ? Value::bytes(*m.correlation_data) : Value{};
-        case Field::kMessageExpiry:
-            return m.message_expiry_s ? Value::integer(*m.message_expiry_s) : Value{};
-        case Field::kSessionEpoch:
-            return unsigned_integer(m.session_epoch);
-        default:
-            break;
-    }
-    return {};
-}
-
-Value registry(Machine& machine, Field field, std::span<const sql::Segment> path) {
-    if (path[0].name == "name") {
-        return walk(scalar_field(machine, field), path.subspan(1));
-    }
-    if (field != Field::kDevice || path[0].name != "tags" || !machine.message().device) {
-        return {};
-    }
-    constexpr std::size_t kTagsMax = 16;
-    auto* members = machine.arena().make<Member>(kTagsMax);
-    if (members == nullptr) {
-        return out_of_memory(machine);
-    }
-    std::size_t count = 0;
-    for (ByteReader in(machine.message().device_tags); !in.at_end() && count < kTagsMax; ++count) {
-        members[count].key = in.string();
-        members[count].value = Value::string(in.string());
-    }
-    return walk(Value::object({members, count}), path.subspan(1));
-}
-
-// What a rule has republished is no longer in the device's format.
-const Codec* decoder(const Machine& machine) {
-    return machine.message().product && machine.message().hops == 0 && definitions() != nullptr
-               ? definitions()->decoder_of(machine.message()->product)
-               : nullptr;
-}
-
-Value user_properties(Machine& machine, std::span<const sql::Segment> path) {
-    const auto given = machine.message().user_properties;
-    if (!machine.charge(given.size())) {
-        return {};
-    }
-    if (path.size() == 1 && path[0].kind == sql::Segment::Kind::kName) {
-        for (std::size_t i = given.size(); i-- > 0;) {
-            if (given[i].name == path[0].name) {
-                return Value::string(given[i].value);
-            }
-        }
-        return {};
-    }
-    // A name may be given more than once; the last one counts.
-    auto* members = machine.arena().make<Member>(given.size());
-    if (members == nullptr || !machine.charge(given.size() * given.size() / 16)) {
-        return machine.fail(FailReason::kBudget, "the evaluation took too much memory");
-    }
-    std::size_t count = 0;
-    for (const UserProperty& property : given) {
-        Member* const end = members + count;
-        Member* const at = std::find_if(
-            members, end, [&](const Member& member) { return member.key == property.name; });
-        *at = Member{property.name, Value::string(property.value)};
-        count += at == end ? 1 : 0;
-    }
-    return walk(Value::object({members, count}), path);
-}
-
-Value event_field(Machine& machine, Field field, std::span<const sql::Segment> path) {
-    const EventView& event = machine.message()->event;
-    switch (field) {
-        case Field::kEvent:
-            return Value::string(causeway::name(event.kind));
-        case Field::kReason:
-            return optional_string(event.reason);
-        case Field::kFromClientid:
-            return optional_string(event.from_clientid);
-        case Field::kSessionPresent:
-            return optional_boolean(event.session_present);
-        case Field::kCleanStart:
-            return optional_boolean(event.clean_start);
-        case Field::kSessionExpiry:
-            return event.session_expiry_s ? Value::integer(*event.session_expiry_s) : Value{};
-        case Field::kQueue:
-            return optional_string(event.queue);
-        case Field::kSink:
-            return optional_string(event.sink);
-        case Field::kDeadLetter:
-            return optional_string(event.dead_letter);
-        case Field::kKey:
-            return optional_string(event.key);
-        case Field::kRule:
-            return optional_string(event.rule);
-        case Field::kFailures:
-            return event.failures ? walk(machine.failures(*event.failures), path) : Value{};
-        default:
-            return {};
-    }
-}
-
-}  // namespace
 
 Value Machine::failures(std::span<const Failure> all) {
     Value* items = arena_.make<Value>(all.size());

@@ -44,15 +44,17 @@ struct EventView {
 };
 
 // nullopt is *undefined* in SQL.
-// Large because it is a plain record with a member for each field that a rule can read.
 struct MessageView {
     std::string_view id;
     std::string_view trace_id;
     std::string_view clientid;
     std::optional<std::string_view> username;
-    std::optional<std::string_view> product;
-    std::optional<std::string_view> device;
-    std::string_view device_tags;  // as in core/message/device_facts.h
+    // What the registry knows of the publisher.
+    struct {
+        std::optional<std::string_view> product;
+        std::optional<std::string_view> device;
+        std::string_view tags;  // as in core/message/device_facts.h
+    } registry{};
     std::string_view topic;        // a valid topic name, unless it is an event
     std::string_view payload;
     std::uint8_t qos = 0;
@@ -62,11 +64,15 @@ struct MessageView {
     std::uint64_t received_at_ms = 0;  // gateway's wall clock, since the Unix epoch
     std::optional<std::string_view> peerhost;
     std::string_view node;
-    std::span<const UserProperty> user_properties;
-    std::optional<std::string_view> content_type;
-    std::optional<std::string_view> response_topic;
-    std::optional<std::string_view> correlation_data;
-    std::optional<std::uint32_t> message_expiry_s;
+    // Those of MQTT 5.
+    struct {
+        std::span<const UserProperty> user;
+        std::optional<std::string_view> content_type;
+        std::optional<std::string_view> response_topic;
+        std::optional<std::string_view> correlation_data;
+        std::optional<std::uint32_t> message_expiry_s;
+        std::optional<bool> payload_is_utf8;  // only a bridge passes it on
+    } properties{};
     std::uint64_t session_epoch = 0;
 
     // Of an event: rules are picked by it and not by `topic`, which may be a filter or empty then.
@@ -74,15 +80,15 @@ struct MessageView {
 
     // A message that a rule republished carries how often that happened and which rules made it
     // (Output::hops and Output::trail of the republish); otherwise 0 and empty.
-    std::uint8_t hops = 0;
-    std::span<const std::uint64_t> trail;
+    struct {
+        std::uint8_t hops = 0;
+        std::span<const std::uint64_t> trail;
+    } republished{};
 
     std::string_view mark;  // of a traced message: what its body begins with
 
     // What the Sparkplug birth of its topic says about its metrics, once that has been asked.
     std::optional<std::string_view> birth;
-
-    std::optional<bool> payload_is_utf8;  // only a bridge passes it on
 };
 
 inline constexpr std::uint8_t kHopsMax = 8;

@@ -138,109 +138,108 @@ void note_types(Machine& machine, const Value& a, const Value& b) {
             !number_of(other.text()).undefined()) {
             machine.note_number_as_text();
         }
-
-        bool names_null(const Machine& machine, std::span<const std::uint32_t> nodes) {
-            return std::any_of(nodes.begin(), nodes.end(), [&](std::uint32_t at) {
-                const Node& node = machine.program().nodes[at];
-                return node.op == Op::kConstant &&
-                       machine.program().constants[node.first].is(Type::kNull);
-            });
-        }
-
-        Value compare(Machine & machine, Operation operation, const Value& a, const Value& b) {
-            if (!machine.charge(comparison_cost(a))) {
-                return {};
-            }
-            note_types(machine, a, b);
-            switch (operation) {
-                case Operation::kEqual:
-                    return Value::boolean(equal(a, b));
-                case Operation::kNotEqual:
-                    return Value::boolean(!equal(a, b));
-                case Operation::kTopicMatch:
-                    return Value::boolean(
-                        a.text_like() && b.text_like() && valid_topic_name(a.text()) &&
-                        valid_topic_filter(b.text()) && topic_matches(b.text(), a.text()));
-                default:
-                    break;
-            }
-            const std::partial_ordering found = order(a, b);
-            switch (operation) {
-                case Operation::kLess:
-                    return Value::boolean(std::is_lt(found));
-                case Operation::kLessEqual:
-                    return Value::boolean(std::is_lteq(found));
-                case Operation::kGreater:
-                    return Value::boolean(std::is_gt(found));
-                default:
-                    return Value::boolean(std::is_gteq(found));
-            }
-        }
-
-    }  // namespace
-
-    Value negation(Machine & machine, const Value& value) {
-        if (value.absent()) {
-            return value;
-        }
-        return value.is(Type::kBoolean) ? Value::boolean(!value.as_boolean())
-                                        : machine.fail_type("a boolean", value);
-    }
-
-    Value connective(Machine & machine, const Node& node) {
-        const bool decisive = node.op == Op::kOr;
-        bool has_undefined = false;
-        bool has_null = false;
-        for (const std::uint32_t operand : machine.operands(node)) {
-            const Value value = machine.evaluate(operand);
-            if (value.is(Type::kBoolean)) {
-                if (value.as_boolean() == decisive) {
-                    return value;
-                }
-            } else if (value.undefined()) {
-                has_undefined = true;
-            } else if (value.is(Type::kNull)) {
-                has_null = true;
-            } else {
-                return machine.fail_type("a boolean", value);
-            }
-        }
-        if (has_undefined) {
-            return {};
-        }
-        return has_null ? Value::null() : Value::boolean(!decisive);
-    }
-
-    Value negate(Machine & machine, const Value& value) {
-        if (value.absent()) {
-            return value;
-        }
-        if (value.is(Type::kInteger)) {
-            return integers(machine, Operation::kSubtract, 0, value.as_integer());
-        }
-        return value.is(Type::kDecimal)
-                   ? decimals(machine, Operation::kMultiply, value.as_decimal(), -1)
-                   : machine.fail_type("a number", value);
-    }
-
-    Value binary(Machine & machine, const Node& node) {
-        const Value a = machine.evaluate(machine.operands(node)[0]);
-        const Value b = machine.evaluate(machine.operands(node)[1]);
-        if (machine.failed()) {
-            return {};
-        }
-        if (node.operation < Operation::kEqual) {
-            return arithmetic(machine, node.operation, a, b);
-        }
-        const bool unknown = is_unknown(machine, a) || is_unknown(machine, b);
-        if (unknown &&
-            (a.undefined() || b.undefined() || !names_null(machine, machine.operands(node)))) {
-            return compared_with_undefined(machine);
-        }
-        return compare(machine, node.operation, a, b);
     }
 }
+
+bool names_null(const Machine& machine, std::span<const std::uint32_t> nodes) {
+    return std::any_of(nodes.begin(), nodes.end(), [&](std::uint32_t at) {
+        const Node& node = machine.program().nodes[at];
+        return node.op == Op::kConstant && machine.program().constants[node.first].is(Type::kNull);
+    });
+}
+
+Value compare(Machine& machine, Operation operation, const Value& a, const Value& b) {
+    if (!machine.charge(comparison_cost(a))) {
+        return {};
+    }
+    note_types(machine, a, b);
+    switch (operation) {
+        case Operation::kEqual:
+            return Value::boolean(equal(a, b));
+        case Operation::kNotEqual:
+            return Value::boolean(!equal(a, b));
+        case Operation::kTopicMatch:
+            return Value::boolean(a.text_like() && b.text_like() && valid_topic_name(a.text()) &&
+                                  valid_topic_filter(b.text()) &&
+                                  topic_matches(b.text(), a.text()));
+        default:
+            break;
+    }
+    const std::partial_ordering found = order(a, b);
+    switch (operation) {
+        case Operation::kLess:
+            return Value::boolean(std::is_lt(found));
+        case Operation::kLessEqual:
+            return Value::boolean(std::is_lteq(found));
+        case Operation::kGreater:
+            return Value::boolean(std::is_gt(found));
+        default:
+            return Value::boolean(std::is_gteq(found));
+    }
+}
+
 }  // namespace
+
+Value negation(Machine& machine, const Value& value) {
+    if (value.absent()) {
+        return value;
+    }
+    return value.is(Type::kBoolean) ? Value::boolean(!value.as_boolean())
+                                    : machine.fail_type("a boolean", value);
+}
+
+Value connective(Machine& machine, const Node& node) {
+    const bool decisive = node.op == Op::kOr;
+    bool has_undefined = false;
+    bool has_null = false;
+    for (const std::uint32_t operand : machine.operands(node)) {
+        const Value value = machine.evaluate(operand);
+        if (value.is(Type::kBoolean)) {
+            if (value.as_boolean() == decisive) {
+                return value;
+            }
+        } else if (value.undefined()) {
+            has_undefined = true;
+        } else if (value.is(Type::kNull)) {
+            has_null = true;
+        } else {
+            return machine.fail_type("a boolean", value);
+        }
+    }
+    if (has_undefined) {
+        return {};
+    }
+    return has_null ? Value::null() : Value::boolean(!decisive);
+}
+
+Value negate(Machine& machine, const Value& value) {
+    if (value.absent()) {
+        return value;
+    }
+    if (value.is(Type::kInteger)) {
+        return integers(machine, Operation::kSubtract, 0, value.as_integer());
+    }
+    return value.is(Type::kDecimal)
+               ? decimals(machine, Operation::kMultiply, value.as_decimal(), -1)
+               : machine.fail_type("a number", value);
+}
+
+Value binary(Machine& machine, const Node& node) {
+    const Value a = machine.evaluate(machine.operands(node)[0]);
+    const Value b = machine.evaluate(machine.operands(node)[1]);
+    if (machine.failed()) {
+        return {};
+    }
+    if (node.operation < Operation::kEqual) {
+        return arithmetic(machine, node.operation, a, b);
+    }
+    const bool unknown = is_unknown(machine, a) || is_unknown(machine, b);
+    if (unknown &&
+        (a.undefined() || b.undefined() || !names_null(machine, machine.operands(node)))) {
+        return compared_with_undefined(machine);
+    }
+    return compare(machine, node.operation, a, b);
+}
 
 Value in(Machine& machine, const Node& node) {
     const auto args = machine.operands(node);

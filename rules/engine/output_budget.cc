@@ -10,10 +10,11 @@ void OutputBudget::grow(const EvalLimits& limits, const MessageView& message) {
     constexpr std::size_t kSpareBytes = (2U << 20U) - (192U << 10U);
     constexpr std::size_t kTraceContextBytesMax = 640;
     origin_ = message.topic.size() + message.clientid.size();
-    std::size_t packet =
-        message.payload.size() + origin_ + message.content_type.value_or("").size() +
-        message.response_topic.value_or("").size() + message.correlation_data.value_or("").size();
-    for (const auto& [name, value] : message.user_properties) {
+    std::size_t packet = message.payload.size() + origin_ +
+                         message.properties.content_type.value_or("").size() +
+                         message.properties.response_topic.value_or("").size() +
+                         message.properties.correlation_data.value_or("").size();
+    for (const auto& [name, value] : message.properties.user) {
         const std::size_t bytes = name.size() + value.size() + kListFramingBytes;
         packet += bytes;
         context_ += name == trace::kParentName || name == trace::kStateName ? bytes : 0;

@@ -35,16 +35,16 @@ std::optional<RenderError> make_record(const Machine& machine, Output& made) {
     if (made.key.empty() && message.topic.empty()) {
         made.key = message.clientid;
     }
-    if (message.content_type && made.body == message.payload) {
-        append_property(kContentType, *message.content_type, made.forwarded);
+    if (message.properties.content_type && made.body == message.payload) {
+        append_property(kContentType, *message.properties.content_type, made.forwarded);
     }
-    if (message.response_topic) {
-        append_property(kResponseTopic, *message.response_topic, made.forwarded);
+    if (message.properties.response_topic) {
+        append_property(kResponseTopic, *message.properties.response_topic, made.forwarded);
     }
-    if (message.correlation_data) {
-        append_property(kCorrelationData, *message.correlation_data, made.forwarded);
+    if (message.properties.correlation_data) {
+        append_property(kCorrelationData, *message.properties.correlation_data, made.forwarded);
     }
-    for (const UserProperty& property : message.user_properties) {
+    for (const UserProperty& property : message.properties.user) {
         streaming::append_user_property(property.name, property.value, made.forwarded);
     }
     return std::nullopt;

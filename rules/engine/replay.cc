@@ -201,7 +201,7 @@ tl::expected<std::string, std::string> decoded_payload(const RuleSet& set, std::
     Random random(1);
     const EvalContext context{.random = random};
     MessageView message;
-    message.product = product;
+    message.registry.product = product;
     message.payload = payload;
     machine.refill_steps(payload.size());
     machine.begin_message(message, context);

@@ -104,7 +104,7 @@ void Witness::after(std::uint32_t rule, const MessageView& message, const RuleCo
     if (counters.number_as_text != counters_.number_as_text) {
         account.reason.append("; ").append(kNumberAsText);
     }
-    if (message.hops != 0) {
+    if (message.republished.hops != 0) {
         account.reason.append("; as republished to ").append(message.topic);
     }
     accounts_.push_back(std::move(account));

@@ -48,7 +48,7 @@ void Dispatcher::configure(std::optional<SinkPolicy> policy, MonoMs now, bool el
     if (!policy_) {
         held_.release_waiting();
         read_from_front();
-        more_ = false;
+        read_.more = false;
         return;
     }
     dead_letter_ = policy_->dead_letter;
@@ -64,7 +64,7 @@ void Dispatcher::configure(std::optional<SinkPolicy> policy, MonoMs now, bool el
         held_.line_up(policy_->ordered_by_key);
     }
     if (!was_configured) {
-        more_ = true;
+        read_.more = true;
     }
 }
 
@@ -78,7 +78,7 @@ void Dispatcher::lead(bool leading) {
     held_.release_waiting();
     settled_.clear();
     read_from_front();
-    more_ = leading;
+    read_.more = leading;
 }
 
 void Dispatcher::retry_now(MonoMs now) {
@@ -90,8 +90,8 @@ void Dispatcher::retry_now(MonoMs now) {
 }
 
 void Dispatcher::ready() {
-    more_ = true;
-    ready_again_ = true;
+    read_.more = true;
+    read_.ready_again = true;
 }
 
 DispatchActions Dispatcher::poll(MonoMs now) {
@@ -114,7 +114,8 @@ DispatchActions Dispatcher::poll(MonoMs now) {
             }
         } else if (suspects_.any() && suspects_.recall() == nullptr &&
                    (first == held_.end() || first->first > suspects_.upto())) {
-            actions.may_overtake = first == held_.end() ? high_ : std::min(high_, first->first - 1);
+            actions.may_overtake =
+                first == held_.end() ? read_.high : std::min(read_.high, first->first - 1);
         }
     }
     actions.ended = std::exchange(ends_, {});
@@ -192,7 +193,7 @@ void Dispatcher::ended(std::uint64_t n, const DeliveryOutcome& outcome, MonoMs n
     } else if (outcome.certain ? policy_ && policy_->awaits_parking
                                : by_evidence && !suspects_.blames(attempt)) {
         ++counters_.retried;
-        if (active() && n <= high_) {  // as in retry()
+        if (active() && n <= read_.high) {  // as in retry()
             // Without one connection, whatever was under way may have passed it.
             suspects_.add(n, policy_->in_order ? attempt.serial : counters_.sent, attempt.probe);
         }
@@ -210,7 +211,7 @@ void Dispatcher::give_back(At at, MonoMs now) {
     drain_ = std::max(drain_, Drain::kDraining);
     ++counters_.retried;
     --item.attempts;
-    if (!active() || n > high_) {  // as in retry()
+    if (!active() || n > read_.high) {  // as in retry()
         held_.release(at);
     } else {
         held_.wait(at);
@@ -237,7 +238,7 @@ void Dispatcher::retry(At at, const DeliveryOutcome& outcome, MonoMs now) {
     }
     // One that reading has not come to again since it began anew from the front: what stands before
     // it in its line may not be known yet. It is still owed, and comes back in order.
-    const bool unread = n > high_;
+    const bool unread = n > read_.high;
     if (!active() || unread) {
         ++counters_.retried;
         held_.release(at);
@@ -305,7 +306,7 @@ std::optional<MonoMs> Dispatcher::wake_at(MonoMs now) const {
     if (const auto probes = suspects_.wake_at()) {
         earliest(*probes);
     }
-    if (sweep_at_ && reading_ == Reading::kNothing) {
+    if (sweep_at_ && read_.kind == Reading::kNothing) {
         earliest(*sweep_at_);
     }
     return at;

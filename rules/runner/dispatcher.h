@@ -147,7 +147,6 @@ struct RecentAttempts {
     void note(const DeliveryOutcome& outcome, MonoMs now);
 };
 
-// Large because reading, sweeping, pausing and the breaker all decide on the same deliveries.
 class Dispatcher {
 public:
     // Leads, and has no policy: nothing is read or tried before configure().
@@ -229,12 +228,14 @@ private:
     Breaker breaker_;
     MonoMs paused_until_ = 0;  // by Retry-After, or the back-off of in_order
 
-    std::uint64_t cursor_ = 0;  // read up to here
-    std::uint64_t high_ = 0;    // ... and once before up to here
-    bool more_ = false;         // there may be more behind cursor_
-    bool ready_again_ = false;  // ... said while a read was under way
-    Reading reading_ = Reading::kNothing;
-    std::uint64_t read_id_ = 0;
+    struct {
+        std::uint64_t cursor = 0;  // read up to here
+        std::uint64_t high = 0;    // ... and once before up to here
+        bool more = false;         // there may be more behind cursor_
+        bool ready_again = false;  // ... said while a read was under way
+        Reading kind = Reading::kNothing;
+        std::uint64_t id = 0;
+    } read_{};
     MonoMs last_sweep_ = 0;
     std::optional<MonoMs> sweep_at_;
 

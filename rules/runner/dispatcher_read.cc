@@ -26,32 +26,32 @@ bool has_room(const HeldDeliveries& held, const DispatchLimits& limits, unsigned
 
 std::optional<ReadOutbox> Dispatcher::plan_read(MonoMs now) {
     plan_sweep(now);
-    if (reading_ != Reading::kNothing) {
+    if (read_.kind != Reading::kNothing) {
         return std::nullopt;
     }
     if (sweep_at_ && now >= *sweep_at_) {
         sweep_at_.reset();
         last_sweep_ = now;
-        cursor_ = 0;
-        more_ = true;
+        read_.cursor = 0;
+        read_.more = true;
     }
-    const bool behind = cursor_ < high_;
+    const bool behind = read_.cursor < read_.high;
     Suspects::Recall* recall = suspects_.recall();
     if (recall != nullptr && !behind && has_room(held_, limits_, 2)) {
         recall->asked = true;
-        reading_ = Reading::kSuspects;
-        return ReadOutbox{++read_id_, recall->after, limits_.read_bytes};
+        read_.kind = Reading::kSuspects;
+        return ReadOutbox{++read_.id, recall->after, limits_.read_bytes};
     }
-    if (!more_ || (!behind && !has_room(held_, limits_, 2))) {
+    if (!read_.more || (!behind && !has_room(held_, limits_, 2))) {
         return std::nullopt;
     }
-    reading_ = Reading::kAtCursor;
-    ready_again_ = false;
-    return ReadOutbox{++read_id_, cursor_, limits_.read_bytes};
+    read_.kind = Reading::kAtCursor;
+    read_.ready_again = false;
+    return ReadOutbox{++read_.id, read_.cursor, limits_.read_bytes};
 }
 
 void Dispatcher::plan_sweep(MonoMs now) {
-    if (!sweep_at_ && (more_ || held_.count() != 0 || !settled_.empty())) {
+    if (!sweep_at_ && (read_.more || held_.count() != 0 || !settled_.empty())) {
         sweep_at_ = now + limits_.sweep_ms;
     }
     if (sweep_at_ && settled_beyond_batches() >= limits_.settled_soft) {
@@ -60,49 +60,50 @@ void Dispatcher::plan_sweep(MonoMs now) {
 }
 
 void Dispatcher::read_from_front() {
-    cursor_ = 0;
-    high_ = 0;
+    read_.cursor = 0;
+    read_.high = 0;
     suspects_.forget();
-    reading_ = Reading::kNothing;
-    ++read_id_;  // An answer under way no longer fits.
+    read_.kind = Reading::kNothing;
+    ++read_.id;  // An answer under way no longer fits.
     sweep_at_.reset();
 }
 
 void Dispatcher::taken(std::uint64_t id, std::vector<OwedDelivery> owed, SetMs set_now,
                        MonoMs now) {
-    if (reading_ == Reading::kNothing || id != read_id_) {
+    if (read_.kind == Reading::kNothing || id != read_.id) {
         return;
     }
-    if (std::exchange(reading_, Reading::kNothing) == Reading::kSuspects) {
+    if (std::exchange(read_.kind, Reading::kNothing) == Reading::kSuspects) {
         return take_recalled(std::move(owed), set_now, now);
     }
     reconcile(owed, now);
     if (owed.empty()) {
-        cursor_ = high_;
-        more_ = ready_again_;
+        read_.cursor = read_.high;
+        read_.more = read_.ready_again;
         return;
     }
     for (OwedDelivery& one : owed) {
         const std::uint64_t n = one.n;
-        if (n <= cursor_) {
+        if (n <= read_.cursor) {
             continue;
         }
         if (n > suspects_.upto() && held_.find(n) == held_.end() && !settled_.contains(n)) {
             if (!has_room(held_, limits_, 1)) {
-                high_ = cursor_;  // It and what is behind it is read when there is room.
+                read_.high = read_.cursor;  // It and what is behind it is read when there is room.
                 return;
             }
             hold_in(held_, policy_, std::move(one), set_now, now);
         }
-        cursor_ = n;
-        high_ = std::max(high_, cursor_);
+        read_.cursor = n;
+        read_.high = std::max(read_.high, read_.cursor);
     }
     // A sweep has nothing to learn from suspects, which may be the whole backlog.
-    if (cursor_ < suspects_.upto()) {
-        const auto held = held_.after(cursor_);
-        const auto settled = settled_.upper_bound(cursor_);
-        cursor_ = std::min({suspects_.upto(), held == held_.end() ? high_ : held->first - 1,
-                            settled == settled_.end() ? high_ : settled->first - 1});
+    if (read_.cursor < suspects_.upto()) {
+        const auto held = held_.after(read_.cursor);
+        const auto settled = settled_.upper_bound(read_.cursor);
+        read_.cursor =
+            std::min({suspects_.upto(), held == held_.end() ? read_.high : held->first - 1,
+                      settled == settled_.end() ? read_.high : settled->first - 1});
     }
 }
 
@@ -152,7 +153,7 @@ void Dispatcher::reconcile(const std::vector<OwedDelivery>& owed, MonoMs now) {
         }
         return there != owed.end() && there->n == n;
     };
-    for (auto at = settled_.upper_bound(cursor_); at != settled_.end() && at->first <= last;) {
+    for (auto at = settled_.upper_bound(read_.cursor); at != settled_.end() && at->first <= last;) {
         if (!is_there(at->first)) {
             at = settled_.erase(at);
             continue;
@@ -167,7 +168,7 @@ void Dispatcher::reconcile(const std::vector<OwedDelivery>& owed, MonoMs now) {
         ++at;
     }
     there = owed.begin();
-    for (auto at = held_.after(cursor_); at != held_.end() && at->first <= last;) {
+    for (auto at = held_.after(read_.cursor); at != held_.end() && at->first <= last;) {
         if (is_there(at->first) || at->second.in_flight) {
             ++at;
             continue;

@@ -50,10 +50,7 @@ void add_campus_samples(std::vector<Sample>& all) {
                             6,
                             7,
                             "content",
-                            8,
-                            300,
-                            "doing",
-                            "trouble"};
+                            {8, 300, "doing", "trouble"}};
     all.push_back(command_sample(
         "campus/order",
         CampusOrder{CampusOrder::Action::kEntries, {1, 2}, at, 3, {4, Index(5)}, "bytes"}));

@@ -133,7 +133,8 @@ void add_commands(Samples& all) {
             Publish{300, "c", "t", "b", 0, 513, 1, false, false, "", 0, "", "u", "h", true});
     command(all, "command/limits_level_0", StateLimits{});
     command(all, "command/limits_level_1",
-            StateLimits{2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, {17, 18}, 19, 1, 20});
+            StateLimits{
+                2, 3, 4, {5, 6}, {7, 8}, {9, 10}, {11, 12}, {13, 14}, 15, 16, {17, 18}, 19, 1, 20});
     command(all, "command/limits_level_7", StateLimits{.level = 7, .wills_skip_rules = true});
     SetLayout layout{GroupId(2), SlotMap::even(GroupId(1), 1)};
     layout.slots.assign(Slot(500), GroupId(2));
@@ -199,10 +200,10 @@ void add_sessions(Samples& all) {
         made.stream = 2;
         made.nonce = kNonce;
         made.expiry_s = 3600;
-        made.receive_maximum = 20;
-        made.attached = attached;
-        made.present = present;
-        made.direct = !attached;
+        made.connection.receive_maximum = 20;
+        made.connection.attached = attached;
+        made.connection.present = present;
+        made.connection.direct = !attached;
         made.expires_at = kTime;
         made.will_at = 5;
         return made;
@@ -217,7 +218,7 @@ void add_sessions(Samples& all) {
     full.incoming = {1, 513};
     plain(all, "row/session_all", std::move(full));
     state::Session logged_in = session(true, false);
-    logged_in.has_login = true;
+    logged_in.login.has_row = true;
     plain(all, "row/session_login", std::move(logged_in));
     plain(all, "row/login", state::LoginRow{"user", "127.0.0.1"});
     plain(all, "row/subscription", state::Subscription{"", 300, 1, true, false, 0});
@@ -271,14 +272,28 @@ void add_items(Samples& all) {
 }
 
 void add_rows(Samples& all) {
-    const state::Counters counters{1,  2,  3,  4,  5,  6,  7,  8,  9,  10, 11, 12, 13, 14, 15,
-                                   16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30};
+    const state::Counters counters{{1, 2, 3, 4, 5, 29},
+                                   {6, 7, 8, 9, 10},
+                                   11,
+                                   12,
+                                   13,
+                                   14,
+                                   15,
+                                   16,
+                                   17,
+                                   18,
+                                   19,
+                                   {20, 21, 22, 23, 24, 25, 26},
+                                   27,
+                                   28,
+                                   30};
     plain(all, "row/meta", state::Meta{kTime, 2, 3, 4, 5, 6, 7, 8, {}, counters});
     plain(all, "row/stream",
           state::Stream{0, 1, 2, 3, 4, 70'000, kTime, {{300, ResultCode::kStale, kNonce}}});
     plain(all, "row/queue",
-          state::Queue{1,  {}, "", 70'000, 3,      4,     5,  6,  7,  8,     9, 10, 11,
-                       12, 13, 14, 15,     "dead", kTime, {}, {}, {}, false, 0, {}});
+          state::Queue{
+              1,     {}, "", 70'000, 3,     4, 5, 6, 7, 8, 9, 10, {11, 12, 13, 14, 15, "dead"},
+              kTime, {}, {}, {},     false, 0, {}});
     state::Queue outbox;
     outbox.awaits = GroupId(2);
     outbox.heirs = {{GroupId(300), 70'000, 5}};

@@ -166,7 +166,7 @@ void Intake::seal(GroupId set, Gathered& gathered) {
     }
     if (!forwarded.batches.empty() &&
         !(CAUSEWAY_BUG(kForwardedRecordEvicted) &&
-          !peers_.has_room(set, context_.meta.limits.peer_messages_max / 2 + 1, 0))) {
+          !peers_.has_room(set, context_.meta.limits.peer.messages_max / 2 + 1, 0))) {
         tell(set, std::move(forwarded));
     }
 }

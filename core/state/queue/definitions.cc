@@ -10,12 +10,12 @@ namespace {
 
 // `declared` is a QueueDeclare or a Queue.
 mq::Settings with_declared(mq::Settings settings, const auto& declared) {
-    settings.messages_max = declared.messages_max;
-    settings.bytes_max = declared.bytes_max;
-    settings.visibility_timeout_s = std::max(declared.visibility_timeout_s, 1U);
-    settings.retention_s = declared.retention_s;
-    settings.receive_count_max = declared.receive_count_max;
-    settings.dead_letter = declared.dead_letter;
+    settings.messages_max = declared.declared.messages_max;
+    settings.bytes_max = declared.declared.bytes_max;
+    settings.visibility_timeout_s = std::max(declared.declared.visibility_timeout_s, 1U);
+    settings.retention_s = declared.declared.retention_s;
+    settings.receive_count_max = declared.declared.receive_count_max;
+    settings.dead_letter = declared.declared.dead_letter;
     return settings;
 }
 
@@ -100,7 +100,7 @@ std::uint64_t Definitions::purge(Part& part) {
         trash_.add(std::exchange(part.storage, context_.meta.next_id++), part.name);
     }
     counts.purged += purged;
-    context_.counters().queue_evicted += purged;
+    context_.counters().queue.evicted += purged;
     counts.messages = counts.leased = counts.delayed = counts.behind = counts.bytes = 0;
     counts.kept = counts.kept_bytes = 0;
     part.adopted = part.adopt_upto = 0;
@@ -136,7 +136,7 @@ void Definitions::divide(Part& part) {
         keep_whole(part);
         return;
     }
-    context_.counters().queue_moved += part.counts.messages;
+    context_.counters().queue.moved += part.counts.messages;
     if (part.counts.messages + part.counts.kept != 0) {
         trash_.add(part.storage);
     }

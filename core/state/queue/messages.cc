@@ -60,7 +60,7 @@ std::uint64_t QueueMessages::stage(Part& part, Stored stored) {
     steps::queued(context_, part, stored.message);
     ++part.counts.messages;
     ++part.counts.sent;
-    ++context_.counters().queue_made;
+    ++context_.counters().queue.made;
     part.counts.bytes += stored.bytes();
     part.staged_bytes += stored.bytes();
     if (++part.staged_count == kBlockMessagesMax || part.staged_bytes >= kBlockBytes) {
@@ -258,19 +258,19 @@ void QueueMessages::end(const Place& place, End why) {
         case End::kAcknowledged:
         case End::kRedriven:
             ++(why == End::kRedriven ? counts.redriven : counts.acknowledged);
-            ++all.queue_acknowledged;
+            ++all.queue.acknowledged;
             break;
         case End::kExpired:
             ++counts.expired;
-            ++all.queue_expired;
+            ++all.queue.expired;
             break;
         case End::kDeadLetter:
             ++counts.dead_lettered;
-            ++all.queue_dead_lettered;
+            ++all.queue.dead_lettered;
             break;
         case End::kPurged:
             ++counts.purged;
-            ++all.queue_evicted;
+            ++all.queue.evicted;
             break;
     }
     const std::uint32_t rewind_s = why == End::kAcknowledged ? place.part.settings().rewind_s : 0;
@@ -292,7 +292,7 @@ void QueueMessages::rewind(const Place& place, std::string_view consumer) {
     ++counts.rewound;
     steps::note(context_, place.stored().message.body, steps::Kind::kQueued,
                 steps::queue(place.part.name), "again, by a rewind");
-    ++context_.counters().queue_made;
+    ++context_.counters().queue.made;
     set(place, Standing::kGone);
     if (!consumer.empty() && !CAUSEWAY_BUG(kRewindForEverybody)) {
         Mark& mark = blocks_.change(place);

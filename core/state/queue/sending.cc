@@ -35,7 +35,7 @@ bool Sending::forwards(std::string_view queue, const mq::Message& message) const
 
 Sending::Amount Sending::room_of(const Part* part) const {
     const StateLimits& limits = context_.meta.limits;
-    Amount room{limits.queue_messages_max, limits.queue_bytes_max};
+    Amount room{limits.queue.messages_max, limits.queue.bytes_max};
     if (part != nullptr) {
         const mq::Settings& settings = part->settings();
         const mq::Counts& counts = part->counts;

@@ -74,8 +74,8 @@ struct SurveySlice {
         };
         note(part, &QueueFigures::full_percent,
              std::max(percent(counts.messages + counts.prepared, settings.messages_max,
-                              limits.queue_messages_max),
-                      percent(bytes, settings.bytes_max, limits.queue_bytes_max)));
+                              limits.queue.messages_max),
+                      percent(bytes, settings.bytes_max, limits.queue.bytes_max)));
         if (survey.from.age_ms != 0 && counts.messages > counts.delayed && !part.adopting()) {
             note(part, &QueueFigures::age_ms, age_ms(part));
         }

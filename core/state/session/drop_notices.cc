@@ -25,7 +25,7 @@ void DropNotices::count(Session& session, std::uint32_t messages) {
     Inbox& inbox = *session.inbox;
     constexpr std::uint32_t kMax = std::numeric_limits<std::uint32_t>::max();
     inbox.dropped += context_.since(1) ? std::min(messages, kMax - inbox.dropped) : 0;
-    context_.counters().inbox_evicted += messages;
+    context_.counters().inbox.evicted += messages;
     table_.mark(session);
     context_.lose(Loss::kInboxFull, session.client_id, messages);
 }

@@ -31,13 +31,13 @@ void Events::keep_login(Session& session, const Open& command) {
     std::string row;
     encode(LoginRow{command.username, command.peer_host}, row);
     context_.kv.put(key_of(Table::kLogin, session.id), row);
-    session.has_login = true;
+    session.login.has_row = true;
 }
 
 void Events::forget_login(Session& session) {
-    if (session.has_login) {
+    if (session.login.has_row) {
         context_.kv.erase(key_of(Table::kLogin, session.id));
-        session.has_login = false;
+        session.login.has_row = false;
     }
 }
 
@@ -48,7 +48,7 @@ std::string_view Events::host_of(const Open& command) const {
 void Events::emit(Event event, const Session& session) {
     std::string row;
     LoginRow login;
-    if (session.has_login && context_.wants(event.kind) &&
+    if (session.login.has_row && context_.wants(event.kind) &&
         context_.kv.get(key_of(Table::kLogin, session.id), row) && decode(row, login)) {
         event.username = login.username;
         event.peer_host = login.peer_host;
@@ -65,7 +65,7 @@ void Events::opened(const Session& session, const Open& command) {
         event.username = command.username;
         event.peer_host = host_of(command);
         event.reason = kind == EventKind::kClientConnack ? "success" : "";
-        event.session_present = session.present;
+        event.session_present = session.connection.present;
         event.clean_start = command.clean_start;
         event.session_expiry_interval_s = session.expiry_s;
         queues_.emit(event);

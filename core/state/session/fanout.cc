@@ -35,7 +35,7 @@ void Fanout::collect(const Outgoing& message, ToGroups to_groups) {
             return;
         }
         // Epochs of another set's clients say nothing here.
-        const bool own = message.publisher_epoch != 0 && target.session->attached &&
+        const bool own = message.publisher_epoch != 0 && target.session->connection.attached &&
                          target.session->epoch == message.publisher_epoch &&
                          context_.layout.owns(message.client_id);
         if (!(target.no_local && own)) {  // [MQTT-3.8.3-3]

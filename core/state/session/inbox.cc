@@ -80,7 +80,7 @@ void Inboxes::deliver(const Outgoing& message, const Recipient& to, std::uint64_
     if (to.durable()) {
         std::string device;
         append(*to.session, message, to, body_id, device);
-        if (const auto woken = device.empty() || !to.session->attached
+        if (const auto woken = device.empty() || !to.session->connection.attached
                                    ? std::nullopt
                                    : recipient_of_wake_up(*to.session, device);
             woken && woken->durable()) {
@@ -156,7 +156,7 @@ void Inboxes::deliver_retained_from_peer(std::uint64_t session_id, std::string_v
 }
 
 void Inboxes::push_direct(Session& session, const Outgoing& message, const Recipient& to) {
-    if (!session.attached || !streams_.alive(session.stream)) {
+    if (!session.connection.attached || !streams_.alive(session.stream)) {
         steps::dropped(context_, message.body, steps::subscriber(session.client_id),
                        "not connected, and this message is not kept for it");
         return;
@@ -175,8 +175,8 @@ void Inboxes::push_direct(Session& session, const Outgoing& message, const Recip
         delivery.ends_page = !was_full && page_is_full(session);
         table_.mark(session);
     }
-    if (to.qos != 0 && !session.direct) {
-        session.direct = true;
+    if (to.qos != 0 && !session.connection.direct) {
+        session.connection.direct = true;
         table_.mark(session);
     }
     if (context_.wants(EventKind::kMessageDelivered)) {
@@ -187,7 +187,7 @@ void Inboxes::push_direct(Session& session, const Outgoing& message, const Recip
 
 bool Inboxes::window_open(const Session& session) const {
     const Inbox& inbox = *session.inbox;
-    return session.attached && !former_owners_.awaited(session.id) &&
+    return session.connection.attached && !former_owners_.awaited(session.id) &&
            inbox.in_flight.size() < push_window::size(context_, session) &&
            (inbox.in_flight.empty() || (inbox.in_flight_bytes < kInFlightBytesMax &&
                                         inbox.cursor < inbox.in_flight.front().n + kSpanMax)) &&
@@ -208,15 +208,15 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
     std::string record;
     encode(item, record);
     const auto bytes = static_cast<std::uint32_t>(held_bytes(item, record));
-    ++context_.counters().inbox_made;
+    ++context_.counters().inbox.made;
     const bool is_own_request =
         may_be_request(message) && !own_device(context_, users_, session, message.topic).empty();
     const bool always_fits =
         (session.expiry_s == 0 && inbox.bytes + bytes <= kConnectionBytes &&
          context_.since(kLevelOfBackpressure)) ||
         (is_own_request &&
-         inbox.messages < context_.meta.limits.inbox_messages_max + kRequestsBeyondMax);
-    if (session.refuses_when_full) {
+         inbox.messages < context_.meta.limits.inbox.messages_max + kRequestsBeyondMax);
+    if (session.connection.refuses_when_full) {
         if (const auto room = store_.room(session); room.messages <= 1 || room.bytes <= bytes) {
             context_.filled_inboxes.insert(session.id);
         }
@@ -258,7 +258,7 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
 bool Inboxes::make_room(Session& session, std::uint64_t bytes, bool for_event,
                         std::string& woken_for) {
     Inbox& inbox = *session.inbox;
-    const std::uint64_t messages_max = context_.meta.limits.inbox_messages_max;
+    const std::uint64_t messages_max = context_.meta.limits.inbox.messages_max;
     const std::uint64_t bytes_max = store_.bytes_allowed(inbox);
     // What is in flight stays. Nothing makes way for a message that has no room beside it.
     if (inbox.in_flight.size() >= messages_max || inbox.in_flight_bytes + bytes > bytes_max) {
@@ -451,7 +451,7 @@ bool Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view r
                         steps::subscriber(session.client_id), "in its inbox");
         }
         store_.erase(session, n, item.body_id, held_bytes(item, record));
-        ++context_.counters().inbox_expired;
+        ++context_.counters().inbox.expired;
         return true;
     }
     if (!push_window::admit(session, item.qos, message.expires_at)) {
@@ -530,7 +530,7 @@ ResultCode Inboxes::acknowledge(const Ack& command, StreamId stream) {
 std::uint32_t Inboxes::remove_acknowledged(Session& session, std::span<const AckRange> ranges) {
     Inbox& inbox = *session.inbox;
     auto& in_flight = inbox.in_flight;
-    const bool was_full = inbox.messages > session.receive_maximum;
+    const bool was_full = inbox.messages > session.connection.receive_maximum;
     std::size_t at_qos1 = 0;
     auto end = in_flight.begin();
     for (const AckRange& range : ranges) {
@@ -552,7 +552,7 @@ std::uint32_t Inboxes::remove_acknowledged(Session& session, std::span<const Ack
         std::remove_if(in_flight.begin(), end, [](const InFlight& item) { return item.qos == 0; });
     const auto freed = static_cast<std::uint32_t>(end - kept);
     in_flight.erase(kept, end);
-    context_.counters().inbox_acknowledged += freed;
+    context_.counters().inbox.acknowledged += freed;
     if (inbox.messages == 0 && in_flight.capacity() > kPumpSlice) {
         in_flight.shrink_to_fit();
     }

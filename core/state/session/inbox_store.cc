@@ -99,7 +99,7 @@ void InboxStore::abandon(Session& session) {
     if (session.inbox && session.inbox->messages != 0) {
         const bool ghost = context_.is_ghost(session.client_id);
         Counters& counters = context_.counters();
-        (ghost ? counters.inbox_moved : counters.inbox_session_ended) += session.inbox->messages;
+        (ghost ? counters.inbox.moved : counters.inbox.session_ended) += session.inbox->messages;
         WorkItem purge;
         purge.options = ghost ? WorkItem::kDisowned : 0;
         purge.kind = WorkItem::Kind::kPurge;
@@ -239,7 +239,7 @@ std::uint64_t InboxStore::bytes_allowed(const Inbox& inbox) const {
     const std::uint64_t left_free = context_.since(kLevelOfBackpressure)
                                         ? beside_others / 16
                                         : std::min(beside_others, inbox.bytes);
-    return std::min(limits.inbox_bytes_max, std::max(beside_others - left_free, kAlwaysBytes));
+    return std::min(limits.inbox.bytes_max, std::max(beside_others - left_free, kAlwaysBytes));
 }
 
 // bytes_allowed() shrinks while inboxes grow, so a share of it would warn too late. Here 50 means
@@ -250,8 +250,8 @@ std::uint64_t InboxStore::full_percent(std::uint64_t messages, std::uint64_t byt
     const std::uint64_t of_share =
         std::min(percent_full(left_free + inboxes_bytes_, limits.all_inboxes_bytes_max),
                  percent_full(bytes, kAlwaysBytes));
-    return std::max({of_share, percent_full(bytes, limits.inbox_bytes_max),
-                     percent_full(messages, limits.inbox_messages_max)});
+    return std::max({of_share, percent_full(bytes, limits.inbox.bytes_max),
+                     percent_full(messages, limits.inbox.messages_max)});
 }
 
 InboxStore::Room InboxStore::room(const Session& session) const {
@@ -259,7 +259,7 @@ InboxStore::Room InboxStore::room(const Session& session) const {
     if (!session.inbox) {
         return {kAny, kAny};
     }
-    const std::uint64_t messages_max = context_.meta.limits.inbox_messages_max;
+    const std::uint64_t messages_max = context_.meta.limits.inbox.messages_max;
     const std::uint64_t bytes_max = bytes_allowed(*session.inbox);
     const Inbox& inbox = *session.inbox;
     return {messages_max - std::min<std::uint64_t>(messages_max, inbox.messages),

@@ -145,7 +145,8 @@ void LateAnswers::peer_applied(GroupId set, std::uint64_t upto) {
 }
 
 bool LateAnswers::still_asks(const WaitingSubscribe& waiting, const Session& session) const {
-    return session.attached && session.epoch == waiting.epoch && streams_.alive(session.stream);
+    return session.connection.attached && session.epoch == waiting.epoch &&
+           streams_.alive(session.stream);
 }
 
 void LateAnswers::settle(const WaitingSubscribe& waiting) {

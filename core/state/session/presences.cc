@@ -47,7 +47,7 @@ AskedSets Presences::tell(Group& group) {
             break;
         }
         const Inbox* inbox = session->inbox.get();
-        if (session->attached && streams_.alive(session->stream)) {
+        if (session->connection.attached && streams_.alive(session->stream)) {
             ++item.presence.connected;
             item.presence.ready += inbox == nullptr || inbox->cursor == inbox->tail ? 1 : 0;
         } else if (inbox != nullptr && member.qos != 0) {

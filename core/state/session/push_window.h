@@ -40,10 +40,11 @@ inline bool has_filter_under(const Session& session, std::string_view prefix) {
 inline std::size_t size(const Context& context, const Session& session) {
     if (session.pace.credit == 0 || page_is_full(session) ||
         (context.meta.limits.events & mask_of(EventKind::kMessageDelivered)) != 0) {
-        return session.receive_maximum;
+        return session.connection.receive_maximum;
     }
     const std::size_t ahead = pace_at(session.pace, context.now()).credit / kItemCredit;
-    return session.receive_maximum + (ahead < kAheadMin ? 0 : std::min(ahead, kAheadMax));
+    return session.connection.receive_maximum +
+           (ahead < kAheadMin ? 0 : std::min(ahead, kAheadMax));
 }
 
 // Effect: the window widens, because the client has acknowledged `count` items at QoS 1. That of a
@@ -61,7 +62,7 @@ inline void widen(Session& session, std::size_t count, SetMs now) {
 // Returns whether the open window takes this message, and closes the window if not. A push ends a
 // message's expiry, and binds one at QoS 2 to its session, so neither kind goes ahead.
 inline bool admit(Session& session, std::uint8_t qos, SetMs expires_at) {
-    if (session.inbox->in_flight.size() < session.receive_maximum ||
+    if (session.inbox->in_flight.size() < session.connection.receive_maximum ||
         (qos == 1 && expires_at == 0)) {
         return true;
     }

@@ -25,7 +25,7 @@ std::string_view own_device(const Context& context, const Users& users, const Se
     const auto owner = session.has_user ? std::nullopt : users.owner_of(session);
     const bool may_be_own = session.has_user ? users.user_of(session) == address->device
                             : owner          ? owner->device == address->device
-                                             : session.of_device;
+                                             : session.login.of_device;
     return may_be_own ? address->device : std::string_view();
 }
 
@@ -37,9 +37,9 @@ bool is_needless_request(const Context& context, const Users& users, const Sessi
     }
     const std::string_view device = own_device(context, users, session, message.topic);
     if (parse_body(message.body).payload == shadow::kWakeUp) {
-        return !session.attached || device.empty();
+        return !session.connection.attached || device.empty();
     }
-    if (session.attached || device.empty()) {
+    if (session.connection.attached || device.empty()) {
         return false;
     }
     // Only a subscription to all requests is woken when the session is resumed.

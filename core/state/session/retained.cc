@@ -111,8 +111,8 @@ void Retained::add_need(std::string_view topic, std::string_view body, RetainedN
 bool Retained::has_room(const RetainedNeed& need) const {
     const Meta& meta = context_.meta;
     return (need.messages == 0 ||
-            meta.retained_messages + need.messages <= meta.limits.retained_messages_max) &&
-           (need.bytes == 0 || meta.retained_bytes + need.bytes <= meta.limits.retained_bytes_max);
+            meta.retained_messages + need.messages <= meta.limits.retained.messages_max) &&
+           (need.bytes == 0 || meta.retained_bytes + need.bytes <= meta.limits.retained.bytes_max);
 }
 
 bool Retained::erase(std::string_view topic) {

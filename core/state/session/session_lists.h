@@ -32,14 +32,15 @@ struct SessionLists {
     // Effect: the session is in the lists that its inbox calls for.
     void update(Session& session) {
         if (const Inbox* inbox = session.inbox.get()) {
-            const bool waits = inbox->messages > (session.attached ? sent_count(session) : 0);
-            place(session, backlog, session.in_backlog, waits);
-            place(session, dropped, session.in_dropped, inbox->dropped != 0);
+            const bool waits =
+                inbox->messages > (session.connection.attached ? sent_count(session) : 0);
+            place(session, backlog, session.listed.backlog, waits);
+            place(session, dropped, session.listed.dropped, inbox->dropped != 0);
         }
     }
     void erase(Session& session) {
-        place(session, backlog, session.in_backlog, false);
-        place(session, dropped, session.in_dropped, false);
+        place(session, backlog, session.listed.backlog, false);
+        place(session, dropped, session.listed.dropped, false);
         all.erase(&session);
     }
 

@@ -24,7 +24,7 @@ bool SessionTable::load() {
                          if (ok) {
                              client_id_bytes_ += heap_bytes(session->client_id);
                              by_client_[session->client_id] = session.get();
-                             if (session->attached) {
+                             if (session->connection.attached) {
                                  by_epoch_[session->epoch] = session.get();
                              }
                              by_id_.emplace(session->id, std::move(session));
@@ -78,19 +78,19 @@ void SessionTable::attach(Session& session, StreamId stream, std::uint64_t nonce
     session.epoch = context_.meta.next_epoch++;
     session.stream = stream;
     session.nonce = nonce;
-    session.attached = true;
+    session.connection.attached = true;
     by_epoch_[session.epoch] = &session;
     mark(session);
 }
 
 void SessionTable::detach(Session& session) {
     by_epoch_.erase(session.epoch);
-    session.attached = false;
+    session.connection.attached = false;
     mark(session);
 }
 
 void SessionTable::erase(Session& session) {
-    if (session.attached) {
+    if (session.connection.attached) {
         by_epoch_.erase(session.epoch);
     }
     context_.kv.erase(key_of(Table::kSession, session.id));

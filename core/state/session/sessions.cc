@@ -10,14 +10,14 @@
 namespace causeway::state {
 
 bool Sessions::may_owe(const Session& session, StreamId stream) const {
-    return context_.since(1) && session.attached && session.stream != stream &&
+    return context_.since(1) && session.connection.attached && session.stream != stream &&
            streams_.alive(session.stream) && session.inbox && !session.inbox->in_flight.empty() &&
            !former_owners_.awaited(session.id);
 }
 
 Session* Sessions::resumable(Session& session, const Open& command) {
     Session* left = &session;
-    if (session.attached) {
+    if (session.connection.attached) {
         const bool alive = streams_.alive(session.stream);
         if (alive) {
             context_.out->stream(session.stream)
@@ -72,8 +72,8 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
         return ResultCode::kMoved;
     }
     Session* session = table_.of_client(command.client_id);
-    const bool again = session != nullptr && session->attached && session->stream == stream &&
-                       session->nonce == command.nonce;
+    const bool again = session != nullptr && session->connection.attached &&
+                       session->stream == stream && session->nonce == command.nonce;
     if (!again) {
         if (const ResultCode code = claim(command, answer); code != ResultCode::kOk) {
             return code;
@@ -93,7 +93,7 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
             session->epoch / kSkippedNumbers < context_.meta.next_epoch / kSkippedNumbers) {
             Incoming(table_).release_all(*session);
         }
-        session->present = present;
+        session->connection.present = present;
         attach(*session, command, stream);
         events_.opened(*session, command);
         if (owed && present) {
@@ -104,7 +104,7 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
                 session->id);  // what it had to say stands before this, or is lost
         }
     }
-    encode(OpenAnswer{session->epoch, session->expiry_s, session->present}, answer);
+    encode(OpenAnswer{session->epoch, session->expiry_s, session->connection.present}, answer);
     subscriptions_.tell_queues(*session, answer);
     if (again) {
         return ResultCode::kOk;
@@ -135,11 +135,11 @@ void Sessions::attach(Session& session, const Open& command, StreamId stream) {
     const std::uint32_t expiry_max = context_.meta.limits.session_expiry_max_s;
     session.expiry_s = std::min(command.session_expiry_interval_s, expiry_max);
     users_.note_owner(session, command.opener);
-    session.receive_maximum = std::max<std::uint16_t>(command.receive_maximum, 1);
+    session.connection.receive_maximum = std::max<std::uint16_t>(command.receive_maximum, 1);
     wills_.attached(session, command);
-    session.refuses_when_full =
+    session.connection.refuses_when_full =
         command.opener.refuse_when_full && context_.since(kLevelOfBackpressure);
-    if (session.expiry_s != 0 || session.refuses_when_full) {
+    if (session.expiry_s != 0 || session.connection.refuses_when_full) {
         store_.provide(session);
     }
     sharing_.attached(session);
@@ -207,7 +207,7 @@ void Sessions::erase_ghost(Session& session) {
 }
 
 void Sessions::end_now(Session& session) {
-    if (!session.attached) {
+    if (!session.connection.attached) {
         end(session);
         return;
     }
@@ -254,7 +254,7 @@ ResultCode Sessions::close(const Close& command, StreamId stream) {
 void Sessions::on_last_word(std::uint64_t session_id) {
     former_owners_.forget(session_id);
     Session* session = table_.find(session_id);
-    if (session != nullptr && session->attached && streams_.alive(session->stream)) {
+    if (session != nullptr && session->connection.attached && streams_.alive(session->stream)) {
         inboxes_.resume(*session);
     }
 }
@@ -276,7 +276,7 @@ std::uint32_t Sessions::detach_slice(WorkItem& item, std::uint32_t budget, bool&
         ++looked_at;
         item.after = next->first;
         Session& session = *next->second;
-        if (session.attached && !context_.is_ghost(session.client_id) &&
+        if (session.connection.attached && !context_.is_ghost(session.client_id) &&
             !context_.is_in_grace(session.stream) &&
             (for_all ? !streams_.alive(session.stream) : session.stream == item.id)) {
             detach(session, CloseReason::kLost, streams_.died_at(session.stream), "gateway_lost");

@@ -25,7 +25,7 @@ bool in_group(const Session& session) {
 
 // A set that has told nothing may be.
 bool is_connected(const Member& member) {
-    return member.session != nullptr ? member.session->attached
+    return member.session != nullptr ? member.session->connection.attached
                                      : !member.presence || member.presence->connected != 0;
 }
 
@@ -62,7 +62,7 @@ Sharing::Standing Sharing::standing(const Member& member, const GroupChoice& cho
     if (&session == choice.except) {
         return {};
     }
-    if (session.attached && streams_.alive(session.stream)) {
+    if (session.connection.attached && streams_.alive(session.stream)) {
         return {!session.inbox || inboxes_.window_open(session) ? 3 : 2};
     }
     return {choice.keep && session.inbox && member.qos != 0 ? 1 : 0};
@@ -87,8 +87,8 @@ const Member* Sharing::draw(const Group& group, const GroupChoice& choice) {
     const Counters& counters = context_.counters();
     const std::uint64_t seed = choice.unlogged
                                    ? ++unlogged_draws_
-                                   : counters.publishes + counters.inbox_made + counters.peer_made +
-                                         counters.peer_accepted + counters.inbox_handed_over;
+                                   : counters.publishes + counters.inbox.made + counters.peer.made +
+                                         counters.peer.accepted + counters.inbox.handed_over;
     context_.spend(group.members.size());
     std::vector<const Member*> readiest;
     int best_readiness = choice.readiness_min;
@@ -333,7 +333,7 @@ AskedSets Sharing::joined(std::string_view filter) {
 }
 
 void Sharing::left(const Session& session, std::string_view filter) {
-    if (session.attached) {
+    if (session.connection.attached) {
         regroup(session);
     }
     Group* group = groups_.find(filter);
@@ -344,7 +344,7 @@ void Sharing::left(const Session& session, std::string_view filter) {
         presences_.forget(*group);
     }
     presences_.touch(*group);
-    if (session.attached) {
+    if (session.connection.attached) {
         wake_group(filter, &session);
     }
 }
@@ -375,7 +375,7 @@ void Sharing::wake_group(std::string_view filter, const Session* session) {
     }
     for (std::size_t i = 0; group != nullptr && i < group->members.size() && left != 0; ++i) {
         const Session* other = group->members[i].session;
-        if (other != nullptr && other != session && !other->attached) {
+        if (other != nullptr && other != session && !other->connection.attached) {
             regroup(*other);
             --left;
         }
@@ -499,8 +499,9 @@ std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool&
         Item item;
         // Begun at QoS 2, or with a client that is there: finished where it was begun
         // [MQTT-4.8.2-4].
-        const bool under_way = session->attached && n <= inbox.cursor;
-        const bool sent_before = n <= inbox.pushed && (!session->attached || context_.since(2));
+        const bool under_way = session->connection.attached && n <= inbox.cursor;
+        const bool sent_before =
+            n <= inbox.pushed && (!session->connection.attached || context_.since(2));
         if (decode(record, item) && !item.group.empty() && !item.received && !under_way &&
             !(sent_before && item.qos == 2)) {
             found.emplace_back(n, record);
@@ -515,7 +516,8 @@ std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool&
         ItemMessage message;
         std::string body;
         decode(record, item);
-        const bool stays = session->attached && subscription_of(*session, item.group) != nullptr;
+        const bool stays =
+            session->connection.attached && subscription_of(*session, item.group) != nullptr;
         if (stays || !items_.message_of(item, body, message)) {
             continue;
         }
@@ -537,7 +539,7 @@ std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool&
         }
         steps::spared(context_, message.body, steps::subscriber(session->client_id), kHandedOver);
         inboxes_.withdraw(*session, n, item.body_id, held_bytes(item, record));
-        ++context_.counters().inbox_handed_over;
+        ++context_.counters().inbox.handed_over;
     }
     return looked_at + 1;
 }

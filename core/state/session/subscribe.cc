@@ -122,7 +122,7 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
     // Others get what a member leaves behind, and a wildcard may match more than memory holds.
     const bool needs_inbox = context_.since(kLevelOfBackpressure)
                                  ? shared || has_wildcard(request.filter)
-                                 : shared && !session.direct;
+                                 : shared && !session.connection.direct;
     if (needs_inbox && request.qos != 0) {
         store_.provide(session);
     }

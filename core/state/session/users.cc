@@ -34,7 +34,7 @@ Users::Claim Users::judge(const Session* session, const Opener& opener) const {
         if (session->has_user && user_of(*session) == opener.device) {
             return Claim::kGranted;
         }
-        const bool closed = session->has_user || (session->of_device && opener.user);
+        const bool closed = session->has_user || (session->login.of_device && opener.user);
         const bool over = session->expires_at != 0 && session->expires_at <= context_.now();
         if (closed && !over && !opener.own_id) {
             return Claim::kForeign;
@@ -54,8 +54,8 @@ bool Users::opened(Session& session, const Opener& opener) {
     if (!context_.since(kLevelOfUsers)) {
         return false;
     }
-    session.of_device =
-        session.of_device || opener.own_id || (!opener.device.empty() && !opener.user);
+    session.login.of_device =
+        session.login.of_device || opener.own_id || (!opener.device.empty() && !opener.user);
     return change(session, opener.user ? opener.device : user_of(session), opener.readable);
 }
 
@@ -66,7 +66,7 @@ bool Users::set_readable(Session& session, std::string_view filter) {
 std::optional<OwnerRow> Users::owner_of(const Session& session) const {
     std::string bytes;
     OwnerRow row;
-    const bool has_row = (session.of_device || session.has_user) && session.inbox &&
+    const bool has_row = (session.login.of_device || session.has_user) && session.inbox &&
                          context_.kv.get(key_of(Table::kOwner, session.id), bytes) &&
                          decode(bytes, row);
     return has_row ? std::optional(std::move(row)) : std::nullopt;
@@ -82,7 +82,7 @@ bool Users::is_of_former_owner(const Session& session, const Opener& opener) con
     }
     // It was last opened below level 15, and so before this record was made.
     return session.has_user ? user_of(session) == opener.device
-                            : session.of_device && opener.own_id;
+                            : session.login.of_device && opener.own_id;
 }
 
 void Users::note_owner(const Session& session, const Opener& opener) {
@@ -90,7 +90,7 @@ void Users::note_owner(const Session& session, const Opener& opener) {
         return;
     }
     const OwnerRow row{std::string(opener.device), opener.incarnation, opener.takes_commands};
-    if (!session.present || owner_of(session) != row) {
+    if (!session.connection.present || owner_of(session) != row) {
         std::string bytes;
         encode(row, bytes);
         context_.kv.put(key_of(Table::kOwner, session.id), bytes);
@@ -98,7 +98,7 @@ void Users::note_owner(const Session& session, const Opener& opener) {
 }
 
 void Users::forget_owner(const Session& session) {
-    if (session.inbox && (session.of_device || session.has_user)) {
+    if (session.inbox && (session.login.of_device || session.has_user)) {
         context_.kv.erase(key_of(Table::kOwner, session.id));
     }
 }

@@ -332,7 +332,7 @@ void DeviceCalls::withdraw(const Found& command) {
     const std::string topic = command.topic(kRequestLevel);
     uses_.retained.erase(topic);
     Session* session = uses_.sessions.table.of_client(command.device());
-    if (session == nullptr || session->attached || !session->inbox ||
+    if (session == nullptr || session->connection.attached || !session->inbox ||
         context_.since(kLevelOfOffers)) {
         return;
     }
@@ -350,7 +350,7 @@ void DeviceCalls::withdraw(const Found& command) {
                                  uses_.items.message_of(item, shared, message) &&
                                  message.topic == topic) {
             uses_.sessions.inboxes.withdraw(*session, n, item.body_id, held_bytes(item, record));
-            ++context_.counters().inbox_expired;
+            ++context_.counters().inbox.expired;
         }
     }
 }

@@ -29,19 +29,28 @@ namespace causeway::state {
 
 // Counters of the replicated state (promise 6: what was made = what became of it + what is
 // pending).
-// Large because it is a plain record of independent numbers that are stored and summed as one.
 struct Counters {
-    std::uint64_t inbox_made = 0;
-    std::uint64_t inbox_acknowledged = 0;
-    std::uint64_t inbox_expired = 0;
-    std::uint64_t inbox_evicted = 0;        // the inbox was full
-    std::uint64_t inbox_session_ended = 0;  // the session ended with messages pending
-    std::uint64_t queue_made = 0;
-    std::uint64_t queue_acknowledged = 0;
-    std::uint64_t queue_expired = 0;
-    std::uint64_t queue_dead_lettered =
-        0;                            // left this queue for a dead-letter queue (or none: dropped)
-    std::uint64_t queue_evicted = 0;  // a forced output met a full queue
+    struct Inbox {
+        std::uint64_t made = 0;
+        std::uint64_t acknowledged = 0;
+        std::uint64_t expired = 0;
+        std::uint64_t evicted = 0;        // the inbox was full
+        std::uint64_t session_ended = 0;  // the session ended with messages pending
+        std::uint64_t handed_over = 0;    // to another member of a shared subscription
+        // Both halves of a split count what was pending as made. Each counts here the other's
+        // share.
+        std::uint64_t moved = 0;
+        bool operator==(const Inbox&) const = default;
+    } inbox{};
+    struct Queue {
+        std::uint64_t made = 0;
+        std::uint64_t acknowledged = 0;
+        std::uint64_t expired = 0;
+        std::uint64_t dead_lettered = 0;  // moved to a dead-letter queue, or dropped
+        std::uint64_t evicted = 0;        // a forced output met a full queue
+        std::uint64_t moved = 0;
+        bool operator==(const Queue&) const = default;
+    } queue{};
     std::uint64_t sink_made = 0;
     std::uint64_t sink_delivered = 0;
     std::uint64_t sink_dead_lettered = 0;
@@ -51,20 +60,19 @@ struct Counters {
     std::uint64_t publishes = 0;
     std::uint64_t publishes_refused = 0;
     std::uint64_t retained_evicted = 0;  // a forced output met a full table of retained messages
-    std::uint64_t peer_made = 0;         // items for other sets
-    std::uint64_t peer_acknowledged = 0;
-    std::uint64_t peer_evicted = 0;
-    std::uint64_t peer_accepted = 0;         // items from other sets; each is exactly one of:
-    std::uint64_t peer_done = 0;             // applied
-    std::uint64_t peer_expired = 0;          // its message was too old
-    std::uint64_t peer_invalid = 0;          // no item: bytes of a newer version, or damaged
+    struct Peer {
+        std::uint64_t made = 0;  // items for other sets
+        std::uint64_t acknowledged = 0;
+        std::uint64_t evicted = 0;
+        std::uint64_t accepted = 0;  // items from other sets; each is exactly one of:
+        std::uint64_t done = 0;      // applied
+        std::uint64_t expired = 0;   // its message was too old
+        std::uint64_t invalid = 0;   // no item: bytes of a newer version, or damaged
+        bool operator==(const Peer&) const = default;
+    } peer{};
     std::uint64_t subscribes_timed_out = 0;  // filters refused because another set did not answer
     std::uint64_t fences_evicted = 0;
-    std::uint64_t inbox_handed_over = 0;  // to another member of a shared subscription
-    std::uint64_t events_dropped = 0;     // too many waited for the rules
-    // Both halves of a split count what was pending as made. Each counts here the other's share.
-    std::uint64_t inbox_moved = 0;
-    std::uint64_t queue_moved = 0;
+    std::uint64_t events_dropped = 0;  // too many waited for the rules
     // Messages that it has held as a partner, and that it got back from one in order or late.
     std::uint64_t cover_held = 0;
     std::uint64_t cover_returned = 0;

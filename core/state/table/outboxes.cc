@@ -150,7 +150,7 @@ void Outboxes::give_way_after(std::string_view sink, std::uint32_t age_s) {
     if (outbox == nullptr) {
         return;
     }
-    const bool changed = std::exchange(outbox->retention_s, age_s) != age_s;
+    const bool changed = std::exchange(outbox->declared.retention_s, age_s) != age_s;
     // A timer further ahead is that of a delivery which is still too young.
     if (changed ||
         (age_s != 0 && outbox->timer_at <= context_.now() + kOverdueLookMs && is_full(*outbox))) {
@@ -161,7 +161,7 @@ void Outboxes::give_way_after(std::string_view sink, std::uint32_t age_s) {
 void Outboxes::give_way(Queue& outbox, std::uint32_t budget) {
     SetMs next = 0;
     std::string record;
-    while (next == 0 && outbox.retention_s != 0 && outbox.messages != 0) {
+    while (next == 0 && outbox.declared.retention_s != 0 && outbox.messages != 0) {
         std::uint64_t oldest = 0;
         queues_.scan(outbox, 0, [&](std::uint64_t n, std::string_view bytes) {
             oldest = n;
@@ -172,7 +172,7 @@ void Outboxes::give_way(Queue& outbox, std::uint32_t budget) {
         if (oldest == 0 || !decode(record, item)) {
             break;
         }
-        const SetMs due = item.sent_at + SetMs{outbox.retention_s} * 1000;
+        const SetMs due = item.sent_at + SetMs{outbox.declared.retention_s} * 1000;
         if (due > context_.now()) {
             next = due;
         } else if (!is_full(outbox)) {

@@ -57,21 +57,21 @@ bool way_fits(const Context& context, const Peers& peers, GroupId set, std::uint
     }
     const std::vector<GroupId>& others = context.layout.others();
     const std::uint64_t reserved =
-        std::min(kCrowdedBytes, limits.peer_bytes_max / (4 * others.size() + 1));
+        std::min(kCrowdedBytes, limits.peer.bytes_max / (4 * others.size() + 1));
     if (bytes > reserved && context.since(kLevelOfBackpressure)) {
         for (const GroupId other : others) {
             const Peer* peer = peers.find(other);
             bytes += other == set ? 0 : std::max(reserved, peer == nullptr ? 0 : peer->own_bytes());
         }
     }
-    return messages <= limits.peer_messages_max && bytes <= limits.peer_bytes_max;
+    return messages <= limits.peer.messages_max && bytes <= limits.peer.bytes_max;
 }
 
 bool is_above(const Context& context, const Peer* peer, std::uint64_t messages,
               std::uint64_t bytes) {
     const StateLimits& limits = context.meta.limits;
-    return peer != nullptr && (peer->own_messages() > limits.peer_messages_max / 2 ||
-                               peer->own_bytes() > limits.peer_bytes_max / 2 ||
+    return peer != nullptr && (peer->own_messages() > limits.peer.messages_max / 2 ||
+                               peer->own_bytes() > limits.peer.bytes_max / 2 ||
                                (context.since(kLevelOfBackpressure) &&
                                 (peer->own_messages() > messages || peer->own_bytes() > bytes)));
 }
@@ -173,7 +173,7 @@ bool Peers::has_room_for_control(GroupId set) const {
     if (context_.since(kLevelOfBackpressure) && items >= kCrowdedItems) {
         return way_fits(context_, *this, set, 1, 0);
     }
-    return peer == nullptr || items < context_.meta.limits.peer_messages_max;
+    return peer == nullptr || items < context_.meta.limits.peer.messages_max;
 }
 
 bool Peers::busy(GroupId set) const {
@@ -205,14 +205,14 @@ std::uint64_t Peers::append(GroupId set, const PeerItem& item) {
     Item stored;
     stored.message.body = scratch_;
     auto& counters = context_.counters();
-    ++counters.peer_made;
+    ++counters.peer.made;
     mark(*peer);
     const std::uint64_t n = ++peer->tail;
     if (peer->indexed_from == 0 && context_.since(kLevelOfBackpressure)) {
         peer->indexed_from = n;
     }
     if (evicts(*peer, item, stored.bytes())) {
-        ++counters.peer_evicted;
+        ++counters.peer.evicted;
         lose_on_the_way(context_, scratch_, set);
         steps::evicted_on_the_way(context_, scratch_, set);
         return n;
@@ -248,15 +248,15 @@ std::uint64_t Peers::signal(GroupId set, PeerItemKind kind, std::uint64_t number
 }
 
 bool Peers::slice_is_full(std::uint64_t made) const {
-    return context_.counters().peer_made - made >
-           std::min(context_.meta.limits.peer_messages_max / 8, 4 * kBatchItemsMax);
+    return context_.counters().peer.made - made >
+           std::min(context_.meta.limits.peer.messages_max / 8, 4 * kBatchItemsMax);
 }
 
 void Peers::end_slice(std::uint64_t made) {
     context_.split.awaited.clear();
     for (const auto& [set, peer] : peers_) {
         // The last item may be evicted, and would then never be acknowledged. A mark is not.
-        if (context_.counters().peer_made != made && peer.acked != peer.tail) {
+        if (context_.counters().peer.made != made && peer.acked != peer.tail) {
             context_.split.awaited.emplace_back(set, signal(set, PeerItemKind::kMark));
         }
     }
@@ -278,7 +278,7 @@ void Peers::release(Peer& peer, std::uint64_t first, std::uint64_t last) {
         if (Item item; decode(record, item)) {
             remove(peer, n, item);
             wills_.forget(peer.set, n, n);
-            ++context_.counters().peer_acknowledged;
+            ++context_.counters().peer.acknowledged;
         }
     }
 }
@@ -303,8 +303,8 @@ std::uint64_t Peers::fork(GroupId parent, GroupId child) {
 
 bool Peers::make_room(Peer& peer, std::uint64_t bytes) {
     const StateLimits& limits = context_.meta.limits;
-    while (peer.own_messages() + 1 > limits.peer_messages_max ||
-           peer.own_bytes() + bytes > limits.peer_bytes_max) {
+    while (peer.own_messages() + 1 > limits.peer.messages_max ||
+           peer.own_bytes() + bytes > limits.peer.bytes_max) {
         if (peer.evictable == 0) {
             return false;
         }
@@ -328,7 +328,7 @@ bool Peers::make_room(Peer& peer, std::uint64_t bytes) {
         steps::evicted_on_the_way(context_, item.message.body, peer.set);
         remove(peer, oldest, item);
         wills_.forget(peer.set, oldest, oldest);
-        ++context_.counters().peer_evicted;
+        ++context_.counters().peer.evicted;
         lose_on_the_way(context_, item.message.body, peer.set);
     }
     return true;
@@ -357,7 +357,7 @@ std::uint32_t Peers::trim(Peer& peer, std::uint32_t budget, bool& more) {
         Item item;
         if (decode(record, item)) {
             remove(peer, n, item);
-            ++context_.counters().peer_acknowledged;
+            ++context_.counters().peer.acknowledged;
         }
     }
     more = done.size() == budget;

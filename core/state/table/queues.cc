@@ -119,15 +119,15 @@ Queue* Queues::find(std::uint64_t id) {
 
 void Queues::declare(const QueueDeclare& command) {
     Queue& queue = open(QueueKind::kOperator, command.queue);
-    queue.messages_max = command.messages_max;
-    queue.bytes_max = command.bytes_max;
-    queue.visibility_timeout_s = std::max<std::uint32_t>(command.visibility_timeout_s, 1);
-    queue.retention_s = command.retention_s;
-    queue.receive_count_max = command.receive_count_max;
-    queue.dead_letter = std::string(command.dead_letter);
+    queue.declared.messages_max = command.messages_max;
+    queue.declared.bytes_max = command.bytes_max;
+    queue.declared.visibility_timeout_s = std::max<std::uint32_t>(command.visibility_timeout_s, 1);
+    queue.declared.retention_s = command.retention_s;
+    queue.declared.receive_count_max = command.receive_count_max;
+    queue.declared.dead_letter = std::string(command.dead_letter);
     mark(queue);
     // Whatever it was before: the next step looks at the oldest item.
-    set_timer(queue, queue.retention_s != 0 && queue.messages != 0 ? context_.now() : 0);
+    set_timer(queue, queue.declared.retention_s != 0 && queue.messages != 0 ? context_.now() : 0);
 }
 
 bool Queues::has_room(QueueKind kind, std::string_view name, std::uint64_t messages,
@@ -137,15 +137,15 @@ bool Queues::has_room(QueueKind kind, std::string_view name, std::uint64_t messa
     }
     const StateLimits& limits = context_.meta.limits;
     const bool outbox = kind == QueueKind::kOutbox;
-    std::uint64_t messages_max = outbox ? limits.outbox_messages_max : limits.queue_messages_max;
-    std::uint64_t bytes_max = outbox ? limits.outbox_bytes_max : limits.queue_bytes_max;
+    std::uint64_t messages_max = outbox ? limits.outbox.messages_max : limits.queue.messages_max;
+    std::uint64_t bytes_max = outbox ? limits.outbox.bytes_max : limits.queue.bytes_max;
     const auto found = by_name_.find(name_key(kind, name));
     if (found == by_name_.end()) {
         return messages <= messages_max && bytes <= bytes_max;
     }
     const Queue& queue = *found->second;
-    messages_max = queue.messages_max != 0 ? queue.messages_max : messages_max;
-    bytes_max = queue.bytes_max != 0 ? queue.bytes_max : bytes_max;
+    messages_max = queue.declared.messages_max != 0 ? queue.declared.messages_max : messages_max;
+    bytes_max = queue.declared.bytes_max != 0 ? queue.declared.bytes_max : bytes_max;
     return queue.messages + messages <= messages_max && queue.bytes + bytes <= bytes_max;
 }
 
@@ -188,12 +188,12 @@ std::uint64_t Queues::send(Queue& queue, Item item, std::uint32_t delay_s) {
     ++queue.sent;
     queue.bytes += item.bytes();
     mark(queue);
-    if (queue.retention_s != 0) {
+    if (queue.declared.retention_s != 0) {
         arm_retention(queue, item.sent_at);
     }
     switch (queue.kind) {
         case QueueKind::kOperator:
-            ++context_.counters().queue_made;
+            ++context_.counters().queue.made;
             note_once(context_.out->ready_queues, queue.name);
             break;
         case QueueKind::kOutbox:
@@ -284,8 +284,8 @@ void Queues::move_to_dead_letter(const Queue& from, std::string_view name, const
     dead.reason = reason;
     dead.event = item.event;
     if (!has_room(QueueKind::kOperator, name, 1, dead.bytes())) {
-        ++context_.counters().queue_made;
-        ++context_.counters().queue_evicted;
+        ++context_.counters().queue.made;
+        ++context_.counters().queue.evicted;
         context_.lose(Loss::kQueueFull, name);
         steps::dropped(context_, item.message.body, steps::queue(name), "it is full");
         return;
@@ -303,11 +303,12 @@ bool Queues::lease(Queue& queue, std::uint64_t n, std::uint32_t visibility_s, st
     if (!items_.get(queue.id, n, record, item)) {
         return false;
     }
-    if (queue.receive_count_max != 0 && item.receive_count >= queue.receive_count_max) {
+    if (queue.declared.receive_count_max != 0 &&
+        item.receive_count >= queue.declared.receive_count_max) {
         remove(queue, n, item);
         ++queue.dead_lettered;
-        ++context_.counters().queue_dead_lettered;
-        move_to_dead_letter(queue, queue.dead_letter, item, "receive count exceeded");
+        ++context_.counters().queue.dead_lettered;
+        move_to_dead_letter(queue, queue.declared.dead_letter, item, "receive count exceeded");
         return false;
     }
     if (item.visible_at != 0) {
@@ -347,7 +348,7 @@ ResultCode Queues::receive(const QueueReceive& command, std::string& answer) {
     const std::uint32_t max = std::clamp<std::uint32_t>(command.max, 1, kReceiveMax);
     const std::uint32_t visibility_s = command.visibility_timeout_s != 0
                                            ? command.visibility_timeout_s
-                                           : queue->visibility_timeout_s;
+                                           : queue->declared.visibility_timeout_s;
     std::string messages;
     std::uint32_t taken = 0;
     // First what came back or is due, then what was never received.
@@ -411,7 +412,7 @@ ResultCode Queues::acknowledge(const QueueAck& command, std::string& answer) {
         if (held) {
             remove(*queue, receipt.n, item);
             ++queue->acknowledged;
-            ++context_.counters().queue_acknowledged;
+            ++context_.counters().queue.acknowledged;
         }
         answer.push_back(static_cast<char>(held ? ResultCode::kOk : ResultCode::kNotFound));
     }
@@ -420,7 +421,7 @@ ResultCode Queues::acknowledge(const QueueAck& command, std::string& answer) {
 
 void Queues::arm_retention(Queue& queue, SetMs sent_at) {
     if (queue.timer_at == 0) {
-        set_timer(queue, sent_at + std::uint64_t{queue.retention_s} * 1000);
+        set_timer(queue, sent_at + std::uint64_t{queue.declared.retention_s} * 1000);
     }
 }
 
@@ -438,10 +439,10 @@ void Queues::expire(Queue& queue, std::uint32_t budget) {
         return Outboxes(*this).give_way(queue, budget);
     }
     set_timer(queue, 0);
-    if (queue.retention_s == 0) {
+    if (queue.declared.retention_s == 0) {
         return;
     }
-    const std::uint64_t age = std::uint64_t{queue.retention_s} * 1000;
+    const std::uint64_t age = std::uint64_t{queue.declared.retention_s} * 1000;
     std::vector<std::uint64_t> old;
     SetMs next = 0;
     scan(queue, 0, [&](std::uint64_t n, std::string_view record) {
@@ -462,7 +463,7 @@ void Queues::expire(Queue& queue, std::uint32_t budget) {
         if (items_.get(queue.id, n, record, item)) {
             remove(queue, n, item);
             ++queue.expired;
-            ++context_.counters().queue_expired;
+            ++context_.counters().queue.expired;
         }
     }
     if (queue.messages != 0) {

@@ -40,7 +40,6 @@ struct OutboxHeir {
     std::uint64_t left = 0;  // items up to that number
 };
 
-// Large because it is a plain record: the one row of a queue, and what memory adds to it.
 struct Queue {
     std::uint64_t id = 0;
     QueueKind kind{};
@@ -55,12 +54,14 @@ struct Queue {
     std::uint64_t expired = 0;
     std::uint64_t dead_lettered = 0;
     // Declared; else the set's defaults.
-    std::uint64_t messages_max = 0;
-    std::uint64_t bytes_max = 0;
-    std::uint32_t visibility_timeout_s = 30;
-    std::uint32_t retention_s = 0;  // of an outbox: Outboxes::give_way_after()
-    std::uint32_t receive_count_max = 0;
-    std::string dead_letter;
+    struct {
+        std::uint64_t messages_max = 0;
+        std::uint64_t bytes_max = 0;
+        std::uint32_t visibility_timeout_s = 30;
+        std::uint32_t retention_s = 0;  // of an outbox: Outboxes::give_way_after()
+        std::uint32_t receive_count_max = 0;
+        std::string dead_letter;
+    } declared{};
     SetMs timer_at = 0;  // of the retention; 0: not armed
     GroupId awaits{};    // an outbox is not read before this set's kOutboxClear; 0: it is
     std::vector<OutboxHeir> heirs{};  // at most ten, since each split halves the slots

@@ -64,7 +64,7 @@ void Queues::leave_to_parent(Queue& outbox) {
     fresh.kind = outbox.kind;
     fresh.name = outbox.name;
     fresh.tail = outbox.tail;
-    fresh.retention_s = outbox.retention_s;
+    fresh.declared.retention_s = outbox.declared.retention_s;
     fresh.awaits = outbox.messages != 0 || outbox.awaits ? context_.half.other : GroupId();
     fresh.dirty = outbox.dirty;
     by_id_.erase(outbox.id);

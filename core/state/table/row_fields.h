@@ -20,44 +20,40 @@ inline constexpr std::size_t kRowListMax = 65536;
 
 // --- the set ------------------------------------------------------------------------------------
 
-struct CounterField {
-    const char* name;
-    std::uint64_t Counters::*member;
-};
 // The counters that the meta row has at every level, in its order. A new one goes behind them,
 // under since(), and into Counters::operator+=.
-inline constexpr CounterField kCounterFields[] = {
-    {"inbox made", &Counters::inbox_made},
-    {"inbox acknowledged", &Counters::inbox_acknowledged},
-    {"inbox expired", &Counters::inbox_expired},
-    {"inbox evicted", &Counters::inbox_evicted},
-    {"inbox session ended", &Counters::inbox_session_ended},
-    {"queue made", &Counters::queue_made},
-    {"queue acknowledged", &Counters::queue_acknowledged},
-    {"queue expired", &Counters::queue_expired},
-    {"queue dead lettered", &Counters::queue_dead_lettered},
-    {"queue evicted", &Counters::queue_evicted},
-    {"sink made", &Counters::sink_made},
-    {"sink delivered", &Counters::sink_delivered},
-    {"sink dead lettered", &Counters::sink_dead_lettered},
-    {"sink evicted", &Counters::sink_evicted},
-    {"self made", &Counters::self_made},
-    {"self done", &Counters::self_done},
-    {"publishes", &Counters::publishes},
-    {"publishes refused", &Counters::publishes_refused},
-    {"retained evicted", &Counters::retained_evicted},
-    {"peer made", &Counters::peer_made},
-    {"peer acknowledged", &Counters::peer_acknowledged},
-    {"peer evicted", &Counters::peer_evicted},
-    {"peer accepted", &Counters::peer_accepted},
-    {"peer done", &Counters::peer_done},
-    {"peer expired", &Counters::peer_expired},
-    {"peer invalid", &Counters::peer_invalid},
-    {"subscribes timed out", &Counters::subscribes_timed_out},
-    {"fences evicted", &Counters::fences_evicted},
-    {"inbox handed over", &Counters::inbox_handed_over},
-    {"events dropped", &Counters::events_dropped},
-};
+void each_counter(auto visit, auto&... all) {
+    visit("inbox made", all.inbox.made...);
+    visit("inbox acknowledged", all.inbox.acknowledged...);
+    visit("inbox expired", all.inbox.expired...);
+    visit("inbox evicted", all.inbox.evicted...);
+    visit("inbox session ended", all.inbox.session_ended...);
+    visit("queue made", all.queue.made...);
+    visit("queue acknowledged", all.queue.acknowledged...);
+    visit("queue expired", all.queue.expired...);
+    visit("queue dead lettered", all.queue.dead_lettered...);
+    visit("queue evicted", all.queue.evicted...);
+    visit("sink made", all.sink_made...);
+    visit("sink delivered", all.sink_delivered...);
+    visit("sink dead lettered", all.sink_dead_lettered...);
+    visit("sink evicted", all.sink_evicted...);
+    visit("self made", all.self_made...);
+    visit("self done", all.self_done...);
+    visit("publishes", all.publishes...);
+    visit("publishes refused", all.publishes_refused...);
+    visit("retained evicted", all.retained_evicted...);
+    visit("peer made", all.peer.made...);
+    visit("peer acknowledged", all.peer.acknowledged...);
+    visit("peer evicted", all.peer.evicted...);
+    visit("peer accepted", all.peer.accepted...);
+    visit("peer done", all.peer.done...);
+    visit("peer expired", all.peer.expired...);
+    visit("peer invalid", all.peer.invalid...);
+    visit("subscribes timed out", all.subscribes_timed_out...);
+    visit("fences evicted", all.fences_evicted...);
+    visit("inbox handed over", all.inbox.handed_over...);
+    visit("events dropped", all.events_dropped...);
+}
 
 // Limits are kept as the whole command that sets them.
 std::string encode_limits(const StateLimits& limits);
@@ -74,12 +70,11 @@ void fields(auto& a, flat::Is<Meta> auto& v) {
     a.varint("retained messages", v.retained_messages);
     a.varint("retained bytes", v.retained_bytes);
     a.embedded("limits (a whole set limits command)", v.limits, encode_limits, decode_limits);
-    for (const CounterField& counter : kCounterFields) {
-        a.appended([&] { a.varint(counter.name, v.counters.*counter.member); });
-    }
+    each_counter([&](const char* name, auto& value) { a.appended([&] { a.varint(name, value); }); },
+                 v.counters);
     a.since(kLevelOfSplits, [&] {
-        a.varint("inbox moved", v.counters.inbox_moved);
-        a.varint("queue moved", v.counters.queue_moved);
+        a.varint("inbox moved", v.counters.inbox.moved);
+        a.varint("queue moved", v.counters.queue.moved);
     });
     a.since(kLevelOfCovers, [&] {
         a.varint("cover held", v.counters.cover_held);
@@ -137,19 +132,19 @@ void fields(auto& a, flat::Is<Session> auto& v) {
     bool has_will = v.will != nullptr;
     bool has_inbox = v.inbox != nullptr;
     bool has_page = v.page_bytes != 0;
-    a.packed(flat::bits<0x01>("attached", v.attached),
-             flat::bits<0x02>("present was answered", v.present),
+    a.packed(flat::bits<0x01>("attached", v.connection.attached),
+             flat::bits<0x02>("present was answered", v.connection.present),
              flat::bits<0x04>("has will", has_will), flat::bits<0x08>("has inbox", has_inbox),
-             flat::bits<0x10>("was sent QoS 1 or 2 past an inbox", v.direct),
-             flat::bits<0x20>("has a login row, from level 4", v.has_login),
+             flat::bits<0x10>("was sent QoS 1 or 2 past an inbox", v.connection.direct),
+             flat::bits<0x20>("has a login row, from level 4", v.login.has_row),
              flat::bits<0x40>("has begun a page, from level 6", has_page),
-             flat::bits<0x80>("is a device's, from level 6", v.of_device));
+             flat::bits<0x80>("is a device's, from level 6", v.login.of_device));
     a.string("client id", v.client_id);
     a.varint("epoch", v.epoch);
     a.varint("stream", v.stream);
     a.fixed("nonce", v.nonce);
     a.varint("expiry in s (0xFFFFFFFF: never)", v.expiry_s);
-    a.fixed("receive maximum", v.receive_maximum);
+    a.fixed("receive maximum", v.connection.receive_maximum);
     a.varint("expires at", v.expires_at);
     a.varint("will at", v.will_at);
     a.optional("has will", has_will, v.will);
@@ -158,13 +153,13 @@ void fields(auto& a, flat::Is<Session> auto& v) {
            [&](auto& id) { a.fixed("", id); });
     a.when("has begun a page", has_page, [&] { a.varint("bytes of the page", v.page_bytes); });
     a.when("has inbox", has_inbox, [&] {
-        const bool more = v.refuses_when_full || v.pace.credit != 0;
+        const bool more = v.connection.refuses_when_full || v.pace.credit != 0;
         a.trailing("any were dropped, or more follows", v.inbox->dropped != 0 || more, [&] {
             a.varint("messages dropped for want of room", v.inbox->dropped);
             a.varint("of them told", v.inbox->told);
             a.varint("told before which n (its lower half)", v.inbox->told_before);
             a.trailing("it refuses or has a pace, from level 13", more, [&] {
-                a.boolean("its full inbox refuses", v.refuses_when_full);
+                a.boolean("its full inbox refuses", v.connection.refuses_when_full);
                 a.trailing("it has a pace", v.pace.credit != 0, [&] {
                     a.varint("credit, in eighths of an item ahead", v.pace.credit);
                     a.fixed("its set time, in units of 250 ms (the lower half)", v.pace.period);
@@ -290,12 +285,12 @@ void fields(auto& a, flat::Is<Queue> auto& v) {
     a.varint("acknowledged", v.acknowledged);
     a.varint("expired", v.expired);
     a.varint("dead lettered", v.dead_lettered);
-    a.varint("messages max", v.messages_max);
-    a.varint("bytes max", v.bytes_max);
-    a.varint("visibility timeout in s", v.visibility_timeout_s);
-    a.varint("retention in s", v.retention_s);
-    a.varint("receive count max", v.receive_count_max);
-    a.string("dead letter queue", v.dead_letter);
+    a.varint("messages max", v.declared.messages_max);
+    a.varint("bytes max", v.declared.bytes_max);
+    a.varint("visibility timeout in s", v.declared.visibility_timeout_s);
+    a.varint("retention in s", v.declared.retention_s);
+    a.varint("receive count max", v.declared.receive_count_max);
+    a.string("dead letter queue", v.declared.dead_letter);
     a.varint("timer at (of the retention)", v.timer_at);
     a.trailing("an outbox waits or is waited for, from level 9", v.awaits || !v.heirs.empty(), [&] {
         a.varint("the parent that it awaits (0: none)", v.awaits);

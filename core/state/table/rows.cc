@@ -14,11 +14,9 @@ constexpr flat::Refuse kRowsRefuse = flat::Refuse::kNothingMore;
 }  // namespace
 
 Counters& Counters::operator+=(const Counters& other) {
-    for (const CounterField& counter : kCounterFields) {
-        this->*counter.member += other.*counter.member;
-    }
-    inbox_moved += other.inbox_moved;
-    queue_moved += other.queue_moved;
+    each_counter([](const char*, auto& sum, const auto& more) { sum += more; }, *this, other);
+    inbox.moved += other.inbox.moved;
+    queue.moved += other.queue.moved;
     cover_held += other.cover_held;
     cover_returned += other.cover_returned;
     cover_late += other.cover_late;

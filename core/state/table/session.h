@@ -96,24 +96,30 @@ struct Will {
     bool retain = false;
 };
 
-// Large because it is one record for all parts, as the head of this file explains.
 struct Session {
     std::uint64_t id = 0;  // never used again: a session begun anew has another
     std::string client_id;
     std::uint64_t epoch = 0;
     StreamId stream = 0;
-    bool in_backlog = false;  // these two: session_lists.h; in memory only
-    bool in_dropped = false;
-    bool has_login = false;  // it has a row in Table::kLogin
-    bool of_device = false;  // a registered device that is no user has opened it
+    // Whether it is in the lists of session_lists.h. In memory only.
+    struct {
+        bool backlog = false;
+        bool dropped = false;
+    } listed{};
+    struct {
+        bool has_row = false;    // it has a row in Table::kLogin
+        bool of_device = false;  // a registered device that is no user has opened it
+    } login{};
     std::uint64_t nonce = 0;
     std::uint32_t expiry_s = 0;  // session expiry interval; kNeverExpires: never
-    std::uint16_t receive_maximum = 65535;
-    bool attached = false;
-    bool present = false;  // what the last OPEN was answered
-    bool direct = false;   // it was sent something at QoS 1 or 2 past an inbox
+    struct {
+        std::uint16_t receive_maximum = 65535;
+        bool attached = false;
+        bool present = false;            // what the last OPEN was answered
+        bool direct = false;             // it was sent something at QoS 1 or 2 past an inbox
+        bool refuses_when_full = false;  // as Opener has it; such a session has an inbox
+    } connection{};
     bool dirty = false;
-    bool refuses_when_full = false;  // as Opener has it; such a session has an inbox
     bool has_user : 1 = false;       // these two: by its row in Table::kUser
     bool filtered : 1 = false;
     std::uint32_t page_bytes = 0;  // of paced deliveries since its client last asked for more
@@ -142,7 +148,8 @@ inline std::vector<InFlight>::iterator in_flight_at(Session& session, std::uint6
 // How many of the pushed items its client can have been sent. The rest wait in its gateway.
 // Precondition: the session has an inbox.
 inline std::size_t sent_count(const Session& session) {
-    return std::min<std::size_t>(session.inbox->in_flight.size(), session.receive_maximum);
+    return std::min<std::size_t>(session.inbox->in_flight.size(),
+                                 session.connection.receive_maximum);
 }
 
 // Retained messages and backlogs that pass the inbox go in pages of about this size.

@@ -152,13 +152,13 @@ void add_auth(const net::ShardStatus& gateway, Families& out) {
                 gateway.auth.passwords_recognized);
     const session::Counters& s = gateway.sessions;
     out.counter("causeway_auth_expired_total", "Connections that ended with their credentials",
-                s.credentials_expired);
+                s.denied.credentials_expired);
     out.counter("causeway_publishes_denied_total", "Publishes where the client may not",
-                s.publishes_denied);
+                s.denied.publishes);
     out.counter("causeway_filters_denied_total", "Filters the client may not subscribe to",
-                s.filters_denied);
+                s.denied.filters);
     out.counter("causeway_deliveries_denied_total",
-                "Messages of a subscription whose permission is gone", s.deliveries_denied);
+                "Messages of a subscription whose permission is gone", s.denied.deliveries);
 }
 
 void add_pacing(const net::ShardStatus& gateway, Families& out) {
@@ -253,12 +253,12 @@ void add_gateway(const net::ShardStatus& gateway, Families& out) {
              {"slow_client", s.slow_closed}});
     out.add(MetricType::Counter, "causeway_limits_reached_total", "What a client met a limit of",
             "limit",
-            {{"packet_bytes", s.limit_packet_bytes},
-             {"topic", s.limit_topic},
-             {"receive_maximum", s.limit_receive_maximum},
-             {"subscriptions", s.limit_subscriptions},
-             {"sessions", s.limit_sessions},
-             {"publish_rate", s.limit_publish_rate}});
+            {{"packet_bytes", s.limits.packet_bytes},
+             {"topic", s.limits.topic},
+             {"receive_maximum", s.limits.receive_maximum},
+             {"subscriptions", s.limits.subscriptions},
+             {"sessions", s.limits.sessions},
+             {"publish_rate", s.limits.publish_rate}});
 }
 
 void add_between_sets(const state::Statistics& state, Families& out) {
@@ -270,12 +270,12 @@ void add_between_sets(const state::Statistics& state, Families& out) {
     const state::Counters& c = state.counters;
     out.add(MetricType::Counter, "causeway_between_sets_sent_total",
             "Items for other sets by what became of them", "outcome",
-            {{"made", c.peer_made},
-             {"acknowledged", c.peer_acknowledged},
-             {"evicted", c.peer_evicted}});
+            {{"made", c.peer.made},
+             {"acknowledged", c.peer.acknowledged},
+             {"evicted", c.peer.evicted}});
     out.add(MetricType::Counter, "causeway_between_sets_received_total",
             "Items from other sets by what became of them", "outcome",
-            {{"done", c.peer_done}, {"expired", c.peer_expired}, {"invalid", c.peer_invalid}});
+            {{"done", c.peer.done}, {"expired", c.peer.expired}, {"invalid", c.peer.invalid}});
 }
 
 void add_losses(const Losses& losses, Families& out) {
@@ -368,24 +368,24 @@ void add_core(const node::NodeStatus& node, Families& out) {
     const state::Counters& c = state.counters;
     out.add(MetricType::Counter, "causeway_inbox_copies_total",
             "Inbox copies by what became of them", "outcome",
-            {{"made", c.inbox_made},
-             {"acknowledged", c.inbox_acknowledged},
-             {"expired", c.inbox_expired},
-             {"evicted", c.inbox_evicted},
-             {"session_ended", c.inbox_session_ended},
-             {"handed_over", c.inbox_handed_over},
-             {"moved", c.inbox_moved}});
+            {{"made", c.inbox.made},
+             {"acknowledged", c.inbox.acknowledged},
+             {"expired", c.inbox.expired},
+             {"evicted", c.inbox.evicted},
+             {"session_ended", c.inbox.session_ended},
+             {"handed_over", c.inbox.handed_over},
+             {"moved", c.inbox.moved}});
     out.counter("causeway_retained_evicted_total",
                 "Retained messages of rules and wills for which there was no room",
                 c.retained_evicted);
     out.add(MetricType::Counter, "causeway_queue_copies_total",
             "Queue items by what became of them", "outcome",
-            {{"made", c.queue_made},
-             {"acknowledged", c.queue_acknowledged},
-             {"expired", c.queue_expired},
-             {"dead_lettered", c.queue_dead_lettered},
-             {"evicted", c.queue_evicted},
-             {"moved", c.queue_moved}});
+            {{"made", c.queue.made},
+             {"acknowledged", c.queue.acknowledged},
+             {"expired", c.queue.expired},
+             {"dead_lettered", c.queue.dead_lettered},
+             {"evicted", c.queue.evicted},
+             {"moved", c.queue.moved}});
     out.add(MetricType::Counter, "causeway_sink_deliveries_total",
             "Sink deliveries owed by what became of them", "outcome",
             {{"made", c.sink_made},

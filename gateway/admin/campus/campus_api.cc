@@ -26,8 +26,8 @@ Json side_json(const Word& word) {
             {"generation", word.generation},
             {"level", word.level},
             {"server_reference", word.reference},
-            {"doing", word.doing},
-            {"trouble", word.trouble}};
+            {"doing", word.progress.doing},
+            {"trouble", word.progress.trouble}};
 }
 
 std::string summary_of(const Status& status) {
@@ -59,8 +59,8 @@ Json campus_json(const Status& status) {
               {"own", side_json(own)},
               {"other", nullptr},
               {"caught_up", is_caught_up(own, status.other) || is_caught_up(status.other, own)},
-              {"lag_ms", paired ? Json(own.lag_ms) : Json()},
-              {"lag_bytes", paired ? Json(own.lag_bytes) : Json()},
+              {"lag_ms", paired ? Json(own.progress.lag_ms) : Json()},
+              {"lag_bytes", paired ? Json(own.progress.lag_bytes) : Json()},
               {"cut", cut.generation == 0 ? Json() : Json(api::time_text(cut.at_ms))},
               {"promoted_to", nullptr},
               {"against_promote", status.against_promote},
@@ -132,7 +132,7 @@ void CampusApi::look() {
         if (Result<Status> status = decoded<Status>(answer); status && timer_.active()) {
             status_ = std::move(*status);
         } else {
-            status_.own.lag_ms += passed_ms;
+            status_.own.progress.lag_ms += passed_ms;
         }
     });
 }
@@ -152,10 +152,10 @@ std::string CampusApi::metrics() const {
         text,
         "# HELP causeway_campus_lag_seconds Age of the last cut that the second campus holds\n"
         "# TYPE causeway_campus_lag_seconds gauge\ncauseway_campus_lag_seconds ",
-        lags ? static_cast<double>(own.lag_ms) / 1000 : 0,
+        lags ? static_cast<double>(own.progress.lag_ms) / 1000 : 0,
         "\n# HELP causeway_campus_lag_bytes Bytes of log behind that cut, about\n"
         "# TYPE causeway_campus_lag_bytes gauge\ncauseway_campus_lag_bytes ",
-        lags ? own.lag_bytes : 0, "\n");
+        lags ? own.progress.lag_bytes : 0, "\n");
 }
 
 void CampusApi::show(api::Call& call) {

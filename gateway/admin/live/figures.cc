@@ -48,21 +48,21 @@ Json records_of(const streaming::Totals& t) {
 Json copies_of(const state::Statistics& state) {
     const state::Counters& c = state.counters;
     Json all;
-    all["inboxes"] = account("made", c.inbox_made, "unaccounted",
-                             {{"acknowledged", c.inbox_acknowledged},
+    all["inboxes"] = account("made", c.inbox.made, "unaccounted",
+                             {{"acknowledged", c.inbox.acknowledged},
                               {"pending", state.inbox_messages},
-                              {"expired", c.inbox_expired},
-                              {"evicted", c.inbox_evicted},
-                              {"handed_over", c.inbox_handed_over},
-                              {"moved", c.inbox_moved},
-                              {"session_ended", c.inbox_session_ended}});
-    all["queues"] = account("made", c.queue_made, "unaccounted",
-                            {{"acknowledged", c.queue_acknowledged},
+                              {"expired", c.inbox.expired},
+                              {"evicted", c.inbox.evicted},
+                              {"handed_over", c.inbox.handed_over},
+                              {"moved", c.inbox.moved},
+                              {"session_ended", c.inbox.session_ended}});
+    all["queues"] = account("made", c.queue.made, "unaccounted",
+                            {{"acknowledged", c.queue.acknowledged},
                              {"pending", messages_in(state.queues)},
-                             {"expired", c.queue_expired},
-                             {"evicted", c.queue_evicted},
-                             {"moved", c.queue_moved},
-                             {"dead_lettered", c.queue_dead_lettered}});
+                             {"expired", c.queue.expired},
+                             {"evicted", c.queue.evicted},
+                             {"moved", c.queue.moved},
+                             {"dead_lettered", c.queue.dead_lettered}});
     all["sinks"] = account("made", c.sink_made, "unaccounted",
                            {{"delivered", c.sink_delivered},
                             {"pending", messages_in(state.outboxes)},
@@ -74,8 +74,8 @@ Json copies_of(const state::Statistics& state) {
         on_ways += way.messages;
     }
     all["ways"] = account(
-        "made", c.peer_made, "unaccounted",
-        {{"acknowledged", c.peer_acknowledged}, {"pending", on_ways}, {"evicted", c.peer_evicted}});
+        "made", c.peer.made, "unaccounted",
+        {{"acknowledged", c.peer.acknowledged}, {"pending", on_ways}, {"evicted", c.peer.evicted}});
     all["lost"]["total"] = state.losses.count();
     for (std::size_t i = 0; i < kLossCauses; ++i) {
         const auto cause = static_cast<Loss>(i);

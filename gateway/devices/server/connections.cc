@@ -84,14 +84,14 @@ void Connections::perform(Connection& connection) {
         timers_.cancel(connection.timer());
         arm_timer(connection);
     }
-    for (session::QueueDelivery& done : effects.queue_done) {
+    for (session::QueueDelivery& done : effects.queues.done) {
         queues_.acknowledge(std::move(done));
     }
-    for (session::QueueDelivery& returned : effects.queue_returned) {
+    for (session::QueueDelivery& returned : effects.queues.returned) {
         queues_.give_back(std::move(returned));
     }
-    const bool queues_changed = effects.queues_changed;
-    const bool queue_room = effects.queue_room;
+    const bool queues_changed = effects.queues.changed;
+    const bool queue_room = effects.queues.room;
     const session::End end = effects.end;
     if (end != session::End::kNone) {
         connection.note_end({.cause = effects.cause,

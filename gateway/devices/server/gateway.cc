@@ -1,7 +1,10 @@
 #include "gateway/devices/server/gateway.h"
 
 #include <algorithm>
+#include <array>
+#include <bit>
 #include <chrono>
+#include <functional>
 #include <future>
 #include <utility>
 
@@ -12,39 +15,10 @@ namespace causeway::net {
 namespace {
 
 void add(ShardStatus& sum, const ShardStatus& one) {
-    for (int qos = 0; qos < 3; ++qos) {
-        sum.sessions.publishes_received[qos] += one.sessions.publishes_received[qos];
-        sum.sessions.deliveries_sent[qos] += one.sessions.deliveries_sent[qos];
-    }
-    using Counters = session::Counters;
-    for (const auto counter : {&Counters::publishes_ok,
-                               &Counters::publishes_refused,
-                               &Counters::publishes_unanswered,
-                               &Counters::publishes_repeated,
-                               &Counters::unlogged_passed,
-                               &Counters::deliveries_dropped_full,
-                               &Counters::deliveries_dropped_too_large,
-                               &Counters::deliveries_expired,
-                               &Counters::connects_ok,
-                               &Counters::connects_refused,
-                               &Counters::protocol_errors,
-                               &Counters::malformed,
-                               &Counters::keep_alive_timeouts,
-                               &Counters::packet_timeouts,
-                               &Counters::takeovers,
-                               &Counters::slow_closed,
-                               &Counters::limit_packet_bytes,
-                               &Counters::limit_topic,
-                               &Counters::limit_receive_maximum,
-                               &Counters::limit_subscriptions,
-                               &Counters::limit_sessions,
-                               &Counters::limit_publish_rate,
-                               &Counters::publishes_denied,
-                               &Counters::filters_denied,
-                               &Counters::deliveries_denied,
-                               &Counters::credentials_expired}) {
-        sum.sessions.*counter += one.sessions.*counter;
-    }
+    using Numbers = std::array<std::uint64_t, sizeof(session::Counters) / sizeof(std::uint64_t)>;
+    auto total = std::bit_cast<Numbers>(sum.sessions);
+    std::ranges::transform(total, std::bit_cast<Numbers>(one.sessions), total.begin(), std::plus{});
+    sum.sessions = std::bit_cast<session::Counters>(total);
     constexpr std::uint64_t ShardStatus::*kCounters[] = {
         &ShardStatus::connections,        &ShardStatus::online,
         &ShardStatus::accepted,           &ShardStatus::refused_full,

@@ -102,7 +102,7 @@ std::optional<ReasonCode> refusal(const Context& c, const mqtt::Connect& packet,
 
 void refuse_open(Context& c, ResultCode code, std::string_view detail, Effects& out) {
     if (code == ResultCode::kQuotaExceeded) {
-        ++c.counters->limit_sessions;
+        ++c.counters->limits.sessions;
         refuse_connect(c, ReasonCode::kQuotaExceeded, out,
                        detail == kUserIsFull ? Cause::kUserFull : Cause::kSessionsFull);
     } else if (code == ResultCode::kConflict) {
@@ -122,7 +122,7 @@ void on_connect(Context& c, const mqtt::Connect& packet, bool core_available, Ef
     c.terms.no_problem_information = !packet.properties.request_problem_information;
     c.client_id = std::string(c.client_id_for(packet.client_id));  // [MQTT-3.1.3-5]
     if (const auto code = refusal(c, packet, core_available)) {
-        c.counters->limit_topic += *code == ReasonCode::kTopicNameInvalid ? 1 : 0;  // of the will
+        c.counters->limits.topic += *code == ReasonCode::kTopicNameInvalid ? 1 : 0;  // of the will
         const Cause cause = c.peer.may_connect ? cause_of_refusal(*code) : Cause::kNoCredentials;
         if (cause == Cause::kWillDenied || cause == Cause::kTopicLimit) {
             out.detail = packet.will->topic;

@@ -55,7 +55,7 @@ void Context::count_command() {
     ++commands.due;
     if (phase == Phase::kOnline && !commands.crowded && commands.due >= commands_max()) {
         commands.crowded = true;
-        ++counters->limit_receive_maximum;
+        ++counters->limits.receive_maximum;
     }
 }
 

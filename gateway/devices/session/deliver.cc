@@ -45,7 +45,7 @@ void Outbound::on_delivery(Context& c, const Delivery& delivery, const Message& 
     }
     // A subscription outlives the connection that made it, and the permission it was made under.
     if (c.access() != nullptr && !c.access()->may_receive(message.topic.view(), delivery.qos)) {
-        ++c.counters->deliveries_denied;
+        ++c.counters->denied.deliveries;
         trace_loss(c, message.body.view(), kMayNotReceive, out);
         if (delivery.n != 0) {
             acknowledge(c, delivery.n, out);
@@ -269,7 +269,7 @@ void Outbound::complete(Context& c, Outstanding& item, Effects& out) {
     byte_window_.acknowledged(item.bytes, c.timers.last_packet_at());
     in_flight_.erase(item);
     send_held(c, c.timers.last_packet_at(), out);
-    out.queue_room = out.queue_room || c.consumer() != nullptr;
+    out.queues.room = out.queues.room || c.consumer() != nullptr;
 }
 
 void Outbound::send_held(Context& c, MonoMs now, Effects& out) {
@@ -301,7 +301,7 @@ void Outbound::send_held(Context& c, MonoMs now, Effects& out) {
         if (held.deliveries.empty()) {
             c.rare->held.reset();
             c.drop_idle_extras();
-            out.queue_room = out.queue_room || c.consumer() != nullptr;
+            out.queues.room = out.queues.room || c.consumer() != nullptr;
         }
         if (next.source) {
             send_queue_message(c, next, out);
@@ -329,7 +329,7 @@ void Outbound::send_waited(Context& c, const Held& one, MonoMs now, Effects& out
         }
         return;
     }
-    ++(denied ? c.counters->deliveries_denied : c.counters->deliveries_expired);
+    ++(denied ? c.counters->denied.deliveries : c.counters->deliveries_expired);
     if (denied) {
         trace_loss(c, one.message.body.view(), kMayNotReceive, out);
     } else {

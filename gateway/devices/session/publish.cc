@@ -86,7 +86,7 @@ void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) 
     const std::optional<trace::Mark> mark = mark_publish(c, packet, topic, out);
     if (packet.qos != 0 && v5 && receiving_ >= c.limits->receive_maximum) {
         ++c.counters->publishes_refused;
-        ++c.counters->limit_receive_maximum;
+        ++c.counters->limits.receive_maximum;
         trace_refusal(c, mark, "the client has exceeded the hub's Receive Maximum", out);
         c.fail(ReasonCode::kReceiveMaximumExceeded, "MQTT-3.3.4-7", out, Cause::kReceiveMaximum);
         return;
@@ -97,7 +97,7 @@ void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) 
     }
     if (topic.size() > c.limits->topic_bytes_max ||
         topic_level_count(topic) > c.limits->topic_levels_max) {
-        ++c.counters->limit_topic;
+        ++c.counters->limits.topic;
         trace_refusal(c, mark, "the topic is too long or has too many levels", out);
         refuse_topic(c, packet, ReasonCode::kTopicNameInvalid, out);
         return;
@@ -117,7 +117,7 @@ void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) 
 }
 
 void Inbound::deny_publish(Context& c, const mqtt::Publish& packet, Effects& out) {
-    ++c.counters->publishes_denied;
+    ++c.counters->denied.publishes;
     ++c.tally.denied_publishes;
     if (c.terms.version == Version::k5 || packet.qos == 0 || c.limits->close_denied) {
         refuse_topic(c, packet, ReasonCode::kNotAuthorized, out);
@@ -156,7 +156,7 @@ void Inbound::pay(Context& c, const mqtt::Publish& packet, Effects& out) {
     add(c.extras().paid_messages_us, 1, rate);
     add(c.extras().paid_bytes_us, packet.topic.size() + packet.payload.size(), bytes_rate);
     if (ahead_us > kSecondUs) {
-        ++c.counters->limit_publish_rate;
+        ++c.counters->limits.publish_rate;
         held_until_ = c.timers.last_packet_at() + (ahead_us - kSecondUs + 999) / 1000;
         out.deadline_changed = true;
     }

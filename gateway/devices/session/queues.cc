@@ -123,7 +123,7 @@ void add_queue(Context& c, QueueSubscription queue, Effects& out) {
     } else if (c.terms.queue_use == QueueUse::kOfSession) {
         own.denied.push_back(std::move(queue));
     }
-    out.queues_changed = true;
+    out.queues.changed = true;
 }
 
 }  // namespace
@@ -213,7 +213,7 @@ std::optional<ReasonCode> unsubscribe_queue(Context& c, std::string_view filter,
             std::erase(pending.queues, name);
         }
     }
-    out.queues_changed = out.queues_changed || known;
+    out.queues.changed = out.queues.changed || known;
     if (c.terms.queue_use == QueueUse::kOfSession) {
         return std::nullopt;
     }
@@ -243,7 +243,7 @@ std::size_t shared_window_left(const Context& c) {
 void on_queue_message(Context& c, const LeasedMessage& leased, MonoMs now, Effects& out) {
     const QueueSubscription* queue = find_queue(c, leased.queue);
     if (queue == nullptr) {
-        out.queue_returned.push_back(leased.source());
+        out.queues.returned.push_back(leased.source());
         return;
     }
     Held one{{}, {}, 0, now, std::make_unique<QueueDelivery>(leased.source())};
@@ -269,7 +269,7 @@ void on_queue_message(Context& c, const LeasedMessage& leased, MonoMs now, Effec
         c.outbound.hold(c,
                         std::move(one));  // other deliveries took the room for which it was leased
     } else {
-        out.queue_returned.push_back(std::move(*one.source));
+        out.queues.returned.push_back(std::move(*one.source));
     }
 }
 
@@ -277,7 +277,7 @@ void send_queue_message(Context& c, Held& one, Effects& out) {
     QueueFlight& flight = c.consumer()->flight;
     if (find_queue(c, one.source->queue) == nullptr ||
         flight.ids_left(c.outbound.in_flight().oldest()) == 0) {
-        out.queue_returned.push_back(std::move(*one.source));
+        out.queues.returned.push_back(std::move(*one.source));
         return;
     }
     const std::uint16_t packet_id = flight.next_id(c.outbound.in_flight().oldest());
@@ -285,7 +285,7 @@ void send_queue_message(Context& c, Held& one, Effects& out) {
         return;  // too large for the client: its lease runs out, or it would be here again at once
     }
     if (one.delivery.qos == 0) {
-        out.queue_done.push_back(std::move(*one.source));  // at most once
+        out.queues.done.push_back(std::move(*one.source));  // at most once
     } else {
         flight.add(packet_id, std::move(*one.source));
     }
@@ -298,22 +298,22 @@ void queue_message_answered(Context& c, const mqtt::Puback& packet, Effects& out
         return;  // a late answer to an earlier connection's packet
     }
     if (!mqtt::is_error(packet.reason_code)) {  // else its lease runs out
-        out.queue_done.push_back(std::move(*source));
+        out.queues.done.push_back(std::move(*source));
     }
     c.outbound.send_held(c, c.timers.last_packet_at(), out);
-    out.queue_room = true;
+    out.queues.room = true;
 }
 
 void return_queue_messages(Context& c, Effects& out) {
     if (c.consumer() == nullptr) {
         return;
     }
-    out.queues_changed = true;
-    c.consumer()->flight.take_all(out.queue_returned);
+    out.queues.changed = true;
+    c.consumer()->flight.take_all(out.queues.returned);
     if (c.rare->held != nullptr) {
         for (Held& one : c.rare->held->deliveries) {
             if (one.source) {
-                out.queue_returned.push_back(std::move(*one.source));
+                out.queues.returned.push_back(std::move(*one.source));
             }
         }
     }

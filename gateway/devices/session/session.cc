@@ -110,7 +110,7 @@ void Session::on_decode_error(const mqtt::DecodeError& error, Effects& out) {
         out.detail = cause == Cause::kProtocolError ? error.statement : std::string_view{};
         const bool protocol = error.reason_code == ReasonCode::kProtocolError;
         ++(protocol ? context_.counters->protocol_errors : context_.counters->malformed);
-        context_.counters->limit_packet_bytes +=
+        context_.counters->limits.packet_bytes +=
             error.reason_code == ReasonCode::kPacketTooLarge ? 1 : 0;
         // An answer only to what was recognisably a CONNECT [MQTT-3.1.4-1]; 3.1.1 has a return code
         // for a bad protocol level alone [MQTT-3.1.2-2].
@@ -130,7 +130,7 @@ void Session::on_decode_error(const mqtt::DecodeError& error, Effects& out) {
     if (code != ReasonCode::kProtocolError) {  // which fail() counts
         ++context_.counters->malformed;
     }
-    context_.counters->limit_packet_bytes += code == ReasonCode::kPacketTooLarge ? 1 : 0;
+    context_.counters->limits.packet_bytes += code == ReasonCode::kPacketTooLarge ? 1 : 0;
     context_.fail(code, error.statement, out, cause);
 }
 

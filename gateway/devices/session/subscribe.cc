@@ -31,13 +31,13 @@ void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out) {
     for (const mqtt::Subscription& subscription : packet.subscriptions) {
         if (subscription.filter.size() > c.limits->topic_bytes_max ||
             topic_level_count(subscription.filter) > c.limits->topic_levels_max) {
-            ++c.counters->limit_topic;
+            ++c.counters->limits.topic;
             pending.codes.push_back(ReasonCode::kTopicFilterInvalid);
             continue;
         }
         if (c.access() != nullptr &&
             !c.access()->may_subscribe(subscription.filter, subscription.qos)) {
-            ++c.counters->filters_denied;
+            ++c.counters->denied.filters;
             pending.codes.push_back(ReasonCode::kNotAuthorized);
             // An earlier connection may have joined.
             if (c.terms.asked_expiry_s != 0 && is_shared_filter(subscription.filter)) {
@@ -127,7 +127,7 @@ void subscribed(Context& c, std::uint16_t packet_id, ResultCode code, std::strin
 
 void send_suback(Context& c, mqtt::Suback& packet, Effects& out) {
     const auto& codes = packet.reason_codes;
-    c.counters->limit_subscriptions += static_cast<std::uint64_t>(
+    c.counters->limits.subscriptions += static_cast<std::uint64_t>(
         std::count(codes.begin(), codes.end(), ReasonCode::kQuotaExceeded));
     const bool refused = std::find(codes.begin(), codes.end(),
                                    ReasonCode::kImplementationSpecificError) != codes.end();

@@ -91,7 +91,7 @@ void Timers::on_timer(Context& c, MonoMs now, Effects& out) {
         return;
     }
     if (c.admission && c.admission->expires_at != 0 && c.admission->expires_at <= now) {
-        ++c.counters->credentials_expired;
+        ++c.counters->denied.credentials_expired;
         c.fail(ReasonCode::kNotAuthorized, "the credentials have expired", out, Cause::kExpired);
         return;
     }

@@ -126,8 +126,6 @@ struct LeasedMessage {
     }
 };
 
-// Large because it is a plain record with a member for each thing that a step can ask of its
-// driver.
 struct Effects {
     // Bytes for the client. A large body is kept by reference and goes in front of bytes[at].
     struct Piece {
@@ -192,10 +190,12 @@ struct Effects {
     std::string detail;
     bool deadline_changed = false;
     // For clients that consume queues.
-    bool queues_changed = false;                // Session::queues()
-    bool queue_room = false;                    // Session::queue_room() may have grown
-    std::vector<QueueDelivery> queue_done;      // acknowledged
-    std::vector<QueueDelivery> queue_returned;  // the client can answer them no more
+    struct {
+        bool changed = false;                 // Session::queues()
+        bool room = false;                    // Session::queue_room() may have grown
+        std::vector<QueueDelivery> done;      // acknowledged
+        std::vector<QueueDelivery> returned;  // the client can answer them no more
+    } queues{};
     // Both last as long as the loop. The driver takes the steps out.
     trace::Marker marker{nullptr};
     trace::Notes steps;
@@ -216,10 +216,10 @@ struct Effects {
         code = mqtt::ReasonCode::kSuccess;
         detail.clear();
         deadline_changed = false;
-        queues_changed = false;
-        queue_room = false;
-        queue_done.clear();
-        queue_returned.clear();
+        queues.changed = false;
+        queues.room = false;
+        queues.done.clear();
+        queues.returned.clear();
     }
 };
 
@@ -231,9 +231,9 @@ struct Tally {
     std::uint32_t dropped_qos0 = 0;
 };
 
-// Counted by each loop for its sessions. At the end of every connection
+// Counted by each loop for its sessions, and summed as an array of 64-bit numbers. At the end of
+// every connection
 //   received = ok + refused + unanswered + repeated + unlogged passed.
-// Large because it is a plain record of numbers that are summed over the loops as one.
 struct Counters {
     std::uint64_t publishes_received[3] = {0, 0, 0};  // by QoS
     std::uint64_t publishes_ok = 0;
@@ -254,17 +254,21 @@ struct Counters {
     std::uint64_t takeovers = 0;
     std::uint64_t slow_closed = 0;
     // How often a limit was reached.
-    std::uint64_t limit_packet_bytes = 0;
-    std::uint64_t limit_topic = 0;  // its levels or bytes; of a publish, a filter or a will
-    std::uint64_t limit_receive_maximum = 0;
-    std::uint64_t limit_subscriptions = 0;  // filters and queues beyond what a session may have
-    std::uint64_t limit_sessions = 0;       // CONNECTs: the core has as many as it may
-    std::uint64_t limit_publish_rate = 0;
+    struct {
+        std::uint64_t packet_bytes = 0;
+        std::uint64_t topic = 0;  // its levels or bytes; of a publish, a filter or a will
+        std::uint64_t receive_maximum = 0;
+        std::uint64_t subscriptions = 0;  // filters and queues beyond what a session may have
+        std::uint64_t sessions = 0;       // CONNECTs: the core has as many as it may
+        std::uint64_t publish_rate = 0;
+    } limits{};
     // Not permitted.
-    std::uint64_t publishes_denied = 0;  // among publishes_refused
-    std::uint64_t filters_denied = 0;    // of SUBSCRIBE
-    std::uint64_t deliveries_denied = 0;
-    std::uint64_t credentials_expired = 0;  // connections that ended with them
+    struct {
+        std::uint64_t publishes = 0;  // among publishes_refused
+        std::uint64_t filters = 0;    // of SUBSCRIBE
+        std::uint64_t deliveries = 0;
+        std::uint64_t credentials_expired = 0;  // connections that ended with them
+    } denied{};
 };
 
 }  // namespace causeway::session

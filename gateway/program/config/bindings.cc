@@ -17,9 +17,9 @@ bool host_covers(const std::string& wide, const std::string& host) {
 
 std::vector<Binding> bindings_of(const Config& config) {
     std::vector<Binding> all;
-    if (!config.link_tls.certificate.empty() && config.node.bind.port != 0) {
+    if (!config.tls.link.certificate.empty() && config.node.bind.port != 0) {
         all.push_back({"cluster.bind", {config.node.bind.host, config.node.bind.port}, true});
-    } else if (!config.link_tls.certificate.empty()) {
+    } else if (!config.tls.link.certificate.empty()) {
         const std::string key =
             config.node.members.empty()
                 ? "cluster.address"
@@ -30,10 +30,10 @@ std::vector<Binding> bindings_of(const Config& config) {
         campus.port != 0 && config.node.core) {
         all.push_back({"campus.bind", {campus.host, campus.port}, true});
     }
-    if (config.api_enabled) {
-        all.push_back({"api.bind", config.api});
+    if (config.api.enabled) {
+        all.push_back({"api.bind", config.api.bind});
     }
-    if (config.api_enabled && config.registration.enabled) {
+    if (config.api.enabled && config.registration.enabled) {
         all.push_back({"registration.bind", config.registration.bind});
     }
     for (std::size_t i = 0; i < config.listeners.size(); ++i) {

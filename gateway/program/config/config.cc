@@ -34,7 +34,7 @@ std::string read_node(const Json& json, Config& out) {
         !std::ranges::all_of(out.node.zone, is_visible)) {
         section.fault("zone", "must have at most 64 characters of ASCII, without spaces");
     }
-    section.flag("keep_last_good", out.keep_last_good);
+    section.flag("keep_last_good", out.files.keep_last_good);
     section.seconds("finish_upgrade_after_s", out.node.finish_upgrade_ms, 0, 365 * 86'400);
     if (const Json* roles = section.take("roles")) {
         const auto has = [&](const char* role) {
@@ -120,19 +120,19 @@ std::string read_limits(const Json& json, Config& out) {
     section.number("subscriptions_per_session_max", state.subscriptions_per_session_max, 1,
                    1'000'000);
     section.number("session_expiry_max_s", state.session_expiry_max_s, 0, kU32);
-    section.number("inbox_messages_max", state.inbox_messages_max, 1, 1'000'000'000);
-    section.number("inbox_bytes_max", state.inbox_bytes_max, 0, kTiB);
+    section.number("inbox_messages_max", state.inbox.messages_max, 1, 1'000'000'000);
+    section.number("inbox_bytes_max", state.inbox.bytes_max, 0, kTiB);
     section.number("all_inboxes_bytes_max", state.all_inboxes_bytes_max, 0, 1024 * kTiB);
     section.number("streams_bytes_max", state.streams_bytes_max, 0, 1024 * kTiB);
     section.number("standby_bytes_max", state.cover_bytes_max, 0, 1024 * kTiB);
     section.number("ways_bytes_max", out.node.disk_plan.ways_bytes_max, 0, 1024 * kTiB);
     section.number("kafka_idle_timeout_s", out.kafka_idle_timeout_s, 1, 86'400);
-    section.number("retained_messages_max", state.retained_messages_max, 0, 1'000'000'000);
-    section.number("retained_bytes_max", state.retained_bytes_max, 0, kTiB);
-    section.number("queue_messages_max", state.queue_messages_max, 1, 1'000'000'000'000);
-    section.number("queue_bytes_max", state.queue_bytes_max, 1024, 1024 * kTiB);
-    section.number("outbox_messages_max", state.outbox_messages_max, 1, 1'000'000'000'000);
-    section.number("outbox_bytes_max", state.outbox_bytes_max, 0, 1024 * kTiB);
+    section.number("retained_messages_max", state.retained.messages_max, 0, 1'000'000'000);
+    section.number("retained_bytes_max", state.retained.bytes_max, 0, kTiB);
+    section.number("queue_messages_max", state.queue.messages_max, 1, 1'000'000'000'000);
+    section.number("queue_bytes_max", state.queue.bytes_max, 1024, 1024 * kTiB);
+    section.number("outbox_messages_max", state.outbox.messages_max, 1, 1'000'000'000'000);
+    section.number("outbox_bytes_max", state.outbox.bytes_max, 0, 1024 * kTiB);
     section.number("records_max", state.records.count_max, 0, 1'000'000'000);
     section.number("records_bytes_max", state.records.bytes_max, 0, 1024 * kTiB);
     section.number("parked_bytes_max", state.parked_bytes_max, 0, 1024 * kTiB);
@@ -168,14 +168,14 @@ std::string read_operators(const Json& json, std::map<std::string, access::Role>
 
 std::string read_api(const Json& json, Config& out) {
     Section section(json, "api");
-    ApiAccessConfig& access = out.api_access;
+    ApiAccessConfig& access = out.api.access;
     bool plaintext = false;
-    section.flag("enabled", out.api_enabled);
+    section.flag("enabled", out.api.enabled);
     section.flag("plaintext", plaintext);
-    section.endpoint("bind", out.api);
-    section.number("connections_max", out.api_connections_max, 1, 1'000'000);
-    section.text("public_url", out.api_public_url);
-    if (!out.api_public_url.empty() && !access::is_origin(out.api_public_url)) {
+    section.endpoint("bind", out.api.bind);
+    section.number("connections_max", out.api.connections_max, 1, 1'000'000);
+    section.text("public_url", out.api.public_url);
+    if (!out.api.public_url.empty() && !access::is_origin(out.api.public_url)) {
         section.fault("public_url",
                       "must be like https://hub1.example.com:8080, with no / at its end");
     }
@@ -186,15 +186,15 @@ std::string read_api(const Json& json, Config& out) {
     if (const Json* operators = section.take("operators")) {
         section.adopt(read_operators(*operators, access.operators));
     }
-    std::size_t auth = out.api.is_loopback() ? 0 : 1;
+    std::size_t auth = out.api.bind.is_loopback() ? 0 : 1;
     section.word("auth", auth, {"loopback", "required"});
     access.required = auth == 1;
-    if (!out.api.is_loopback() && !plaintext && access.certificate.empty()) {
+    if (!out.api.bind.is_loopback() && !plaintext && access.certificate.empty()) {
         section.fault("bind",
                       "tokens would cross the network in the clear: bind it to loopback, give it a "
                       "certificate, or say \"plaintext\": true");
     }
-    if (!out.api.is_loopback() && !access.required) {
+    if (!out.api.bind.is_loopback() && !access.required) {
         section.fault("auth", "must be required: others than this machine reach the API");
     }
     if (access.certificate.empty() != access.private_key.empty()) {
@@ -437,10 +437,10 @@ std::string read_config(const Json& json, Config& out) {
     inner("sealing", [&](const Json& value) { return read_sealing(value, out.sealing); });
     inner("sys", [&](const Json& value) { return read_sys(value, out); });
     inner("cluster",
-          [&](const Json& value) { return read_cluster(value, out.node, out.link_tls); });
+          [&](const Json& value) { return read_cluster(value, out.node, out.tls.link); });
     section.adopt(find_self(out.node));
     inner("campus",
-          [&](const Json& value) { return read_campus(value, out.node.campus, out.campus_tls); });
+          [&](const Json& value) { return read_campus(value, out.node.campus, out.tls.campus); });
     inner("leave", [&](const Json& value) { return read_leave(value, out.leave); });
     inner("trace", [&](const Json& value) { return read_trace(value, out.trace); });
     inner("wal", [&](const Json& value) { return read_wal(value, out.node.log, out.node.writer); });
@@ -460,18 +460,18 @@ std::string read_config(const Json& json, Config& out) {
             "wal.segment_bytes: must be at least twice (limits.packet_bytes_max + "
             "limits.rule_output_bytes_max + 3 MiB)");
     }
-    section.text("bootstrap_file", out.bootstrap_file);
-    section.flag("strict_paths", out.strict_paths);
+    section.text("bootstrap_file", out.bootstrap.file);
+    section.flag("strict_paths", out.files.strict_paths);
     section.text("rules_dir", out.rules_dir);
     section.text("rules_secrets_dir", out.rules.secrets_dir);
     section.text("rules_output_dir", out.rules.output_dir);
     std::size_t level = 2;
     const std::vector<std::string> levels = {"trace", "debug", "info", "warn", "warning", "error"};
     section.word("log_level", level, levels);
-    out.log_level = levels[level];
+    out.log.level = levels[level];
     std::size_t format = 0;
     section.word("log_format", format, {"text", "json"});
-    out.log_format = static_cast<LogFormat>(format);
+    out.log.format = static_cast<LogFormat>(format);
     return section.done();
 }
 
@@ -482,17 +482,17 @@ Config::Config() {
     node.data_dir = "data";
     // An inbox is bound by its bytes: an app may be away for minutes, and comes back to every
     // message.
-    node.limits.inbox_messages_max = 1'000'000'000;
-    node.limits.inbox_bytes_max = node::kByDisk;
+    node.limits.inbox.messages_max = 1'000'000'000;
+    node.limits.inbox.bytes_max = node::kByDisk;
     node.limits.all_inboxes_bytes_max = node::kByDisk;
     // So is an outbox, which may have to bear a day without its receiver.
-    node.limits.outbox_messages_max = 1'000'000'000'000;
-    node.limits.outbox_bytes_max = node::kByDisk;
+    node.limits.outbox.messages_max = 1'000'000'000'000;
+    node.limits.outbox.bytes_max = node::kByDisk;
     node.limits.streams_bytes_max = node::kByDisk;
     node.limits.cover_bytes_max = node::kByDisk;
     node.limits.parked_bytes_max = node::kByDisk;
-    node.limits.peer_bytes_max = node::kByDisk;
-    node.limits.peer_messages_max = node::kByDisk;
+    node.limits.peer.bytes_max = node::kByDisk;
+    node.limits.peer.messages_max = node::kByDisk;
     node.lanes = 0;
     gateway.loops = 0;
     gateway.shard.auth.flapping.out_ms = 300'000;
@@ -557,7 +557,7 @@ Config default_config(const std::string& data_dir) {
         tls.client_ca = certs / "ca.crt";
         tls.verify = Verify::kOptional;
         if (std::filesystem::exists(certs / "ca.crl", ignored)) {
-            tls.crl = certs / "ca.crl";
+            tls.handshake.crl = certs / "ca.crl";
         }
         config.listeners.push_back(tls);
     }
@@ -577,7 +577,7 @@ std::string fault_of_config(const Config& config) {
         return "listeners: a node without the role gateway has none";
     }
     for (const ListenerConfig& listener : config.listeners) {
-        if (listener.kafka && !config.api_enabled) {
+        if (listener.kafka && !config.api.enabled) {
             return "api.enabled: a Kafka listener needs the API, which may stay on loopback";
         }
     }

@@ -42,7 +42,6 @@ struct CertificateConfig {
     std::string private_key;
 };
 
-// Large because it is a plain record with a member for each key.
 struct ListenerConfig {
     bool kafka = false;
     std::string translated;  // "http" or "coap"; with neither it is MQTT
@@ -60,14 +59,16 @@ struct ListenerConfig {
     std::string client_ca;
     Verify verify = Verify::kNone;
     std::vector<CertificateConfig> certificates;  // further ones, chosen by the name asked for
-    std::string crl;                              // PEM file of revocation lists
-    bool crl_required = false;
-    bool tls13_only = false;
-    bool tls_hand_over = true;  // from OpenSSL to core/tlsrecord, after the handshake
-    std::string ciphers;        // TLS 1.2; empty: ours
-    std::string ciphersuites;   // TLS 1.3
-    std::string psk_file;       // pre-shared keys of devices that are in no registry
-    std::string ticket_secret;  // of session tickets that other nodes take, too; empty: none do
+    struct {
+        std::string crl;  // PEM file of revocation lists
+        bool crl_required = false;
+        bool tls13_only = false;
+        bool hand_over = true;      // from OpenSSL to core/tlsrecord, after the handshake
+        std::string ciphers;        // TLS 1.2; empty: ours
+        std::string ciphersuites;   // TLS 1.3
+        std::string ticket_secret;  // of session tickets that other nodes take, too; empty: none do
+    } handshake{};
+    std::string psk_file;  // pre-shared keys of devices that are in no registry
     auth::ListenerPolicy policy;
 
     [[nodiscard]] bool takes_psk() const {
@@ -124,39 +125,48 @@ struct LeaveConfig {
 
 // Keys are read straight into the options of the module that uses them. What no key can say, such
 // as seeds, callbacks and TLS contexts, is added when the module is opened.
-// Large because it is a plain record with a member for each section and each top-level key of the
-// file.
 struct Config {
     Config();
 
     node::NodeOptions node;       // the sections node, cluster, wal and store; limits of the state
     net::GatewayOptions gateway;  // without listeners; 0 loops: io::usable_processors()
     audit::LogOptions audit;
-    certs::PeerTlsConfig link_tls;
-    certs::PeerTlsConfig campus_tls;
-    bool keep_last_good = true;  // copies of the files it runs with, for a start with broken ones
+    struct {
+        certs::PeerTlsConfig link;
+        certs::PeerTlsConfig campus;
+    } tls{};
+    struct {
+        bool keep_last_good =
+            true;  // copies of the files it runs with, for a start with broken ones
+        bool strict_paths = false;  // no relative path leads from the working directory
+        std::string folder;         // of its file, the full path; empty: there is none
+    } files{};
     std::vector<ListenerConfig> listeners;
     LeaveConfig leave;
     std::uint32_t kafka_idle_timeout_s = 600;
-    bool api_enabled = true;
-    Endpoint api{"127.0.0.1", 8080};
-    std::size_t api_connections_max = 16'384;
-    std::string api_public_url;  // empty: made of the address that it is bound to
-    ApiAccessConfig api_access;
+    struct {
+        bool enabled = true;
+        Endpoint bind{"127.0.0.1", 8080};
+        std::size_t connections_max = 16'384;
+        std::string public_url;  // empty: made of the address that it is bound to
+        ApiAccessConfig access;
+    } api{};
     RegistrationConfig registration;
-    std::string bootstrap_file;                      // empty: none
-    std::shared_ptr<const BootstrapFile> bootstrap;  // what load_config() found there, or null
-    bool strict_paths = false;  // no relative path leads from the working directory
+    struct {
+        std::string file;                              // empty: none
+        std::shared_ptr<const BootstrapFile> content;  // what load_config() found there, or null
+    } bootstrap{};
     SealingConfig sealing;
     std::string rules_dir;  // empty: no rules
     RulesConfig rules;
-    std::string log_level = "info";
-    LogFormat log_format = LogFormat::kText;
+    struct {
+        std::string level = "info";
+        LogFormat format = LogFormat::kText;
+    } log{};
     std::uint32_t sys_interval_s = 10;  // between messages under $SYS; 0: none
     AuthConfig auth;
     tracing::Options trace;
     alarms::Options alarms;
-    std::string folder;                 // of its file, the full path; empty: there is none
     std::vector<std::string> warnings;  // for the log, once there is one
 };
 

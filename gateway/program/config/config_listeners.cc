@@ -32,16 +32,16 @@ void read_listener_tls(Section& section, ListenerConfig& out) {
     section.text("private_key", out.private_key);
     read_certificates(section, out.certificates);
     section.text("client_ca", out.client_ca);
-    section.text("crl", out.crl);
-    section.flag("crl_required", out.crl_required);
+    section.text("crl", out.handshake.crl);
+    section.flag("crl_required", out.handshake.crl_required);
     std::size_t tls_min = 0;
     section.word("tls_min", tls_min, {"1.2", "1.3"});
-    out.tls13_only = tls_min == 1;
-    section.flag("tls_hand_over", out.tls_hand_over);
-    section.text("ciphers", out.ciphers);
-    section.text("ciphersuites", out.ciphersuites);
+    out.handshake.tls13_only = tls_min == 1;
+    section.flag("tls_hand_over", out.handshake.hand_over);
+    section.text("ciphers", out.handshake.ciphers);
+    section.text("ciphersuites", out.handshake.ciphersuites);
     section.text("psk_file", out.psk_file);
-    section.text("ticket_secret", out.ticket_secret);
+    section.text("ticket_secret", out.handshake.ticket_secret);
     std::size_t verify = 0;
     section.word("verify", verify, {"none", "optional", "required"});
     out.verify = static_cast<Verify>(verify);
@@ -67,14 +67,15 @@ void check_listener_tls(Section& section, const ListenerConfig& out) {
     if (out.tls && !shown && out.verify != Verify::kNone) {
         section.fault("verify", "who shows no certificate cannot ask for one");
     }
-    const bool any = shown || half || !out.client_ca.empty() || !out.crl.empty() ||
-                     out.verify != Verify::kNone || !out.certificates.empty() || out.tls13_only ||
-                     !out.ciphers.empty() || !out.ciphersuites.empty() || !out.psk_file.empty() ||
-                     !out.ticket_secret.empty() || !out.tls_hand_over;
+    const bool any = shown || half || !out.client_ca.empty() || !out.handshake.crl.empty() ||
+                     out.verify != Verify::kNone || !out.certificates.empty() ||
+                     out.handshake.tls13_only || !out.handshake.ciphers.empty() ||
+                     !out.handshake.ciphersuites.empty() || !out.psk_file.empty() ||
+                     !out.handshake.ticket_secret.empty() || !out.handshake.hand_over;
     if (!out.tls && any) {
         section.fault("type", "certificates belong to a listener of type tls or wss");
     }
-    if (out.verify == Verify::kNone && (!out.crl.empty() || out.crl_required)) {
+    if (out.verify == Verify::kNone && (!out.handshake.crl.empty() || out.handshake.crl_required)) {
         section.fault("crl", "no client certificate is asked for: set verify");
     }
 }

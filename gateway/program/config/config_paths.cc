@@ -24,9 +24,9 @@ void add_listener(ListenerConfig& listener, const std::string& at, std::vector<C
     for (const auto& [key, path] :
          {std::pair("certificate", &listener.certificate),
           std::pair("private_key", &listener.private_key),
-          std::pair("client_ca", &listener.client_ca), std::pair("crl", &listener.crl),
+          std::pair("client_ca", &listener.client_ca), std::pair("crl", &listener.handshake.crl),
           std::pair("psk_file", &listener.psk_file),
-          std::pair("ticket_secret", &listener.ticket_secret)}) {
+          std::pair("ticket_secret", &listener.handshake.ticket_secret)}) {
         out.push_back({at + key, PathKind::kFile, path});
     }
     for (std::size_t i = 0; i < listener.certificates.size(); ++i) {
@@ -80,18 +80,18 @@ bool only_before_works(const fs::path& fresh, const fs::path& before, PathKind k
 // A hub that has run does not miss the file.
 Result<Config> with_bootstrap(Config config) {
     std::error_code ignored;
-    if (config.bootstrap_file.empty() ||
-        (!fs::exists(config.bootstrap_file, ignored) && holds_data(config.node.data_dir))) {
+    if (config.bootstrap.file.empty() ||
+        (!fs::exists(config.bootstrap.file, ignored) && holds_data(config.node.data_dir))) {
         return config;
     }
-    if (!config.api_enabled) {
+    if (!config.api.enabled) {
         return fail("bootstrap_file: needs the API; set api.enabled, or leave the key out here");
     }
-    auto file = read_bootstrap_file(config.bootstrap_file);
+    auto file = read_bootstrap_file(config.bootstrap.file);
     if (!file) {
         return fail("bootstrap_file: " + file.error().message);
     }
-    config.bootstrap = std::make_shared<const BootstrapFile>(std::move(*file));
+    config.bootstrap.content = std::make_shared<const BootstrapFile>(std::move(*file));
     return config;
 }
 
@@ -138,7 +138,7 @@ Result<Config> parse_config(const std::string& file, const std::string& text) {
 std::vector<ConfigPath> paths_of(Config& config) {
     std::vector<ConfigPath> all{
         {"node.data_dir", PathKind::kData, &config.node.data_dir},
-        {"bootstrap_file", PathKind::kFile, &config.bootstrap_file},
+        {"bootstrap_file", PathKind::kFile, &config.bootstrap.file},
         {"rules_dir", PathKind::kRules, &config.rules_dir},
         {"rules_secrets_dir", PathKind::kFolder, &config.rules.secrets_dir},
         {"rules_output_dir", PathKind::kFolder, &config.rules.output_dir},
@@ -146,20 +146,20 @@ std::vector<ConfigPath> paths_of(Config& config) {
         {"auth.jwks_file", PathKind::kFile, &config.auth.jwks_file},
         {"auth.http_ca_file", PathKind::kFile, &config.auth.http.ca_file},
         {"trace.otlp_ca_file", PathKind::kFile, &config.trace.otlp_ca_file},
-        {"api.certificate", PathKind::kFile, &config.api_access.certificate},
-        {"api.private_key", PathKind::kFile, &config.api_access.private_key},
-        {"api.client_ca", PathKind::kFile, &config.api_access.client_ca},
-        {"api.crl", PathKind::kFile, &config.api_access.crl},
+        {"api.certificate", PathKind::kFile, &config.api.access.certificate},
+        {"api.private_key", PathKind::kFile, &config.api.access.private_key},
+        {"api.client_ca", PathKind::kFile, &config.api.access.client_ca},
+        {"api.crl", PathKind::kFile, &config.api.access.crl},
         {"registration.certificate", PathKind::kFile, &config.registration.certificate},
         {"registration.private_key", PathKind::kFile, &config.registration.private_key},
-        {"cluster.certificate", PathKind::kFile, &config.link_tls.certificate},
-        {"cluster.private_key", PathKind::kFile, &config.link_tls.private_key},
-        {"cluster.ca", PathKind::kFile, &config.link_tls.ca},
-        {"cluster.crl", PathKind::kFile, &config.link_tls.crl},
-        {"campus.certificate", PathKind::kFile, &config.campus_tls.certificate},
-        {"campus.private_key", PathKind::kFile, &config.campus_tls.private_key},
-        {"campus.ca", PathKind::kFile, &config.campus_tls.ca},
-        {"campus.crl", PathKind::kFile, &config.campus_tls.crl},
+        {"cluster.certificate", PathKind::kFile, &config.tls.link.certificate},
+        {"cluster.private_key", PathKind::kFile, &config.tls.link.private_key},
+        {"cluster.ca", PathKind::kFile, &config.tls.link.ca},
+        {"cluster.crl", PathKind::kFile, &config.tls.link.crl},
+        {"campus.certificate", PathKind::kFile, &config.tls.campus.certificate},
+        {"campus.private_key", PathKind::kFile, &config.tls.campus.private_key},
+        {"campus.ca", PathKind::kFile, &config.tls.campus.ca},
+        {"campus.crl", PathKind::kFile, &config.tls.campus.crl},
     };
     for (std::size_t i = 0; i < config.listeners.size(); ++i) {
         add_listener(config.listeners[i], "listeners[" + std::to_string(i) + "].", all);
@@ -174,7 +174,8 @@ void resolve_paths(Config& config, const fs::path& beside, const fs::path& here)
             continue;
         }
         const fs::path fresh = (beside / given).lexically_normal();
-        const fs::path before = config.strict_paths ? fresh : (here / given).lexically_normal();
+        const fs::path before =
+            config.files.strict_paths ? fresh : (here / given).lexically_normal();
         // Certificates can be made anywhere, and a hub has run where its data is.
         const bool only_certs =
             one.kind == PathKind::kData && holds_data(fresh) && !holds_data(before);
@@ -220,7 +221,7 @@ Result<Config> load_config(const ConfigOptions& options, const Environment& envi
     // A pipe (/dev/stdin) lies nowhere.
     const bool is_file = fs::is_regular_file(options.file, error);
     const fs::path folder = is_file ? (here / options.file).parent_path() : here;
-    config->folder = folder.string();
+    config->files.folder = folder.string();
     resolve_paths(*config, folder, here);
     return with_bootstrap(std::move(*config));
 }

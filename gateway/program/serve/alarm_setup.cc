@@ -68,9 +68,10 @@ std::unique_ptr<alarms::Alarms> open_alarms(const alarms::Parts& parts,
     sources.campus = [&status = of.campus.status()] {
         const campus::Word& own = status.own;
         const bool paired = own.role == campus::Role::kFirst || own.role == campus::Role::kSecond;
-        return alarms::CampusState{status.other_name, paired ? own.lag_ms : 0,
-                                   own.trouble.empty() ? status.other.trouble : own.trouble,
-                                   own.role == campus::Role::kSealed};
+        return alarms::CampusState{
+            status.other_name, paired ? own.progress.lag_ms : 0,
+            own.progress.trouble.empty() ? status.other.progress.trouble : own.progress.trouble,
+            own.role == campus::Role::kSealed};
     };
     return std::make_unique<alarms::Alarms>(
         parts, options, std::move(sources), [](bool raised, const std::string& line) {

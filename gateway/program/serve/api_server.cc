@@ -35,15 +35,15 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
     }
     api::ApiOptions options;
     options.version = program_version();
-    options.host = config.api.host;
-    options.port = config.api.port;
-    options.connections_max = config.api_connections_max;
+    options.host = config.api.bind.host;
+    options.port = config.api.bind.port;
+    options.connections_max = config.api.connections_max;
     // A payload as large as a packet, in base64, and the JSON around it.
     constexpr std::size_t kAround = 64U << 10;
     options.body_bytes_max =
         std::size_t{config.gateway.shard.limits.packet_bytes_max} / 3 * 4 + kAround;
-    options.access.required = config.api_access.required;
-    options.access.operators = config.api_access.operators;
+    options.access.required = config.api.access.required;
+    options.access.operators = config.api.access.operators;
     if (auto written = server->write_token(options.access); !written) {
         return tl::unexpected(audit::OpenError{written.error()});
     }
@@ -67,9 +67,9 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
     server->stream_watch_ = std::make_unique<streamwatch::Watch>(
         server->api_->submitter(), server->api_->streams(),
         node::highest_limits(config.node.limits, disk_plan_of(config)).streams_bytes_max);
-    if (config.bootstrap) {
+    if (config.bootstrap.content) {
         server->bootstrap_ =
-            std::make_unique<Bootstrap>(loop, *server->api_, parts, *config.bootstrap);
+            std::make_unique<Bootstrap>(loop, *server->api_, parts, *config.bootstrap.content);
     }
     if (tls.any()) {
         server->timer_.start(kRefreshMs, kRefreshMs);
@@ -116,12 +116,12 @@ void ApiServer::record_own_rules(std::span<const rules::SourceFile> before,
 }
 
 std::string ApiServer::public_url() const {
-    if (!config_.api_public_url.empty()) {
-        return config_.api_public_url;
+    if (!config_.api.public_url.empty()) {
+        return config_.api.public_url;
     }
-    const bool any = config_.api.host == "0.0.0.0" || config_.api.host == "::";
+    const bool any = config_.api.bind.host == "0.0.0.0" || config_.api.bind.host == "::";
     return (api_->guard().tls() ? "https://" : "http://") +
-           Endpoint{any ? config_.node.host : config_.api.host, port()}.text();
+           Endpoint{any ? config_.node.host : config_.api.bind.host, port()}.text();
 }
 
 void ApiServer::refresh_tls(bool always) {

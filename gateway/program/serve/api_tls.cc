@@ -56,7 +56,7 @@ std::shared_ptr<certs::SslContext> refresh_one(std::optional<ServedTls>& tls, st
 }  // namespace
 
 Result<> ApiTls::open(const Config& config, std::int64_t now_s, KeptFiles& kept) {
-    const ApiAccessConfig& api = config.api_access;
+    const ApiAccessConfig& api = config.api.access;
     certs::ServerTlsConfig tls = tls_config(api.certificate, api.private_key, api.client_ca);
     if (!api.crl.empty()) {
         tls.crls.push_back(api.crl);

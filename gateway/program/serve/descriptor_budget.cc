@@ -17,7 +17,7 @@ DescriptorBudget::DescriptorBudget(const Config& config)
     // The audit log, file sinks, backups, files that are read again, and the lookup of names.
     const int other_files = share(32, 32);
     const std::size_t peers = config.node.core ? control::kNodesMax : control::kCoreNodesMax;
-    const bool links = !config.link_tls.certificate.empty() || !config.node.campus.name.empty();
+    const bool links = !config.tls.link.certificate.empty() || !config.node.campus.name.empty();
     const int links_each_way = links ? share(peers, 64) : 0;
     reserve_ = {.files = store_files_ + log_files + other_files + links_each_way,
                 .links = links_each_way,

@@ -101,12 +101,12 @@ private:
     // What keeps this from working is told when the API itself is opened.
     void open_probes() {
         const auto now_s = static_cast<std::int64_t>(io::SystemClock().wall_ms() / 1000);
-        if (!config_.api_enabled || !tls_.open(config_, now_s, no_copies_)) {
+        if (!config_.api.enabled || !tls_.open(config_, now_s, no_copies_)) {
             return;
         }
         io::HttpServerOptions http;
-        http.host = config_.api.host;
-        http.port = config_.api.port;
+        http.host = config_.api.bind.host;
+        http.port = config_.api.bind.port;
         http.use = io::SocketUse::kApi;
         http.tls = tls_.api();
         auto server = io::HttpServer::listen(
@@ -134,7 +134,7 @@ private:
 }  // namespace
 
 Result<node::JoinOptions> join_options(const Config& config) {
-    const auto contexts = certs::make_peer_contexts(config.link_tls);
+    const auto contexts = certs::make_peer_contexts(config.tls.link);
     if (!contexts) {
         return tl::unexpected(contexts.error());
     }

@@ -16,7 +16,7 @@ namespace {
 // docs/configuration.md, "Kafka listeners".
 std::string advertised_host(const Config& config, const ListenerConfig& listener) {
     const bool any = listener.bind.host == "0.0.0.0" || listener.bind.host == "::";
-    if (any && config.link_tls.certificate.empty()) {
+    if (any && config.tls.link.certificate.empty()) {
         std::array<char, 256> machine{};
         ::gethostname(machine.data(), machine.size() - 1);
         return listener.tls ? certs::certified_name(listener.certificate, machine.data())

@@ -68,8 +68,8 @@ int spawn_key_command(const Config& config, int output, pid_t& child) {
     posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
     posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
     posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-    if (!config.folder.empty()) {
-        posix_spawn_file_actions_addchdir_np(&files, config.folder.c_str());
+    if (!config.files.folder.empty()) {
+        posix_spawn_file_actions_addchdir_np(&files, config.files.folder.c_str());
     }
     posix_spawnattr_t how;
     posix_spawnattr_init(&how);

@@ -23,17 +23,17 @@ certs::ServerTlsConfig tls_config(const ListenerConfig& config) {
     }
     tls.client_ca = config.client_ca;
     tls.verify = static_cast<certs::Verify>(config.verify);
-    tls.min_version = config.datagrams    ? certs::TlsVersion::kDtls12
-                      : config.tls13_only ? certs::TlsVersion::kTls13
-                                          : certs::TlsVersion::kTls12;
-    if (!config.crl.empty()) {
-        tls.crls.push_back(config.crl);
+    tls.min_version = config.datagrams              ? certs::TlsVersion::kDtls12
+                      : config.handshake.tls13_only ? certs::TlsVersion::kTls13
+                                                    : certs::TlsVersion::kTls12;
+    if (!config.handshake.crl.empty()) {
+        tls.crls.push_back(config.handshake.crl);
     }
-    tls.crl_required = config.crl_required;
-    tls.ciphers = config.ciphers;
-    tls.ciphersuites = config.ciphersuites;
+    tls.crl_required = config.handshake.crl_required;
+    tls.ciphers = config.handshake.ciphers;
+    tls.ciphersuites = config.handshake.ciphersuites;
     tls.psk = config.takes_psk();
-    tls.ticket_secret = config.ticket_secret;
+    tls.ticket_secret = config.handshake.ticket_secret;
     return tls;
 }
 
@@ -55,11 +55,11 @@ certs::ServerTls::Prepare preparation(const ListenerConfig& config) {
                                   : &prepare_for_datagrams<>;
     }
     if (!config.takes_psk()) {
-        return config.tls_hand_over ? &prepare_for_devices<io::allow_hand_over>
-                                    : &prepare_for_devices<>;
+        return config.handshake.hand_over ? &prepare_for_devices<io::allow_hand_over>
+                                          : &prepare_for_devices<>;
     }
-    return config.tls_hand_over ? &prepare_for_devices<io::accept_psk, io::allow_hand_over>
-                                : &prepare_for_devices<io::accept_psk>;
+    return config.handshake.hand_over ? &prepare_for_devices<io::accept_psk, io::allow_hand_over>
+                                      : &prepare_for_devices<io::accept_psk>;
 }
 
 }  // namespace

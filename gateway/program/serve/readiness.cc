@@ -58,10 +58,10 @@ void Readiness::note_ports(const net::Gateway& gateway, const ApiServer* api) {
             ports["registration"] = api->registration_port();
             spdlog::info("devices register on port {}", api->registration_port());
         }
-        Endpoint bound = config_.api;
+        Endpoint bound = config_.api.bind;
         bound.port = api->port();
         spdlog::info("HTTP API on {}://{}",
-                     config_.api_access.certificate.empty() ? "http" : "https", bound.text());
+                     config_.api.access.certificate.empty() ? "http" : "https", bound.text());
     }
     ports_ = ports.dump(2) + "\n";
 }

@@ -84,7 +84,8 @@ public:
           config_watch_(std::move(options)),
           seed_(crypto::random_number()),
           router_(config.node.name, seed_, config.rules.limits),
-          kept_(config.node.data_dir + "/last-good", config.keep_last_good, keys_.ring().get()),
+          kept_(config.node.data_dir + "/last-good", config.files.keep_last_good,
+                keys_.ring().get()),
           own_rules_(config.rules_dir, kept_),
           rules_timer_(admin_, [this] { reload_rules(false); }),
           files_timer_(admin_, [this] { refresh_files(false); }),
@@ -272,7 +273,7 @@ Result<> Hub::open() {
         open_alarms({admin_, *node_, *gateway_, routes_, *questions_}, config_.alarms,
                     {router_, sinks_, std::bind_front(&Hub::standings, this), api_, *campus_});
     open_sealing();
-    if (config_.api_enabled) {
+    if (config_.api.enabled) {
         if (auto opened = open_api(); !opened) {
             return opened;
         }
@@ -348,8 +349,8 @@ Result<> Hub::open_node(const std::string& restored_from) {
         end_log();
         std::_Exit(kExitConfiguration);
     };
-    if (auto opened = link_tls_.open(config_.link_tls, options, kept_).and_then([&] {
-            return campus_tls_.open(config_.campus_tls, options, kept_);
+    if (auto opened = link_tls_.open(config_.tls.link, options, kept_).and_then([&] {
+            return campus_tls_.open(config_.tls.campus, options, kept_);
         });
         !opened) {
         return opened;
@@ -566,7 +567,7 @@ void Hub::stop() {
 }  // namespace
 
 int serve(const Config& config, const ConfigOptions& options) {
-    start_log(config.log_level, config.log_format);
+    start_log(config.log.level, config.log.format);
     for (const std::string& line : config.warnings) {
         spdlog::warn("{}", line);
     }
@@ -578,7 +579,7 @@ int serve(const Config& config, const ConfigOptions& options) {
         end_log();
         std::string line = opened.error().message;
         const int status = add_remedy(config, hub.exit_status(), line);
-        print_refusal(config.log_format, "causeway: cannot start: " + line);
+        print_refusal(config.log.format, "causeway: cannot start: " + line);
         // The node's threads may run; nothing was promised to anyone yet.
         std::_Exit(status);
     }

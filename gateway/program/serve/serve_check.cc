@@ -89,7 +89,7 @@ private:
         take(AuthSetup().open(config_.auth, directory, ignored), "auth");
     }
     void check_api() {
-        if (!config_.api_enabled) {
+        if (!config_.api.enabled) {
             return;
         }
         ApiTls tls;
@@ -98,8 +98,8 @@ private:
         }
     }
     void check_links() {
-        check_link("cluster", config_.link_tls, config_.node.name);
-        check_link("campus", config_.campus_tls, config_.node.campus.name);
+        check_link("cluster", config_.tls.link, config_.node.name);
+        check_link("campus", config_.tls.campus, config_.node.campus.name);
     }
     void check_link(const char* part, const certs::PeerTlsConfig& files, const std::string& name) {
         if (files.certificate.empty()) {

@@ -49,11 +49,11 @@ std::string stamps_of_unnamed_lists(const Config& config) {
         }
     };
     for (const ListenerConfig& listener : config.listeners) {
-        add(listener.client_ca, listener.crl);
+        add(listener.client_ca, listener.handshake.crl);
     }
-    add(config.api_access.client_ca, config.api_access.crl);
-    add(config.link_tls.ca, config.link_tls.crl);
-    add(config.campus_tls.ca, config.campus_tls.crl);
+    add(config.api.access.client_ca, config.api.access.crl);
+    add(config.tls.link.ca, config.tls.link.crl);
+    add(config.tls.campus.ca, config.tls.campus.crl);
     return certs::stamps_of(lists);
 }
 

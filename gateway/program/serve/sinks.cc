@@ -47,7 +47,7 @@ rules::SinkReach sink_reach(const Config& config, bool own_files, std::size_t op
             config.node.data_dir,
             config.rules.secrets_dir,
             config.rules.output_dir,
-            config.folder,
+            config.files.folder,
             open_files_max,
             sets,
             threads_max};

@@ -118,7 +118,7 @@ Result<> check_contents(const Config& config) {
     }
     options.sets = origin->id.empty() ? sets_to_open(options) : origin->sets;
     UnlockedFiles files(folder);
-    return node::check_data(options, !config.link_tls.certificate.empty(), files);
+    return node::check_data(options, !config.tls.link.certificate.empty(), files);
 }
 
 void look_at_data(const Config& config, std::vector<Obstacle>& out) {

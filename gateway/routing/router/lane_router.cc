@@ -112,37 +112,39 @@ LaneRouter::LaneRouter(std::string node_id, std::uint64_t seed, const rules::Eva
 
 void LaneRouter::activate(Set rules) {
     const std::lock_guard lock(mutex_);
-    active_ = std::move(rules);
-    canary_ = nullptr;
-    activated_ = true;
+    wanted_.active = std::move(rules);
+    wanted_.canary = nullptr;
+    wanted_.activated = true;
     changed_.store(true, std::memory_order_release);
 }
 
 void LaneRouter::try_canary(Set rules, std::uint32_t share) {
     const std::lock_guard lock(mutex_);
-    canary_ = std::move(rules);
-    share_ = share;
+    wanted_.canary = std::move(rules);
+    wanted_.share = share;
     changed_.store(true, std::memory_order_release);
 }
 
 std::uint64_t LaneRouter::version() const {
     const std::lock_guard lock(mutex_);
-    return active_ ? active_->version() : 0;
+    return wanted_.active ? wanted_.active->version() : 0;
 }
 
 std::vector<rules::RuleStatistics> LaneRouter::statistics() const {
     const std::lock_guard lock(mutex_);
-    return statistics_of(active_.get(),
-                         std::span(using_.counters).first(activated_ ? 0 : using_.counters.size()));
+    return statistics_of(
+        wanted_.active.get(),
+        std::span(using_.counters).first(wanted_.activated ? 0 : using_.counters.size()));
 }
 
 CanaryCounts LaneRouter::canary_counts() const {
     const std::lock_guard lock(mutex_);
-    if (trying_.set != canary_) {
-        return {0, statistics_of(canary_.get(), {}), statistics_of(active_.get(), {})};
+    if (trial_.canary.set != wanted_.canary) {
+        return {0, statistics_of(wanted_.canary.get(), {}),
+                statistics_of(wanted_.active.get(), {})};
     }
-    return {tried_, statistics_of(canary_.get(), trying_.counters),
-            statistics_of(compared_.set.get(), compared_.counters)};
+    return {trial_.tried, statistics_of(wanted_.canary.get(), trial_.canary.counters),
+            statistics_of(trial_.compared.set.get(), trial_.compared.counters)};
 }
 
 // Without the lock, since only this thread writes the counters. The sets' times may be far apart.
@@ -159,31 +161,32 @@ void LaneRouter::adopt() const {
         return;
     }
     const std::lock_guard lock(mutex_);
-    if (trying_.set != canary_) {
-        if (trying_.set && trying_.set->has_memory()) {
-            former_ = std::move(trying_);
+    if (trial_.canary.set != wanted_.canary) {
+        if (trial_.canary.set && trial_.canary.set->has_memory()) {
+            former_ = std::move(trial_.canary);
         }
-        trying_ = InUse(canary_);
-        compared_ = InUse(canary_ ? active_ : nullptr);
-        tried_ = 0;
+        trial_.canary = InUse(wanted_.canary);
+        trial_.compared = InUse(wanted_.canary ? wanted_.active : nullptr);
+        trial_.tried = 0;
     }
-    if (std::exchange(activated_, false)) {
+    if (std::exchange(wanted_.activated, false)) {
         if (using_.set && using_.set->has_memory()) {
             former_ = std::move(using_);
         }
-        using_ = InUse(active_);
+        using_ = InUse(wanted_.active);
     }
-    trying_share_ = share_;
+    trial_.share = wanted_.share;
     ++generation_;
-    has_streams_ =
-        has_streams_ || (active_ && active_->has_streams()) || (canary_ && canary_->has_streams());
+    has_streams_ = has_streams_ || (wanted_.active && wanted_.active->has_streams()) ||
+                   (wanted_.canary && wanted_.canary->has_streams());
     changed_.store(false, std::memory_order_release);
 }
 
 bool LaneRouter::interested(std::string_view topic) const {
     adopt();
     return (using_.set && using_.set->interested(topic)) ||
-           (trying_.set && trying_.set->interested(topic)) || rules::is_birth_topic(topic);
+           (trial_.canary.set && trial_.canary.set->interested(topic)) ||
+           rules::is_birth_topic(topic);
 }
 
 std::uint64_t LaneRouter::generation() const {
@@ -200,7 +203,7 @@ bool LaneRouter::has_streams() const {
 std::vector<std::string> LaneRouter::declarations() const {
     adopt();
     std::vector<std::string> commands;
-    for (const InUse* one : {&using_, &trying_}) {
+    for (const InUse* one : {&using_, &trial_.canary}) {
         if (!one->set) {
             break;
         }
@@ -216,22 +219,24 @@ std::vector<std::string> LaneRouter::declarations() const {
 
 EventMask LaneRouter::events() const {
     const std::lock_guard lock(mutex_);
-    return (active_ ? active_->events() : 0) | (canary_ ? canary_->events() : 0);
+    return (wanted_.active ? wanted_.active->events() : 0) |
+           (wanted_.canary ? wanted_.canary->events() : 0);
 }
 
 bool LaneRouter::reads_messages() const {
     const std::lock_guard lock(mutex_);
-    return (active_ && active_->reads_messages()) || (canary_ && canary_->reads_messages());
+    return (wanted_.active && wanted_.active->reads_messages()) ||
+           (wanted_.canary && wanted_.canary->reads_messages());
 }
 
 // The version is the seed, so that it is not always the same clients who try new rules.
 LaneRouter::InUse& LaneRouter::in_charge_of(const rules::MessageView& message) {
     const bool tried =
-        trying_.set && hash64(message.clientid.empty() ? message.topic : message.clientid,
-                              trying_.set->version()) %
-                               kWholeShare <
-                           trying_share_;
-    return tried ? trying_ : using_;
+        trial_.canary.set && hash64(message.clientid.empty() ? message.topic : message.clientid,
+                                    trial_.canary.set->version()) %
+                                     kWholeShare <
+                                 trial_.share;
+    return tried ? trial_.canary : using_;
 }
 
 bool LaneRouter::route_alone(const Set& set, std::uint32_t rule, const Publish& publish, SetMs at,
@@ -264,12 +269,12 @@ std::uint64_t LaneRouter::route(const Publish& publish, SetMs now, std::string& 
     }
     if (!publish.device.empty()) {
         const DeviceFacts device = decode_device_facts(publish.device);
-        message.product = device.product;
-        message.device = device.name;
-        message.device_tags = device.tags;
+        message.registry.product = device.product;
+        message.registry.device = device.name;
+        message.registry.tags = device.tags;
     }
     if (publish.expiry_s != 0) {
-        message.message_expiry_s = publish.expiry_s;
+        message.properties.message_expiry_s = publish.expiry_s;
     }
     message.session_epoch = publish.epoch;
     return evaluate(message, publish.body, now, outputs);
@@ -325,7 +330,7 @@ std::uint64_t LaneRouter::route_event(const Event& event, SetMs now, std::string
     const auto wants = [&](const InUse& one) {
         return one.set && (one.set->events() & mask_of(event.kind)) != 0;
     };
-    if (!wants(using_) && !wants(trying_)) {
+    if (!wants(using_) && !wants(trial_.canary)) {
         return 0;
     }
     const rules::EventView view = view_of(event);
@@ -354,11 +359,11 @@ std::uint64_t LaneRouter::evaluate(rules::MessageView& message, std::string_view
     message.payload = body.payload;
     message.received_at_ms = now;
     message.node = node_id_;
-    message.user_properties = properties.user;
-    message.content_type = properties.forward.content_type;
-    message.response_topic = properties.forward.response_topic;
-    message.correlation_data = properties.forward.correlation_data;
-    message.payload_is_utf8 = properties.forward.payload_is_utf8;
+    message.properties.user = properties.user;
+    message.properties.content_type = properties.forward.content_type;
+    message.properties.response_topic = properties.forward.response_topic;
+    message.properties.correlation_data = properties.forward.correlation_data;
+    message.properties.payload_is_utf8 = properties.forward.payload_is_utf8;
     message.mark = wire_body.substr(0, wire_body.size() - unmarked(wire_body).size());
     return run(in_charge_of(message), message, nullptr, {now, random_}, outputs);
 }
@@ -444,10 +449,10 @@ std::uint64_t LaneRouter::run(InUse& rules, const rules::MessageView& message,
     context.parks = level_ >= kLevelOfParking && only_rule_ == rules::EvalContext::kAllRules;
     {
         const std::lock_guard lock(mutex_);
-        if (&rules == &trying_ && again == nullptr) {
+        if (&rules == &trial_.canary && again == nullptr) {
             Random same = random_;
-            tried_ += recall == nullptr ? 1 : 0;
-            count(compared_, message, recall,
+            trial_.tried += recall == nullptr ? 1 : 0;
+            count(trial_.compared, message, recall,
                   {.now_ms = context.now_ms, .random = same, .level = context.level});
         }
         steps_.begin(*rules.set, message, context, recall != nullptr || again != nullptr);
@@ -492,7 +497,7 @@ void LaneRouter::append_request(const rules::Output& output, SetMs now) {
     for (const rules::Property& header : output.properties) {
         request.headers.push_back(rules::HttpHeaderView{header.name, header.value});
     }
-    rules::append_http_request(request, body_, steps_.carried());
+    rules::append_http_request(request, scratch_.body, steps_.carried());
 }
 
 void LaneRouter::append(const rules::Output& output, SetMs now, std::string& outputs) {
@@ -502,20 +507,20 @@ void LaneRouter::append(const rules::Output& output, SetMs now, std::string& out
     route.delay_s = output.delay_s;
     route.qos = output.qos;
     route.retain = output.retain;
-    body_ = steps_.mark();
-    tags_.clear();
+    scratch_.body = steps_.mark();
+    scratch_.tags.clear();
     switch (output.kind) {
         case rules::ActionKind::kQueue:
             route.kind = RouteKind::kQueue;
-            append_body(steps_.carried(), output.body, body_);
+            append_body(steps_.carried(), output.body, scratch_.body);
             for (const std::string& tag : output.tags) {
-                ByteWriter(tags_).string(tag);
+                ByteWriter(scratch_.tags).string(tag);
             }
-            route.tags = tags_;
+            route.tags = scratch_.tags;
             break;
         case rules::ActionKind::kStream:
             route.kind = RouteKind::kStream;
-            append_body(output.forwarded, output.body, body_);
+            append_body(output.forwarded, output.body, scratch_.body);
             break;
         case rules::ActionKind::kShadow: {
             route.kind = RouteKind::kShadow;
@@ -527,7 +532,7 @@ void LaneRouter::append(const rules::Output& output, SetMs now, std::string& out
                                    shadow::UpdateShadow{{}, change},
                                    {},
                                    true},
-                   body_);
+                   scratch_.body);
             break;
         }
         case rules::ActionKind::kRepublish: {
@@ -537,12 +542,12 @@ void LaneRouter::append(const rules::Output& output, SetMs now, std::string& out
                 forward.user_properties.push_back(
                     mqtt::UserProperty{property.name, property.value});
             }
-            properties_.clear();
+            scratch_.properties.clear();
             // The engine has bounded names and values; one that does not fit is left out whole.
-            if (!mqtt::append_forward_properties(forward, properties_)) {
-                properties_.clear();
+            if (!mqtt::append_forward_properties(forward, scratch_.properties)) {
+                scratch_.properties.clear();
             }
-            append_body(properties_, output.body, body_);
+            append_body(scratch_.properties, output.body, scratch_.body);
             break;
         }
         default:
@@ -554,7 +559,7 @@ void LaneRouter::append(const rules::Output& output, SetMs now, std::string& out
             append_request(output, now);
             break;
     }
-    route.body = body_;
+    route.body = scratch_.body;
     append_route_output(route, outputs);
 }
 

@@ -35,7 +35,6 @@ struct CanaryCounts {
     std::vector<rules::RuleStatistics> active;
 };
 
-// Large because it keeps the scratch memory of an evaluation, so that a message allocates nothing.
 class LaneRouter final : public Router {
 public:
     using Set = std::shared_ptr<const rules::RuleSet>;
@@ -117,9 +116,12 @@ private:
     rules::Evaluation evaluation_;
     std::function<void(FailedRule)> tell_;
     shadow::FeaturesOf features_of_;
-    std::string body_;
-    std::string properties_;
-    std::string tags_;
+    // So that a message allocates nothing.
+    struct {
+        std::string body;
+        std::string properties;
+        std::string tags;
+    } scratch_{};
     RuleSteps steps_;
     std::atomic<std::uint64_t> untaken_{0};
     mutable std::atomic<bool> changed_{false};
@@ -127,17 +129,21 @@ private:
     // Guards the rest. On the lane's loop it is taken once per message that some rule wants: 20 ns
     // without contention beside an evaluation of a microsecond.
     mutable std::mutex mutex_;
-    Set active_;
-    Set canary_;
-    std::uint32_t share_ = 0;
-    mutable bool activated_ = false;  // since adopt()
+    mutable struct {
+        Set active;
+        Set canary;
+        std::uint32_t share = 0;
+        bool activated = false;  // since adopt()
+    } wanted_{};
     // Only the lane's loop writes these, when changed_ says so, and reads them without the lock.
     mutable InUse using_;
-    mutable InUse trying_;
-    mutable InUse compared_;  // the active set on the canary's messages; its outputs are dropped
-    mutable InUse former_;    // for the recalls of messages that it has observed
-    mutable std::uint32_t trying_share_ = 0;
-    mutable std::uint64_t tried_ = 0;
+    mutable struct {
+        InUse canary;
+        InUse compared;  // the active set on the canary's messages; its outputs are dropped
+        std::uint32_t share = 0;
+        std::uint64_t tried = 0;
+    } trial_{};
+    mutable InUse former_;  // for the recalls of messages that it has observed
     mutable std::uint64_t generation_ = 0;
     mutable bool has_streams_ = false;
 };

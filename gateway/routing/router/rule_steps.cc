@@ -23,7 +23,7 @@ void RuleSteps::begin(const rules::RuleSet& set, const rules::MessageView& messa
         }
     }
     // Neither holds below kLevelOfInsight, where a node might take the context for a header.
-    if (!message.user_properties.empty() &&
+    if (!message.properties.user.empty() &&
         (!mark_.empty() || selecting_.selection().follow_traceparent)) {
         carry(message);
     }
@@ -32,7 +32,7 @@ void RuleSteps::begin(const rules::RuleSet& set, const rules::MessageView& messa
 void RuleSteps::carry(const rules::MessageView& message) {
     std::string_view parent;
     std::string_view state;
-    for (const rules::UserProperty& property : message.user_properties) {
+    for (const rules::UserProperty& property : message.properties.user) {
         parent = property.name == trace::kParentName ? property.value : parent;
         state = property.name == trace::kStateName ? property.value : state;
     }

@@ -11,8 +11,8 @@ keyed::Message keep_message(const MessageView& message, bool with_payload) {
     kept.view = message;
     kept.view.payload = with_payload ? message.payload : std::string_view();
     kept.view.birth = with_payload ? message.birth : std::nullopt;
-    kept.properties.assign(message.user_properties.begin(), message.user_properties.end());
-    kept.trail.assign(message.trail.begin(), message.trail.end());
+    kept.properties.assign(message.properties.user.begin(), message.properties.user.end());
+    kept.trail.assign(message.republished.trail.begin(), message.republished.trail.end());
     kept.is_event = message.event != nullptr;
     if (kept.is_event) {
         kept.event = *message.event;
@@ -31,8 +31,8 @@ bool read_kept_message(const keyed::Message& message, KeptMessage& out) {
     out.view.topic = message.topic;
     out.view.clientid = message.client_id;
     out.view.trace_id = out.view.id;
-    out.view.user_properties = out.properties;
-    out.view.trail = out.trail;
+    out.view.properties.user = out.properties;
+    out.view.republished.trail = out.trail;
     out.view.event = out.is_event ? &out.event : nullptr;
     out.event.failures.reset();
     if (out.event.kind == EventKind::kRuleFailed) {

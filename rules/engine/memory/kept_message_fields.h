@@ -56,15 +56,15 @@ void fields(auto& a, flat::Is<KeptMessage> auto& v) {
     a.varint("session epoch", m.session_epoch);
     maybe_field(a, "username", m.username);
     maybe_field(a, "peer host", m.peerhost);
-    maybe_field(a, "product", m.product);
-    maybe_field(a, "device", m.device);
-    a.string("the device's tags", m.device_tags);
-    maybe_field(a, "content type", m.content_type);
-    maybe_field(a, "response topic", m.response_topic);
-    maybe_field(a, "correlation data", m.correlation_data);
-    maybe_field(a, "message expiry", m.message_expiry_s);
+    maybe_field(a, "product", m.registry.product);
+    maybe_field(a, "device", m.registry.device);
+    a.string("the device's tags", m.registry.tags);
+    maybe_field(a, "content type", m.properties.content_type);
+    maybe_field(a, "response topic", m.properties.response_topic);
+    maybe_field(a, "correlation data", m.properties.correlation_data);
+    maybe_field(a, "message expiry", m.properties.message_expiry_s);
     a.list("user properties", v.properties, flat::kAnyCount);
-    a.fixed("hops", m.hops);
+    a.fixed("hops", m.republished.hops);
     a.list("hashes of the rules that made it", v.trail, flat::kAnyCount);
     a.when("is an event", v.is_event, [&] {
         fields(a, v.event);

@@ -13,6 +13,10 @@
 namespace {
 
 using namespace causeway::auth;
+using causeway::to_base64;
+using causeway::to_base64url;
+using causeway::to_hex;
+using causeway::crypto::Digest;
 
 Permission rule(const char* topic, bool publish) {
     Permission permission;

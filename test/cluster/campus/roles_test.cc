@@ -167,10 +167,10 @@ struct Objections : Roles {
 auto only(const char* words) { return testing::ElementsAre(HasSubstr(words)); }
 
 TEST_F(Objections, ASwitchWaitsForAFreshWordAndAFreshCut) {
-    at_east.silent_ms = at_east.other.lag_ms = 3'000;
+    at_east.silent_ms = at_east.other.progress.lag_ms = 3'000;
     EXPECT_THAT(against_switch(model, at_east), IsEmpty());
     EXPECT_THAT(against_switch(model, at_west), IsEmpty());
-    ++at_east.other.lag_ms;
+    ++at_east.other.progress.lag_ms;
     EXPECT_THAT(against_switch(model, at_east), only("west has not caught up"));
     ++at_east.silent_ms;
     EXPECT_THAT(against_switch(model, at_east), only("west does not answer"));

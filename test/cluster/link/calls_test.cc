@@ -77,7 +77,7 @@ TEST(Calls, ASeedThatIsThisNodeItself) {
 TEST(Calls, AQuietJoinerIsClosed) {
     Joining nodes;
     nodes.member.links.reset();
-    nodes.member.options.caller_silence_ms = 30;
+    nodes.member.options.times.caller_silence_ms = 30;
     nodes.member.open();
     ASSERT_TRUE(nodes.connect());
     ASSERT_TRUE(run_until(nodes.loop, [&] { return nodes.joiner.has_seen("disconnected 99"); }));

@@ -63,7 +63,7 @@ TEST_F(OnLinkLoops, AnOwnerThatStoodStillGetsEverythingInOrder) {
 
 // The sender's TCP gives up only if the socket is not read.
 TEST_F(OnLinkLoops, NothingPilesUpForAnOwnerThatStandsStill) {
-    a_.options.silence_ms = 500;
+    a_.options.times.silence_ms = 500;
     connect();
     send(56);
     EXPECT_TRUE(run_until(loop_of_a_, [&] { return a_.has_seen("disconnected 2"); }));

@@ -52,7 +52,7 @@ TEST(Links, PeersThatAreNoLongerDialedPartWithoutARefusal) {
 
 TEST(Links, APeerThatIsNotMeantToBeDialedIsDialedWhileItStays) {
     Two nodes;
-    nodes.a.options.silence_ms = 600;
+    nodes.a.options.times.silence_ms = 600;
     nodes.open();
     nodes.a.links->set_peers({undialed(nodes.b)});
     io::Timer pings(nodes.loop, [&] {
@@ -67,7 +67,7 @@ TEST(Links, APeerThatIsNotMeantToBeDialedIsDialedWhileItStays) {
     nodes.b.links->set_peers({undialed(nodes.a)});
     ASSERT_TRUE(run_until(nodes.loop, [&] { return !nodes.a.peer().up; }));
     const auto accepted_later = [&] {
-        const MonoMs end = nodes.loop.now_ms() + 10 * nodes.a.options.backoff_max_ms;
+        const MonoMs end = nodes.loop.now_ms() + 10 * nodes.a.options.times.backoff_max_ms;
         run_until(nodes.loop, [&] { return nodes.loop.now_ms() >= end; });
         return nodes.b.accepted().accepted;
     };
@@ -201,7 +201,7 @@ TEST(Links, ANewerConnectionOfAPeerReplacesTheOlder) {
 
 TEST(Links, AWaitEndsWhenThePeerComes) {
     Two nodes;
-    nodes.a.options.backoff_min_ms = nodes.a.options.backoff_max_ms = 3'600'000;
+    nodes.a.options.times.backoff_min_ms = nodes.a.options.times.backoff_max_ms = 3'600'000;
     nodes.a.open();
     nodes.b.open();
     const PeerAddress b = nodes.b.address();
@@ -264,8 +264,8 @@ TEST(Links, ANewAddressLeavesAnOpenConnectionAlone) {
 
 TEST(Links, TriesAreSpacedOut) {
     Two nodes;
-    nodes.a.options.backoff_min_ms = 1;
-    nodes.a.options.backoff_max_ms = 64;
+    nodes.a.options.times.backoff_min_ms = 1;
+    nodes.a.options.times.backoff_max_ms = 64;
     nodes.a.open();
     nodes.b.open();
     const PeerAddress b = nodes.b.address();
@@ -299,7 +299,7 @@ TEST(Links, PeersComeAndGoWithTheTable) {
 
 TEST(Links, ASilentPeerIsTakenForDead) {
     Two nodes;
-    nodes.a.options.silence_ms = 60;
+    nodes.a.options.times.silence_ms = 60;
     nodes.a.open().links->set_peers({nodes.b.address()});
     Stranger silent(nodes.loop, nodes.a, Certs::get().contexts("nodes/b").client);
     silent.say(Stranger::frame_of(Stranger::hello()));

@@ -110,7 +110,7 @@ TEST_F(Refusal, GarbageInsteadOfAHandshake) {
 
 TEST_F(Refusal, WhoSaysNothingIsCutOff) {
     a_.links.reset();
-    a_.options.handshake_ms = 30;
+    a_.options.times.handshake_ms = 30;
     a_.open();
     const auto context = Certs::get().contexts("nodes/b").client;
     Stranger in_the_clear(loop_, a_, nullptr);
@@ -188,7 +188,7 @@ TEST_F(Dialing, APeerThatIsAnotherNode) {
 
 TEST_F(Dialing, WhoeverDoesNotAnswer) {
     a_.links.reset();
-    a_.options.handshake_ms = 30;
+    a_.options.times.handshake_ms = 30;
     a_.open();
     std::vector<io::StreamPtr> silent;
     auto listener = io::TcpListener::listen(

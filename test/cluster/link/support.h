@@ -98,10 +98,10 @@ public:
         const auto contexts = Certs::get().contexts("nodes/" + name);
         options.server = contexts.server;
         options.client = contexts.client;
-        options.backoff_min_ms = 2;
-        options.backoff_max_ms = 20;
+        options.times.backoff_min_ms = 2;
+        options.times.backoff_max_ms = 20;
         // A busy machine is no silent peer.
-        options.handshake_ms = options.silence_ms = 20'000;
+        options.times.handshake_ms = options.times.silence_ms = 20'000;
     }
     Node& open() {
         auto opened = Links::open(loop_, options, *this);

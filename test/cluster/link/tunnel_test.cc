@@ -72,8 +72,8 @@ struct Triangle {
         for (Node* node : {&a, &b, &c}) {
             node->options.features = {std::string(kRelayFeature)};
             node->options.announced = {"0.0.0.0", 1};  // Nobody learns a way round the cables.
-            node->options.relay_after_ms = 20;
-            node->options.silence_ms = silence_ms;
+            node->options.times.relay_after_ms = 20;
+            node->options.times.silence_ms = silence_ms;
             node->options.loops = loops;
         }
     }

@@ -14,9 +14,9 @@ constexpr std::uint64_t kGiB = 1U << 30;
 StateLimits by_default(std::uint32_t level = kLevel) {
     StateLimits limits;
     limits.level = level;
-    limits.inbox_bytes_max = limits.all_inboxes_bytes_max = limits.outbox_bytes_max = kByDisk;
+    limits.inbox.bytes_max = limits.all_inboxes_bytes_max = limits.outbox.bytes_max = kByDisk;
     limits.streams_bytes_max = limits.cover_bytes_max = kByDisk;
-    limits.peer_bytes_max = limits.peer_messages_max = kByDisk;
+    limits.peer.bytes_max = limits.peer.messages_max = kByDisk;
     return limits;
 }
 
@@ -45,9 +45,9 @@ struct Disk {
         const StateLimits& limits = log(set);
         add(used(set).inboxes, limits.all_inboxes_bytes_max);
         add(used(set).streams, limits.streams_bytes_max);
-        add(used(set).ways, limits.peer_bytes_max);
+        add(used(set).ways, limits.peer.bytes_max);
         for (const int n : {1, 2, 3}) {
-            used(set).outboxes += add(each[{set, n}].outboxes, limits.outbox_bytes_max);
+            used(set).outboxes += add(each[{set, n}].outboxes, limits.outbox.bytes_max);
             used(set).covers += add(each[{set, n}].covers, limits.cover_bytes_max);
         }
         return total != before;
@@ -80,29 +80,29 @@ TEST(DiskShares, AllFitTogetherWhetherTheSetsFillAtOnceOrInTurn) {
 TEST(DiskShares, OneOfManySetsUsesWhatTheOthersLeaveAndStarvesNone) {
     Disk disk(256 * kGiB, 16);
     EXPECT_GE(disk.log(1).all_inboxes_bytes_max, 24 * kGiB);
-    EXPECT_GE(disk.log(1).peer_bytes_max, 12 * kGiB);
+    EXPECT_GE(disk.log(1).peer.bytes_max, 12 * kGiB);
     disk.used(1).inboxes = disk.used(1).ways = 40 * kGiB;
     EXPECT_EQ(disk.log(2).all_inboxes_bytes_max, 512 * kMiB);
-    EXPECT_EQ(disk.log(2).peer_bytes_max, 256 * kMiB);
+    EXPECT_EQ(disk.log(2).peer.bytes_max, 256 * kMiB);
 }
 
 TEST(DiskShares, AFullOutboxLeavesRoomForTheOtherSinks) {
     Disk disk(256 * kGiB, 1);
-    disk.used(1).outboxes = disk.log(1).outbox_bytes_max;
-    EXPECT_GE(disk.log(1).outbox_bytes_max, 29 * kGiB);
+    disk.used(1).outboxes = disk.log(1).outbox.bytes_max;
+    EXPECT_GE(disk.log(1).outbox.bytes_max, 29 * kGiB);
 }
 
 TEST(DiskShares, BelowTheLevelTheLimitsAreThoseOfTheOlderProgram) {
     Disk disk(64 * kGiB, 16);
     disk.plan.ways_bytes_max = kMiB;
     const StateLimits& limits = disk.log(1, by_default(kLevelOfBackpressure - 1));
-    EXPECT_EQ(limits.inbox_bytes_max, 256 * kMiB);
+    EXPECT_EQ(limits.inbox.bytes_max, 256 * kMiB);
     EXPECT_EQ(limits.all_inboxes_bytes_max, kGiB);
-    EXPECT_EQ(limits.outbox_bytes_max, kGiB);
+    EXPECT_EQ(limits.outbox.bytes_max, kGiB);
     EXPECT_EQ(limits.streams_bytes_max, 32 * kGiB);
     EXPECT_EQ(limits.cover_bytes_max, kGiB);
-    EXPECT_EQ(limits.peer_bytes_max, 256 * kMiB);
-    EXPECT_EQ(limits.peer_messages_max, 100'000U);
+    EXPECT_EQ(limits.peer.bytes_max, 256 * kMiB);
+    EXPECT_EQ(limits.peer.messages_max, 100'000U);
 }
 
 TEST(DiskShares, AnUpgradeLeavesRoomAboveWhatIsOverItsShareUntilThatDrains) {
@@ -138,16 +138,16 @@ TEST_F(LoggedShares, TheLeaderLogsThemFromTheLevelOnAndWhenTheyChange) {
     lane->view().disk.disk_bytes = 64 * kGiB;
     lane->view().level = kLevelOfBackpressure - 1;
     lead_beside_another();
-    EXPECT_EQ(state_->machine().limits().peer_bytes_max, 256 * kMiB);
+    EXPECT_EQ(state_->machine().limits().peer.bytes_max, 256 * kMiB);
     lane->view().level = kLevel;
     run(100);
-    EXPECT_EQ(state_->machine().limits().peer_bytes_max, 4 * kGiB);
+    EXPECT_EQ(state_->machine().limits().peer.bytes_max, 4 * kGiB);
     applied_.clear();
     for (std::uint64_t more = 0; more < 10; ++more) {
         lane->find_set(kSet)->on_disk().allowed.ways = kGiB + more * kMiB;
         run(100);
     }
-    EXPECT_EQ(state_->machine().limits().peer_bytes_max, kGiB);
+    EXPECT_EQ(state_->machine().limits().peer.bytes_max, kGiB);
     EXPECT_EQ(applied_, std::vector{CommandKind::kSetLimits});
 }
 

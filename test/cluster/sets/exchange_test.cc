@@ -119,7 +119,7 @@ TEST_F(CoreTest, QoS0OfAnotherSetThatApplyDoesNotHandOutIsDropped) {
     replica::Applied applied;
     applied.group = kSet;
     applied.index = lane->find_set(kSet)->replica().applied();
-    applied.from_peers_done = one.size() + 10;
+    applied.exchange.from_peers_done = one.size() + 10;
     lane->on_applied(applied);
     unlogged(2, 5, one);
     unlogged(2, 5, one);
@@ -135,7 +135,7 @@ TEST_F(CoreTest, QoS0ForAnotherSetGoesInFramesOfABoundedSizeWhileTheLinkHasRoom)
     applied.group = kSet;
     applied.index = lane->find_set(kSet)->replica().applied();
     for (int i = 0; i < 70; ++i) {
-        applied.unlogged_peers.push_back(state::UnloggedPeers{
+        applied.exchange.unlogged_peers.push_back(state::UnloggedPeers{
             {kOther}, std::string(kLarge, 'x'), lane->find_set(kSet)->replica().term()});
     }
     lane->on_applied(applied);

@@ -83,7 +83,7 @@ protected:
 
     // SetSink: what the stream heard, as text.
     void on_applied(Applied& applied) override {
-        from_peers_done_ += applied.from_peers_done;
+        from_peers_done_ += applied.exchange.from_peers_done;
         if (!applied.self_items.empty()) {
             std::string items = "reign " + std::to_string(applied.reign) + " items";
             for (const state::SelfItem& item : applied.self_items) {

@@ -132,13 +132,13 @@ std::string audit(Kv& kv, const Machine& machine) {
         owed += outbox.messages;
     }
     report.equal("inbox copies made",
-                 c.inbox_acknowledged + c.inbox_expired + c.inbox_evicted + c.inbox_session_ended +
-                     c.inbox_handed_over + c.inbox_moved + all.inbox_messages,
-                 c.inbox_made);
+                 c.inbox.acknowledged + c.inbox.expired + c.inbox.evicted + c.inbox.session_ended +
+                     c.inbox.handed_over + c.inbox.moved + all.inbox_messages,
+                 c.inbox.made);
     report.equal("queue copies made",
-                 c.queue_acknowledged + c.queue_expired + c.queue_dead_lettered + c.queue_evicted +
-                     c.queue_moved + queued,
-                 c.queue_made);
+                 c.queue.acknowledged + c.queue.expired + c.queue.dead_lettered + c.queue.evicted +
+                     c.queue.moved + queued,
+                 c.queue.made);
     report.equal("sink copies made",
                  c.sink_delivered + c.sink_dead_lettered + c.sink_evicted + owed, c.sink_made);
     std::uint64_t items = 0;
@@ -152,10 +152,10 @@ std::string audit(Kv& kv, const Machine& machine) {
     for (const PeerStatus& peer : all.peers) {
         for_peers += peer.messages;
     }
-    report.equal("items for other sets", c.peer_acknowledged + c.peer_evicted + for_peers,
-                 c.peer_made);
-    report.equal("items of other sets", c.peer_done + c.peer_expired + c.peer_invalid,
-                 c.peer_accepted);
+    report.equal("items for other sets", c.peer.acknowledged + c.peer.evicted + for_peers,
+                 c.peer.made);
+    report.equal("items of other sets", c.peer.done + c.peer.expired + c.peer.invalid,
+                 c.peer.accepted);
     report.equal("item records", items + blocks.messages,
                  queued + owed + all.inbox_messages + (c.self_made - c.self_done) + for_peers);
     report.equal("due records", due + blocks.hidden, leased);

@@ -26,7 +26,7 @@ protected:
         return epoch;
     }
     std::uint64_t subscribe_refusing(const std::string& filter) {
-        limits.inbox_messages_max = 2;
+        limits.inbox.messages_max = 2;
         sets.limits(limits);
         Open open;
         open.client_id = in_b;
@@ -95,7 +95,7 @@ protected:
         sets.pump();
     }
 
-    StateLimits limits{.peer_bytes_max = 10'000, .level = kLevelOfBackpressure};
+    StateLimits limits{.peer = {.bytes_max = 10'000}, .level = kLevelOfBackpressure};
     Sets sets{3, GetParam()};
     Rig& a = sets.rig(1);
     Rig& b = sets.rig(2);
@@ -118,7 +118,7 @@ TEST_P(Backpressure, AFullWayRefusesOnlyWhatNeedsItAndKeepsWills) {
     die_with_will(in_a, in_a + "/b/will");
     sets.pump();
     EXPECT_EQ(b.statistics().inbox_messages, accepted + 1);
-    EXPECT_EQ(a.counters().peer_evicted, 0U);
+    EXPECT_EQ(a.counters().peer.evicted, 0U);
     EXPECT_EQ(a.publish(in_a + "/b", "x"), kOk);
 }
 
@@ -170,7 +170,7 @@ TEST_P(Backpressure, CopiesWantedAtQos0GiveWayUntilSomebodyAsksForMore) {
 }
 
 TEST_P(Backpressure, AFullTableRetainsWhatWasAcknowledgedAndOtherSetsRefuse) {
-    limits.retained_messages_max = 1;
+    limits.retained.messages_max = 1;
     sets.limits(limits);
     a.publish(in_a + "/1", "x", 1, true);
     EXPECT_EQ(forward(in_b, in_a + "/2", true), kOk);
@@ -186,7 +186,7 @@ TEST_P(Backpressure, AFullTableRetainsWhatWasAcknowledgedAndOtherSetsRefuse) {
 }
 
 TEST_P(Backpressure, ARuleWithMemoryOverfillsItsQueueAndAloneIsRefused) {
-    limits.queue_messages_max = 1;
+    limits.queue.messages_max = 1;
     sets.limits(limits);
     for (int i = 0; i < 3; ++i) {
         EXPECT_EQ(observe("door"), kOk);
@@ -196,14 +196,14 @@ TEST_P(Backpressure, ARuleWithMemoryOverfillsItsQueueAndAloneIsRefused) {
     EXPECT_EQ(observe("door"), kRefused);
     EXPECT_EQ(observe("window"), kOk);
     EXPECT_EQ(observe("door", 8), kOk) << "a new version may have another target";
-    limits.queue_messages_max = 10;
+    limits.queue.messages_max = 10;
     sets.limits(limits);
     sets.pump();
     EXPECT_EQ(observe("door"), kOk);
 }
 
 TEST_P(Backpressure, OutputsOfWillsExceedAnOutboxDownToTheDisksReserve) {
-    limits.outbox_messages_max = 1;
+    limits.outbox.messages_max = 1;
     sets.limits(limits);
     die_with_will(in_a, in_a);
     die_with_will(in_a, in_a);

@@ -192,7 +192,7 @@ TEST_P(InFlightToAClient, AtQosTwoUntilItIsReceived) {
 
 TEST_P(OfAnInbox, CountAMessageThatOthersShare) {
     StateLimits limits;
-    limits.inbox_bytes_max = 4 * kMiB;
+    limits.inbox.bytes_max = 4 * kMiB;
     rig.limits(limits);
     for (const char* client : {"a", "b"}) {
         const std::uint64_t epoch = open(1, client);
@@ -204,7 +204,7 @@ TEST_P(OfAnInbox, CountAMessageThatOthersShare) {
     }
     EXPECT_EQ(rig.statistics().bodies, 3U);
     EXPECT_EQ(rig.statistics().inbox_messages, 6U);
-    EXPECT_EQ(rig.counters().inbox_evicted, 14U);
+    EXPECT_EQ(rig.counters().inbox.evicted, 14U);
     open(2, "a");
     take();
     take_rest();
@@ -214,7 +214,7 @@ TEST_P(OfAnInbox, CountAMessageThatOthersShare) {
 // Nothing makes way for what is turned away all the same.
 TEST_P(OfAnInbox, KeepWhatWaitsWhenAMessageFitsInNoCase) {
     StateLimits limits;
-    limits.inbox_bytes_max = 4 * kMiB;
+    limits.inbox.bytes_max = 4 * kMiB;
     rig.limits(limits);
     const std::uint64_t epoch = open(1, "a");
     rig.subscribe(s, epoch, "t", 1);
@@ -226,7 +226,7 @@ TEST_P(OfAnInbox, KeepWhatWaitsWhenAMessageFitsInNoCase) {
     rig.publish("t", payload(2, 2 * kMiB));
     rig.publish("t", payload(3, 5 * kMiB));
     EXPECT_EQ(rig.statistics().inbox_messages, 2U);
-    EXPECT_EQ(rig.counters().inbox_evicted, 2U);
+    EXPECT_EQ(rig.counters().inbox.evicted, 2U);
     rig.ack(s, {{epoch, 1, 1}});
     take();
     take_rest();

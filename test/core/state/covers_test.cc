@@ -154,7 +154,7 @@ TEST_P(Covers, ServeSinksAndQueuesWithoutOrderAtOnce) {
 }
 
 TEST_P(Covers, HaveABoundOfTheirOwn) {
-    limits.peer_messages_max = 2;
+    limits.peer.messages_max = 2;
     limits.cover_bytes_max = 4'096;
     sets.limits(limits);
     begin();
@@ -176,7 +176,7 @@ TEST_P(Covers, AMessageExpiresFromWhenItWasTaken) {
     sets.pass_ms(10'000);
     sets.pump();
     EXPECT_THAT(got, ElementsAre("lasting"));
-    EXPECT_EQ(sets.rig(kAway).counters().peer_expired, 1U);
+    EXPECT_EQ(sets.rig(kAway).counters().peer.expired, 1U);
 }
 
 TEST_P(Covers, AllIsLateOnceTheSetHasServedWithoutTheMark) {

@@ -111,7 +111,7 @@ TEST_P(KeyedState, ATimerFiresOnceAndAClosedDoorLeavesNothing) {
 
 TEST_P(KeyedState, ARefusedPublishIsNotObserved) {
     StateLimits limits;
-    limits.outbox_messages_max = 0;
+    limits.outbox.messages_max = 0;
     rig.limits(limits);
     std::string outputs = as_outputs({door("a", true, rig.now())});
     append_route_output({RouteKind::kSink, "full", {}, "x", 0, 0, false, {}}, outputs);

@@ -57,7 +57,7 @@ class World {
 public:
     World(std::uint64_t seed, bool limited) : random_(seed), limited_(limited) {
         StateLimits limits;
-        limits.inbox_messages_max = limited ? 2 + random_.below(6) : 100'000;
+        limits.inbox.messages_max = limited ? 2 + random_.below(6) : 100'000;
         rig_.limits(limits);
         for (int i = 0; i < 2; ++i) {
             streams_.push_back(rig_.hello(static_cast<std::uint64_t>(i) + 1, boot_));
@@ -231,7 +231,7 @@ private:
                 }
             }
         }
-        EXPECT_EQ(rig_.counters().inbox_acknowledged, acknowledged_);
+        EXPECT_EQ(rig_.counters().inbox.acknowledged, acknowledged_);
     }
 
     void arrive(Device& device, const StreamOutputs& stream, const Delivery& delivery) {
@@ -310,11 +310,11 @@ private:
         const Statistics all = rig_.statistics();
         EXPECT_EQ(all.inbox_messages, 0U);
         EXPECT_EQ(all.bodies, 0U);
-        EXPECT_EQ(all.counters.inbox_expired, 0U);
-        EXPECT_LE(missing, all.counters.inbox_evicted);
-        EXPECT_EQ(all.counters.inbox_made,
-                  acknowledged_ + all.counters.inbox_evicted + all.counters.inbox_session_ended);
-        EXPECT_LE(all.counters.inbox_made, made_);
+        EXPECT_EQ(all.counters.inbox.expired, 0U);
+        EXPECT_LE(missing, all.counters.inbox.evicted);
+        EXPECT_EQ(all.counters.inbox.made,
+                  acknowledged_ + all.counters.inbox.evicted + all.counters.inbox.session_ended);
+        EXPECT_LE(all.counters.inbox.made, made_);
         if (!limited_) {
             EXPECT_EQ(missing, 0U);
         }
@@ -345,8 +345,8 @@ TEST(Model, EveryMessageIsDeliveredInOrderOrAccountedFor) {
             return;
         }
         deliveries += world.first_deliveries();
-        evicted += world.counters().inbox_evicted;
-        ended += world.counters().inbox_session_ended;
+        evicted += world.counters().inbox.evicted;
+        ended += world.counters().inbox.session_ended;
     }
     EXPECT_GT(deliveries, 500U);
     EXPECT_GT(evicted, 0U);

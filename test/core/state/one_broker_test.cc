@@ -149,7 +149,7 @@ TEST_P(PacedReplay, BringsTheValueOfWhenThereIsRoom) {
 }
 
 TEST_P(PacedReplay, OfAnotherSetWaitsForRoomInTheInbox) {
-    limits.inbox_messages_max = 2;
+    limits.inbox.messages_max = 2;
     sets.limits(limits);
     const Client client = open(1, 1);
     sets.subscribe(client.id, client.epoch, "p/#", 1);
@@ -158,7 +158,7 @@ TEST_P(PacedReplay, OfAnotherSetWaitsForRoomInTheInbox) {
         sets.run(1, Ack{{{client.epoch, 1, acked}}});
     }
     expect_each_once();
-    EXPECT_EQ(sets.rig(1).counters().inbox_evicted, 0U);
+    EXPECT_EQ(sets.rig(1).counters().inbox.evicted, 0U);
 }
 
 TEST_P(PacedReplay, EndsWithItsSession) {
@@ -212,7 +212,7 @@ TEST_P(Crew, ThatIsAwayGetsNothingWhileOneIsConnected) {
 }
 
 TEST_P(Crew, GivesItsWholeBacklogToTheFirstThatReturns) {
-    limits.peer_messages_max = 8;  // far less than the backlog
+    limits.peer.messages_max = 8;  // far less than the backlog
     sets.limits(limits);
     join("$share/g/" + topic_in(3));
     std::for_each(crew.begin(), crew.end(), [this](const Client& one) { leave(one); });
@@ -228,7 +228,7 @@ TEST_P(Crew, GivesItsWholeBacklogToTheFirstThatReturns) {
 }
 
 TEST_P(Crew, HandsOverNoMoreThanAnInboxHolds) {
-    limits.inbox_messages_max = 8;
+    limits.inbox.messages_max = 8;
     sets.limits(limits);
     join("$share/g/" + topic_in(3));
     sets.unsubscribe(crew.back().id, crew.back().epoch, "$share/g/" + topic_in(3));
@@ -337,7 +337,7 @@ TEST_P(InTurn, TheNextConnectionWaitsUntilAThirdSetHasTheWill) {
 }
 
 TEST_P(InTurn, RetainedQos0IsDeliveredEvenIfTheTableIsFull) {
-    limits.retained_messages_max = 0;
+    limits.retained.messages_max = 0;
     sets.limits(limits);
     const Client client = open(1, 1);
     const std::string topic = topic_in(1);

@@ -102,16 +102,16 @@ TEST_P(RuleOutputs, NothingIsDoneUnlessAllFits) {
     to_queue(outputs, "small", "2");
     EXPECT_EQ(publish(outputs), ResultCode::kQuotaExceeded);
     EXPECT_THAT(rig.delivered(s), IsEmpty());
-    EXPECT_EQ(rig.counters().queue_made, 0U);
+    EXPECT_EQ(rig.counters().queue.made, 0U);
     EXPECT_EQ(rig.counters().sink_made, 0U);
-    EXPECT_EQ(rig.counters().inbox_made, 0U);
+    EXPECT_EQ(rig.counters().inbox.made, 0U);
     EXPECT_EQ(rig.statistics().retained_messages, 0U);
     EXPECT_EQ(rig.counters().publishes_refused, 1U);
 }
 
 TEST_P(RuleOutputs, RetainedRepublishesMustFitTogether) {
     StateLimits limits;
-    limits.retained_messages_max = 2;
+    limits.retained.messages_max = 2;
     rig.limits(limits);
     std::string outputs;
     to_topic(outputs, "a", "1", true);
@@ -136,10 +136,10 @@ TEST_P(RuleOutputs, ALongTopicCounts) {
     to_queue(outputs, "small", "1");
     to_queue(outputs, "small", "2");
     EXPECT_EQ(publish(outputs, std::string(1500, 't')), ResultCode::kQuotaExceeded);
-    EXPECT_EQ(rig.counters().queue_evicted, 0U);
-    EXPECT_EQ(rig.counters().queue_made, 0U);
+    EXPECT_EQ(rig.counters().queue.evicted, 0U);
+    EXPECT_EQ(rig.counters().queue.made, 0U);
     EXPECT_EQ(publish(outputs, std::string(900, 't')), ResultCode::kOk);
-    EXPECT_EQ(rig.counters().queue_made, 2U);
+    EXPECT_EQ(rig.counters().queue.made, 2U);
 }
 
 TEST_P(RuleOutputs, BytesThatAreNoneRefuseThePublish) {
@@ -148,7 +148,7 @@ TEST_P(RuleOutputs, BytesThatAreNoneRefuseThePublish) {
     to_queue(outputs, "q", "1");
     outputs.push_back('\x77');
     EXPECT_EQ(publish(outputs), ResultCode::kInvalid);
-    EXPECT_EQ(rig.counters().queue_made, 0U);
+    EXPECT_EQ(rig.counters().queue.made, 0U);
     EXPECT_THAT(rig.delivered(s), IsEmpty());
 }
 
@@ -165,13 +165,13 @@ TEST_P(RuleOutputs, OfQosZeroComeWithoutTheMessage) {
     command.outputs = outputs;
     EXPECT_EQ(rig.publish(s, command, "x"), ResultCode::kOk);
     EXPECT_THAT(rig.delivered(s), IsEmpty());
-    EXPECT_EQ(rig.counters().queue_made, 1U);
+    EXPECT_EQ(rig.counters().queue.made, 1U);
     EXPECT_EQ(rig.statistics().retained_messages, 1U);
 }
 
 TEST_P(RuleOutputs, ARefusedQos2PacketIdIsNotKept) {
     StateLimits limits;
-    limits.queue_messages_max = 1;
+    limits.queue.messages_max = 1;
     rig.limits(limits);
     std::string outputs;
     to_queue(outputs, "q", "1");
@@ -191,9 +191,9 @@ TEST_P(RuleOutputs, ARefusedQos2PacketIdIsNotKept) {
 
 TEST_P(SelfStream, AWillGoesWithItsOutputsAndIsNeverRefused) {
     StateLimits limits;
-    limits.queue_messages_max = 1;
-    limits.outbox_messages_max = 0;
-    limits.retained_messages_max = 0;
+    limits.queue.messages_max = 1;
+    limits.outbox.messages_max = 0;
+    limits.retained.messages_max = 0;
     rig.limits(limits);
     rig.subscribe(s, epoch, "#", 1);
     const std::string body = make_body("", "gone");
@@ -217,7 +217,7 @@ TEST_P(SelfStream, AWillGoesWithItsOutputsAndIsNeverRefused) {
     to_queue(outputs, "q", "2");
     to_sink(outputs, "http");
     EXPECT_EQ(rig.run(0, SelfPublish{items[0].n, outputs, 3}).code, ResultCode::kOk);
-    EXPECT_EQ(rig.counters().queue_made, 2U);
+    EXPECT_EQ(rig.counters().queue.made, 2U);
     EXPECT_EQ(rig.statistics().queues.at(0).messages, 2U);
     EXPECT_EQ(rig.statistics().outboxes.at(0).messages, 1U);
     EXPECT_EQ(rig.statistics().retained_messages, 1U);
@@ -406,7 +406,7 @@ TEST_P(Refusals, TheApiPublishesWithoutASession) {
 TEST_P(Refusals, LimitsAreSetThroughTheLog) {
     StateLimits limits;
     limits.sessions_max = 77;
-    limits.outbox_bytes_max = 88;
+    limits.outbox.bytes_max = 88;
     rig.limits(limits);
     EXPECT_EQ(rig.machine().limits(), limits);
 }

@@ -170,7 +170,7 @@ TEST_F(Reconcile, ALostSubscriptionIsForgottenAndALostUnsubscribeIsUndone) {
     sets.pump();
     recover();
     EXPECT_EQ(sets.interests_differ(), "");
-    EXPECT_EQ(sets.rig(1).statistics().held_interests, 1U);
+    EXPECT_EQ(sets.rig(1).statistics().exchange.held_interests, 1U);
 }
 
 TEST_F(Reconcile, NoSetFencesOffAClientWhoseHomeIsBehind) {

@@ -77,13 +77,13 @@ std::vector<Step> live(std::uint64_t seed, Totals& totals) {
         }
     }
     const Counters counters = machine.statistics().counters;
-    totals.purged += counters.inbox_session_ended;
-    totals.evicted += counters.inbox_evicted + counters.queue_evicted + counters.sink_evicted;
-    totals.expired += counters.inbox_expired + counters.queue_expired;
-    totals.dead_lettered += counters.queue_dead_lettered + counters.sink_dead_lettered;
+    totals.purged += counters.inbox.session_ended;
+    totals.evicted += counters.inbox.evicted + counters.queue.evicted + counters.sink_evicted;
+    totals.expired += counters.inbox.expired + counters.queue.expired;
+    totals.dead_lettered += counters.queue.dead_lettered + counters.sink_dead_lettered;
     totals.wills += counters.self_done;
-    totals.from_peers += counters.peer_done;
-    totals.for_peers += counters.peer_acknowledged;
+    totals.from_peers += counters.peer.done;
+    totals.for_peers += counters.peer.acknowledged;
     totals.timed_out += counters.subscribes_timed_out;
     return steps;
 }

@@ -142,7 +142,7 @@ TEST_P(Qos2Elsewhere, WhatRulesMadeOfItStaysWithTheHome) {
 // Many outputs to many places: one that does not fit takes all the others with it.
 TEST_P(Qos2Elsewhere, IsRefusedWholeWhenTheStreamIsFullAndKeepsNoPacketId) {
     StateLimits limits;
-    limits.peer_messages_max = 3;
+    limits.peer.messages_max = 3;
     sets.rig(1).limits(limits);
     std::string outputs;
     add(outputs, RouteKind::kQueue, "q");
@@ -154,12 +154,12 @@ TEST_P(Qos2Elsewhere, IsRefusedWholeWhenTheStreamIsFullAndKeepsNoPacketId) {
     add(outputs, RouteKind::kRepublish, in_2 + "/e");
     EXPECT_EQ(publish2("a", 1, outputs).code, ResultCode::kQuotaExceeded);
     const Counters counters = sets.rig(1).counters();
-    EXPECT_EQ(counters.peer_made, 0U);
-    EXPECT_EQ(counters.queue_made + counters.sink_made, 0U);
+    EXPECT_EQ(counters.peer.made, 0U);
+    EXPECT_EQ(counters.queue.made + counters.sink_made, 0U);
     EXPECT_EQ(counters.publishes_refused, 1U);
     EXPECT_EQ(sets.rig(1).statistics().retained_messages, 0U);
     EXPECT_EQ(sets.run(1, Release{epoch, 1}).code, ResultCode::kNotFound);
-    limits.peer_messages_max = 4;
+    limits.peer.messages_max = 4;
     sets.rig(1).limits(limits);
     EXPECT_EQ(publish2("a", 1, outputs).code, ResultCode::kOk);
     sets.pump();
@@ -185,11 +185,11 @@ TEST_P(MadeElsewhere, AWillGoesToItsTopicsSet) {
 
 TEST_P(MadeElsewhere, AWillIsNeverRefused) {
     StateLimits limits;
-    limits.peer_messages_max = 1;
+    limits.peer.messages_max = 1;
     sets.rig(1).limits(limits);
     EXPECT_EQ(publish2("a", 1).code, ResultCode::kOk);
     fire_will();
-    EXPECT_EQ(sets.rig(1).counters().peer_evicted, 1U);
+    EXPECT_EQ(sets.rig(1).counters().peer.evicted, 1U);
     EXPECT_EQ(sets.rig(1).counters().self_done, 1U);
     sets.pump();
     EXPECT_THAT(delivered(), ElementsAre("3 n1 q2 " + topic + "=a"));

@@ -60,7 +60,7 @@ TEST_P(Runs, MessagesThatFareAlikeShareAResult) {
 
 TEST_P(Runs, WhatFollowsARefusedMessageIsRefusedUntilTheGatewayKnows) {
     StateLimits limits = rig.machine().limits();
-    limits.retained_messages_max = 1;
+    limits.retained.messages_max = 1;
     rig.limits(limits);
     const std::string messages = run_messages({"", "", "a/2", "a/1"}, true);
     const auto answer = ElementsAre(Range{4, 2, kOk}, Range{6, 2, kQuotaExceeded});

@@ -78,7 +78,7 @@ protected:
             EXPECT_EQ(status(set).stage, SplitStage::kSettled) << set;
             EXPECT_EQ(status(set).sets, sets.count()) << set;
             EXPECT_FALSE(status(set).kept_from) << set;
-            EXPECT_EQ(sets.rig(set).counters().peer_evicted, 0U) << set;
+            EXPECT_EQ(sets.rig(set).counters().peer.evicted, 0U) << set;
         }
         EXPECT_EQ(sets.interests_differ(), "");
     }
@@ -129,7 +129,7 @@ TEST_P(SplitTest, EverySubscriberGetsEachTopicOnceAndInOrder) {
         std::ranges::stable_sort(got[set], {}, [](const std::string& one) { return one[0]; });
         EXPECT_EQ(got[set], sent) << set;
         EXPECT_EQ(sets.rig(set).statistics().sessions, 1U);
-        EXPECT_EQ(sets.rig(set).counters().inbox_moved != 0, set != 2);
+        EXPECT_EQ(sets.rig(set).counters().inbox.moved != 0, set != 2);
     }
 }
 
@@ -203,7 +203,7 @@ TEST_P(SplitTest, TheFirstOfDividingAndAbandoningWins) {
 }
 
 TEST_P(SplitTest, AChildWithoutALeaderDoesNotFillTheWayToItsParent) {
-    limits.peer_messages_max = 20;
+    limits.peer.messages_max = 20;
     sets.limits(limits);
     sets.subscribe(key_in(3), sets.open(key_in(3), 3), key_in(2));
     sets.pump();
@@ -220,7 +220,7 @@ TEST_P(SplitTest, AChildWithoutALeaderDoesNotFillTheWayToItsParent) {
 }
 
 TEST_P(SplitTest, ASetDoesNotDivideWhileAWayIsCrowded) {
-    limits.peer_messages_max = 20;
+    limits.peer.messages_max = 20;
     sets.limits(limits);
     const std::uint64_t epoch = sets.open(key_in(1), 1);
     for (int i = 0; i < 11; ++i) {
@@ -246,7 +246,7 @@ TEST_P(LargeSplitTest, ManySlicesOfInterestsCrowdNoStream) {
     }
     sets.rig(1).entry(commands);
     sets.pump();
-    limits.peer_messages_max = 800;
+    limits.peer.messages_max = 800;
     sets.limits(limits);
     sets.on_outputs = [this](std::uint32_t set, const Outputs& out) {
         EXPECT_THAT(out.self_items, IsEmpty());

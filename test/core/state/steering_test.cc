@@ -23,7 +23,7 @@ protected:
     static StateLimits at_level(std::uint32_t level) {
         StateLimits limits;
         limits.level = level;
-        limits.inbox_messages_max = 2000;
+        limits.inbox.messages_max = 2000;
         return limits;
     }
     RecordsFound ask(const steer::Query& query) {
@@ -89,7 +89,7 @@ TEST_P(Operators, PagesFollowTheClientIds) {
 
 TEST_P(Operators, OnlyWhatWaitsIsABacklog) {
     StateLimits limits = at_level(kLevelOfInsight);
-    limits.inbox_messages_max = 3;
+    limits.inbox.messages_max = 3;
     rig.limits(limits);
     const std::uint64_t epoch = join("here");
     rig.close(s, join("away"));
@@ -139,7 +139,7 @@ TEST_P(Operators, ALargeInboxIsClearedInSlicesAndWhatCameLaterStays) {
     EXPECT_EQ(perform({Action::kClearInbox, id, 0, 1099}).after, 1024U);
     EXPECT_EQ(perform({Action::kClearInbox, id, 1024, 1099}).after, 0U);
     EXPECT_EQ(session("c").inbox.at(0).n, 1100U);
-    EXPECT_EQ(rig.counters().inbox_evicted, 1099U);
+    EXPECT_EQ(rig.counters().inbox.evicted, 1099U);
 }
 
 TEST_P(Operators, EndingClosesTheConnectionAndSparesTheNextSession) {

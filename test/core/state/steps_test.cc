@@ -56,7 +56,7 @@ TEST_P(Traced, WhatIsRetainedIsTracedNoFurther) {
 
 TEST_P(Traced, EachCopyInAnInboxEndsWithItsReason) {
     StateLimits limits = rig.machine().limits();
-    limits.inbox_messages_max = 1;
+    limits.inbox.messages_max = 1;
     rig.limits(limits);
     absent("a");
     absent("b");

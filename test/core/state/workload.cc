@@ -356,11 +356,11 @@ void Workload::limits(std::string& out) {
     if (!large_) {
         command.sessions_max = 4 + random_.below(4);
         command.subscriptions_per_session_max = 2 + random_.below(4);
-        command.inbox_messages_max = 2 + random_.below(10);
-        command.retained_messages_max = 1 + random_.below(4);
-        command.queue_messages_max = 3 + random_.below(10);
-        command.outbox_messages_max = 3 + random_.below(6);
-        command.peer_messages_max = 3 + random_.below(20);
+        command.inbox.messages_max = 2 + random_.below(10);
+        command.retained.messages_max = 1 + random_.below(4);
+        command.queue.messages_max = 3 + random_.below(10);
+        command.outbox.messages_max = 3 + random_.below(6);
+        command.peer.messages_max = 3 + random_.below(20);
         command.fences_max = 1 + random_.below(4);
         command.waiting_subscribes_max = 1 + random_.below(6);
     }

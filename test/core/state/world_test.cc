@@ -59,7 +59,7 @@ public:
         sets_.on_outputs = [this](std::uint32_t set, const Outputs& out) { observe(set, out); };
         if (limited_) {
             StateLimits limits;
-            limits.peer_messages_max = 2 + random_.below(6);
+            limits.peer.messages_max = 2 + random_.below(6);
             sets_.limits(limits);
         }
         for (std::uint32_t i = 0; i < 6; ++i) {
@@ -301,10 +301,10 @@ private:
         EXPECT_EQ(sets_.interests_differ(), "");
         for (std::uint32_t id = 1; id <= sets_.count(); ++id) {
             const Statistics all = sets_.rig(id).statistics();
-            evicted += all.counters.peer_evicted;
-            EXPECT_EQ(all.waiting_subscribes, 0U);
-            EXPECT_EQ(all.counters.inbox_evicted, 0U);
-            EXPECT_EQ(all.counters.peer_invalid + all.counters.peer_expired, 0U);
+            evicted += all.counters.peer.evicted;
+            EXPECT_EQ(all.exchange.waiting_subscribes, 0U);
+            EXPECT_EQ(all.counters.inbox.evicted, 0U);
+            EXPECT_EQ(all.counters.peer.invalid + all.counters.peer.expired, 0U);
             for (const PeerStatus& peer : all.peers) {
                 EXPECT_EQ(peer.messages, 0U);
                 for (const PeerStatus& back : sets_.rig(peer.set.value()).machine().peers()) {

@@ -39,7 +39,7 @@ public:
     std::vector<std::string> send_bytes(const std::string& below, const std::string& payload) {
         const std::string topic = "spBv1.0/" + below;
         MessageView message = message_on(topic, payload);
-        message.product = "plc";
+        message.registry.product = "plc";
         message.timestamp_ms = rehearsal_.keys().now();
         return lines(rehearsal_.run(message, {.random = random_, .level = level}));
     }

@@ -37,9 +37,9 @@ MessageView message_with(std::string_view payload) {
     m.received_at_ms = 1'700'000'000'100;
     m.peerhost = "10.0.0.1";
     m.node = "n1";
-    m.user_properties = kProperties;
-    m.correlation_data = std::string_view("\xff\x01", 2);
-    m.message_expiry_s = 60;
+    m.properties.user = kProperties;
+    m.properties.correlation_data = std::string_view("\xff\x01", 2);
+    m.properties.message_expiry_s = 60;
     m.session_epoch = 9;
     return m;
 }

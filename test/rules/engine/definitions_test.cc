@@ -92,9 +92,9 @@ TEST(Devices, AreReadInSqlAndTemplatesAndTheFirstVersionKeepsItsStar) {
     const std::pair<std::string, std::string> tags[] = {{"line", "2"}, {"site", "north"}};
     const std::string facts = encode_device_facts("pump", "p7", tags);
     MessageView message = message_on("t", "{}");
-    message.product = "pump";
-    message.device = "p7";
-    message.device_tags = decode_device_facts(facts).tags;
+    message.registry.product = "pump";
+    message.registry.device = "p7";
+    message.registry.tags = decode_device_facts(facts).tags;
     Bench bench(R"({"id": "r", "actions": [{"republish": {"topic": "site/${$.device.tags.site}"}}],
       "sql": "SELECT device, product.name, device.tags FROM 't' WHERE device.tags.line = '2'"})");
     EXPECT_THAT(Bench::lines(bench.run(message, {.random = bench.random()})),
@@ -114,12 +114,12 @@ TEST(Decoders, ReadThePayloadsOfTheirProductOnlyAndNotWhatRulesRepublish) {
        "actions": [{"republish": {"topic": "out"}}]},
       {"id": "b", "sql": "SELECT VALUE payload.t FROM 'out'", "actions": [{"queue": {"name": "q"}}]}])");
     MessageView message = message_on("in", "\x01\xff\xce");
-    message.product = "pump";
+    message.registry.product = "pump";
     EXPECT_THAT(Bench::lines(bench.run(message, {.random = bench.random()})),
                 ElementsAre(R"(republish out {"t":-50,"raw":"01ffce"})", "queue q -50"));
     message.payload = "\x01";
     EXPECT_THAT(outcome(bench, message), HasSubstr("they end too early"));
-    message.product = "valve";
+    message.registry.product = "valve";
     EXPECT_EQ(outcome(bench, message), R"({"raw":"01"})");
 }
 

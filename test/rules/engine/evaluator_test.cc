@@ -245,8 +245,8 @@ TEST(Evaluator, RepublishesElsewhereAreOnlyOutput) {
     // The owner of the other topic goes on with hops and trail.
     const Output sent = here.outputs[0];
     MessageView second = message_on(sent.target, sent.body);
-    second.hops = sent.hops;
-    second.trail = sent.trail;
+    second.republished.hops = sent.hops;
+    second.republished.trail = sent.trail;
     EXPECT_THAT(Bench::lines(bench.run(second, {.random = bench.random()})),
                 ElementsAre(R"(queue q {"n":2})"));
 }

@@ -32,8 +32,8 @@ TEST(Capture, ReadsEveryKey) {
     EXPECT_TRUE(view.retain);
     EXPECT_EQ(view.timestamp_ms, 5U);
     EXPECT_EQ(message.now_ms, 6U);
-    ASSERT_EQ(view.user_properties.size(), 1U);
-    EXPECT_EQ(view.user_properties[0].value, "v");
+    ASSERT_EQ(view.properties.user.size(), 1U);
+    EXPECT_EQ(view.properties.user[0].value, "v");
     EXPECT_EQ(captured(R"({"topic": "t", "payload": {"base64": "/w=="}})").payload, "\xff");
     EXPECT_EQ(captured(R"({"topic": "t", "payload": {"text": "hi"}})").payload, "hi");
 }

@@ -102,10 +102,10 @@ std::size_t PayloadSizes::bytes_max() const {
 }
 
 void NarrowLimits::put_into(StateLimits& limits) const {
-    limits.peer_messages_max = peer_messages_max;
-    limits.peer_bytes_max = peer_bytes_max;
-    limits.retained_messages_max = retained_max;
-    limits.outbox_messages_max = outbox_messages_max;
+    limits.peer.messages_max = peer_messages_max;
+    limits.peer.bytes_max = peer_bytes_max;
+    limits.retained.messages_max = retained_max;
+    limits.outbox.messages_max = outbox_messages_max;
 }
 
 std::string Bounds::text() const {

@@ -31,10 +31,10 @@ struct PayloadSizes {
 // Limits of the state at which levels before kLevelOfBackpressure evict. Sets get them once they
 // have that level.
 struct NarrowLimits {
-    std::uint64_t peer_messages_max = StateLimits{}.peer_messages_max;
-    std::uint64_t peer_bytes_max = StateLimits{}.peer_bytes_max;
-    std::uint64_t retained_max = StateLimits{}.retained_messages_max;
-    std::uint64_t outbox_messages_max = StateLimits{}.outbox_messages_max;
+    std::uint64_t peer_messages_max = StateLimits{}.peer.messages_max;
+    std::uint64_t peer_bytes_max = StateLimits{}.peer.bytes_max;
+    std::uint64_t retained_max = StateLimits{}.retained.messages_max;
+    std::uint64_t outbox_messages_max = StateLimits{}.outbox.messages_max;
 
     void put_into(StateLimits& limits) const;
 };

@@ -50,7 +50,7 @@ struct NodeSettings {
     std::uint32_t apply_turns_per_stall = 200;
     TimeUs flush_every = 2 * kSecond;
     session::Limits limits;
-    std::uint64_t queue_messages_max = StateLimits{}.queue_messages_max;
+    std::uint64_t queue_messages_max = StateLimits{}.queue.messages_max;
     NarrowLimits narrow;
     std::size_t run_growth_max = 3;  // The outputs of rules make a run so many times as large.
     std::uint64_t streams_bytes_max = StateLimits{}.streams_bytes_max;

@@ -138,8 +138,8 @@ bool SimNode::open_groups() {
         one.rules = settings_.stream_rules ? settings_.stream_rules() : nullptr;
         node::NodeView view{
             .clock = *this, .router = one.rules ? *one.rules : router_, .ports = *this};
-        view.limits.inbox_messages_max = 100'000;
-        view.limits.queue_messages_max = settings_.queue_messages_max;
+        view.limits.inbox.messages_max = 100'000;
+        view.limits.queue.messages_max = settings_.queue_messages_max;
         view.limits.streams_bytes_max = settings_.streams_bytes_max;
         view.limits.cover_bytes_max = settings_.cover_bytes_max;
         view.exchange = settings_.bounds.exchange;

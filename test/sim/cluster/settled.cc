@@ -118,7 +118,8 @@ std::string shut_brake(const Faults::Nodes& nodes) {
             continue;
         }
         const node::Streams& streams = node->gateway()->streams();
-        if (std::ranges::any_of(node->sets(), &node::SetReplica::braked) ||
+        if (std::ranges::any_of(node->sets(),
+                                [](node::SetReplica* set) { return set->ways().braked(); }) ||
             std::ranges::any_of(streams.sets(),
                                 [&](GroupId set) { return streams.is_braked(set); })) {
             return absl::StrCat("node ", node->id().value(), " still brakes publishers");
@@ -136,11 +137,11 @@ std::string eviction(const Faults::Nodes& nodes, bool purge) {
         for (const node::SetReplica* set : node->sets()) {
             const state::Counters counted = node->machine(set->id()).statistics().counters;
             for (const auto& [count, what] :
-                 {std::pair(counted.peer_evicted, "items for other sets"),
-                  std::pair(counted.inbox_evicted, "messages of inboxes"),
+                 {std::pair(counted.peer.evicted, "items for other sets"),
+                  std::pair(counted.inbox.evicted, "messages of inboxes"),
                   std::pair(counted.retained_evicted, "retained messages"),
                   std::pair(counted.events_dropped, "events"),
-                  std::pair(purge ? 0 : counted.queue_evicted, "messages for queues"),
+                  std::pair(purge ? 0 : counted.queue.evicted, "messages for queues"),
                   std::pair(counted.sink_evicted, "deliveries to sinks")}) {
                 if (count != 0) {
                     return absl::StrCat("set ", set->id().value(), " has dropped ", count, " ",

@@ -232,8 +232,8 @@ void SplitCheck::watch_stage(Reference& set, const SplitStatus& before) {
         check_rows(set);
     } else if (before.stage == SplitStage::kMirror) {
         const state::Counters counters = set.machine.statistics().counters;
-        totals.inbox_copies += counters.inbox_made;
-        totals.queue_copies += counters.queue_made;
+        totals.inbox_copies += counters.inbox.made;
+        totals.queue_copies += counters.queue.made;
         reach(SplitMoment::kBorn, set);
     } else {
         note_division(set);
@@ -322,9 +322,9 @@ void SplitCheck::check_end() {
         sum += set.machine.statistics().counters;
     }
     // Both halves have counted what was pending, and exactly one of them has given each copy up.
-    if (sum.inbox_moved != totals.inbox_copies || sum.queue_moved != totals.queue_copies) {
-        world_.fail(absl::StrCat("balance: ", sum.inbox_moved, " of ", totals.inbox_copies,
-                                 " copies in inboxes count as moved, and ", sum.queue_moved, " of ",
+    if (sum.inbox.moved != totals.inbox_copies || sum.queue.moved != totals.queue_copies) {
+        world_.fail(absl::StrCat("balance: ", sum.inbox.moved, " of ", totals.inbox_copies,
+                                 " copies in inboxes count as moved, and ", sum.queue.moved, " of ",
                                  totals.queue_copies, " in queues"));
     }
 }

@@ -117,7 +117,7 @@ int refound(const RecoverArguments& arguments, bool grow) {
         std::cerr << config.error().message << "\n";
         return 2;
     }
-    if (grow && config->link_tls.certificate.empty()) {
+    if (grow && config->tls.link.certificate.empty()) {
         std::cerr << arguments.config << (arguments.config.empty() ? "" : ": ")
                   << "cluster.certificate: first give this node the section `cluster` with its "
                      "address and its certificate, as in docs/cluster.md\n";

@@ -262,7 +262,7 @@ TEST_P(RecordStream, ADeclarationComesBeforeTheDefaults) {
 }
 
 TEST_P(RecordStream, AFullWayDoesNotRefuseADeclaration) {
-    limit({.peer_messages_max = 1});
+    limit({.peer = {.messages_max = 1}});
     define();
     EXPECT_EQ(call(1, streaming::Delete{name}).fault, Fault::kFull);
     call(1, streaming::Declare{name, {.deletes = false}});
@@ -317,7 +317,7 @@ TEST_P(RecordStream, AFullSetHasAllSetsRefuseButTakesWhatIsOnItsWay) {
 }
 
 TEST_P(RecordStream, RecordsAreRefusedWhenTheWayToAnotherSetIsFull) {
-    limit({.peer_messages_max = 10});
+    limit({.peer = {.messages_max = 10}});
     define();
     sets.pump();
     for (int i = 0; i < 12; ++i) {

@@ -15,7 +15,7 @@ protected:
         StateLimits limits = rig.machine().limits();
         limits.level = kLevel;
         limits.parked_bytes_max = parked_bytes_max;
-        limits.outbox_messages_max = outbox_messages_max;
+        limits.outbox.messages_max = outbox_messages_max;
         rig.limits(limits);
     }
     ResultCode route(const std::vector<RouteOutput>& routes, std::string_view payload = "x") {

@@ -72,7 +72,7 @@ TEST_P(QueueDefinition, WhatIsRefusedMakesNoQueue) {
     EXPECT_EQ(q.act(mq::Send{QueueApp::words("a"), false}), kNotFound);
     EXPECT_EQ(q.act(mq::Receive{}), kNotFound);
     EXPECT_EQ(prepare("t", ""), kInvalid);
-    rig.limits({.queue_messages_max = 1});
+    rig.limits({.queue = {.messages_max = 1}});
     EXPECT_EQ(prepare("t", "a b"), kFull);
     EXPECT_TRUE(rig.statistics().queues.empty());
 }

@@ -100,8 +100,8 @@ TEST_P(QueueSplit, AQueueMovesWholeAndOtherPartsStay) {
     EXPECT_EQ(app(1).counts().sent, 0U);
     EXPECT_EQ(app(3).counts().sent, 3U);
     EXPECT_EQ(app(1).describe().settings.rewind_s, 60U);
-    EXPECT_EQ(sets.rig(1).counters().queue_moved, 3U);
-    EXPECT_EQ(sets.rig(3).counters().queue_moved, 2U);
+    EXPECT_EQ(sets.rig(1).counters().queue.moved, 3U);
+    EXPECT_EQ(sets.rig(3).counters().queue.moved, 2U);
     EXPECT_EQ(rows_in(sets.rig(1), Table::kBlock), 2U);
     EXPECT_EQ(rows_in(sets.rig(1), Table::kPrepared), 0U);
     app(3).send({.body = "again", .deduplication_id = "id"});

@@ -239,7 +239,7 @@ TEST_P(QueueHome, GetsTheOutputOfAPublishWhoseRepublishHasFilledTheWay) {
     const std::string topic = sets.key_in(2, 1);
     sets.subscribe(client, sets.open(client, 1), topic);
     sets.pump();
-    sets.rig(2).limits({.peer_messages_max = 1});
+    sets.rig(2).limits({.peer = {.messages_max = 1}});
     std::string outputs;
     append_route_output(
         {.kind = RouteKind::kRepublish, .target = topic, .body = make_body("", "x"), .qos = 1},

@@ -15,7 +15,7 @@ class App : public StateTest {
 protected:
     App() {
         limits.level = kLevelOfBackpressure;
-        limits.inbox_messages_max = 100'000;
+        limits.inbox.messages_max = 100'000;
         rig.limits(limits);
     }
     void open(std::uint16_t receive_maximum, std::uint32_t expiry_s = 3600) {
@@ -137,7 +137,7 @@ TEST_P(CatchingUp, AMessageThatWaitsStillExpires) {
     EXPECT_EQ(round(), 20U);
     rig.pass_s(5);
     EXPECT_EQ(round(), 0U);
-    EXPECT_EQ(rig.counters().inbox_expired, 30U);
+    EXPECT_EQ(rig.counters().inbox.expired, 30U);
 }
 
 TEST_P(CatchingUp, Qos2DoesNotGoAhead) {
@@ -186,14 +186,14 @@ TEST_P(CatchingUp, RangesMayOverlapAndComeInAnyOrder) {
     rig.ack(s, {{epoch, 7, 8}, {epoch, 2, 3}, {epoch, 3, 4}, {epoch, 11, 20}, {epoch, 6, 5}});
     EXPECT_EQ(take(), 5U);
     EXPECT_EQ(round(), 10U);
-    EXPECT_EQ(rig.counters().inbox_acknowledged, 15U);
+    EXPECT_EQ(rig.counters().inbox.acknowledged, 15U);
 }
 
 TEST(PushWindow, IsBounded) {
     sim::MemoryKv kv;
     const Context context{.kv = kv, .meta = {}, .timers = {}, .layout = {}};
     Session session;
-    session.receive_maximum = 20;
+    session.connection.receive_maximum = 20;
     push_window::widen(session, 60'000, context.now());
     EXPECT_EQ(push_window::size(context, session), 20 + push_window::kAheadMax);
 }
@@ -224,7 +224,7 @@ TEST_P(CleanApp, AWildcardAboveQos0BringsAnInboxEvenAfterOtherDeliveries) {
     publish(1);
     EXPECT_THAT(rig.delivered(s), ElementsAre("1 n1 q1 t=x"));
     rig.close(s, epoch);
-    EXPECT_EQ(rig.counters().inbox_session_ended, 1U);
+    EXPECT_EQ(rig.counters().inbox.session_ended, 1U);
 }
 
 TEST_P(CleanApp, ItsGatewayAsksForAnInbox) {
@@ -242,21 +242,21 @@ TEST_P(CleanApp, ABurstBringsAnInboxButLargeMessagesOneByOneDoNot) {
     subscribe("t");
     publish(1, 200'000);
     publish(1, 200'000);
-    EXPECT_EQ(rig.counters().inbox_made, 0U);
+    EXPECT_EQ(rig.counters().inbox.made, 0U);
     publish(10, 50'000);
     EXPECT_EQ(rig.delivered(s).size(), 10U);
     EXPECT_EQ(pushed, 7U);
 }
 
 TEST_P(CleanApp, LowLimitsOfInboxesDropNothingThatAGatewayWouldHaveHeld) {
-    limits.inbox_messages_max = 10;
+    limits.inbox.messages_max = 10;
     rig.limits(limits);
     open(5, 0);
     subscribe("#");
     publish(100);
-    EXPECT_EQ(rig.counters().inbox_evicted, 0U);
+    EXPECT_EQ(rig.counters().inbox.evicted, 0U);
     publish(9, 1'000'000);
-    EXPECT_NE(rig.counters().inbox_evicted, 0U);
+    EXPECT_NE(rig.counters().inbox.evicted, 0U);
 }
 
 TEST_P(CleanApp, RetainedMessagesComeAsFastAsItTakesThem) {

@@ -233,7 +233,7 @@ TEST_P(EventsTest, DeliveredOnceAndAcked) {
 
 TEST_P(EventsTest, DroppedForAReason) {
     StateLimits limits = rig.machine().limits();
-    limits.inbox_messages_max = 1;
+    limits.inbox.messages_max = 1;
     limits.events = mask_of(EventKind::kMessageDropped);
     rig.limits(limits);
     rig.publish("nobody", "x");
@@ -321,7 +321,7 @@ TEST_P(EventsTest, WhatRulesMakeOfAnEventMakesNone) {
 // Else a rule of message/dropped that publishes to a full inbox would empty it, one for one.
 TEST_P(EventsTest, WhatAnEventsOutputDisplacesMakesNone) {
     StateLimits limits = rig.machine().limits();
-    limits.inbox_messages_max = 2;
+    limits.inbox.messages_max = 2;
     limits.events = mask_of(EventKind::kMessageDropped);
     rig.limits(limits);
     const StreamId stream = rig.hello(1);
@@ -334,9 +334,9 @@ TEST_P(EventsTest, WhatAnEventsOutputDisplacesMakesNone) {
     rig.publish("a/2", "x");
     rig.publish("a/3", "x");
     EXPECT_EQ(made().size(), 1U);
-    const std::uint64_t evicted = rig.counters().inbox_evicted;
+    const std::uint64_t evicted = rig.counters().inbox.evicted;
     answer(republish("a/4", 1));
-    EXPECT_EQ(rig.counters().inbox_evicted, evicted + 1);
+    EXPECT_EQ(rig.counters().inbox.evicted, evicted + 1);
     EXPECT_THAT(made(), IsEmpty());
     EXPECT_EQ(rig.counters().self_made, rig.counters().self_done);
 }

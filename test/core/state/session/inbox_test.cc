@@ -34,7 +34,7 @@ protected:
     }
     void inbox_limit(std::uint64_t messages) {
         StateLimits limits;
-        limits.inbox_messages_max = messages;
+        limits.inbox.messages_max = messages;
         rig.limits(limits);
     }
 };
@@ -72,7 +72,7 @@ TEST_P(Windows, QosZeroIsOutsideTheWindowAndTheNumbers) {
     publish_numbers(1, 2);
     rig.publish("t", "zero", 0);
     EXPECT_THAT(rig.delivered(s), ElementsAre("1 n0 q0 t=zero"));
-    EXPECT_EQ(rig.counters().inbox_made, 2U);
+    EXPECT_EQ(rig.counters().inbox.made, 2U);
 }
 
 TEST_P(Windows, AckRangesInAnyOrderAndWithGaps) {
@@ -80,7 +80,7 @@ TEST_P(Windows, AckRangesInAnyOrderAndWithGaps) {
     rig.subscribe(s, epoch, "t", 1);
     publish_numbers(1, 8);
     rig.ack(s, {{epoch, 7, 8}, {epoch, 2, 3}, {epoch, 2, 2}, {epoch, 100, 200}, {epoch, 5, 4}});
-    EXPECT_EQ(rig.counters().inbox_acknowledged, 4U);
+    EXPECT_EQ(rig.counters().inbox.acknowledged, 4U);
     rig.close(s, epoch);
     open(2, 10);
     EXPECT_THAT(rig.delivered(s), ElementsAre("2 n1 q1 t=1 dup", "2 n4 q1 t=4 dup",
@@ -92,9 +92,9 @@ TEST_P(Windows, AnAckCannotReachWhatWasNotPushed) {
     rig.subscribe(s, epoch, "t", 1);
     publish_numbers(1, 5);
     rig.ack(s, {{epoch, 3, 5}});
-    EXPECT_EQ(rig.counters().inbox_acknowledged, 0U);
+    EXPECT_EQ(rig.counters().inbox.acknowledged, 0U);
     rig.ack(s, {{epoch, 0, ~std::uint64_t{0}}});
-    EXPECT_EQ(rig.counters().inbox_acknowledged, 2U);
+    EXPECT_EQ(rig.counters().inbox.acknowledged, 2U);
     EXPECT_THAT(rig.delivered(s), ElementsAre("1 n3 q1 t=3", "1 n4 q1 t=4"));
 }
 
@@ -102,7 +102,7 @@ TEST_P(Windows, AnAckCannotReachWhatWasNotPushed) {
 TEST(PacketIds, OfMessagesInFlightNeverMeet) {  // [MQTT-4.3.3-1]
     Rig rig(Rig::Mode::kLive);
     StateLimits limits;
-    limits.inbox_messages_max = 10;
+    limits.inbox.messages_max = 10;
     rig.limits(limits);
     const StreamId s = rig.hello(1);
     const std::uint64_t epoch = rig.open(s, "c", 1);
@@ -134,7 +134,7 @@ TEST_P(Windows, OneAckCommandForSeveralSessions) {
     rig.subscribe(s, b, "t", 1);
     publish_numbers(1, 2);
     EXPECT_EQ(rig.ack(s, {{a, 1, 1}, {999, 1, 1}, {b, 1, 2}}), ResultCode::kOk);
-    EXPECT_EQ(rig.counters().inbox_acknowledged, 3U);
+    EXPECT_EQ(rig.counters().inbox.acknowledged, 3U);
 }
 
 TEST_P(Qos2, MovesFromPublishOverReceivedToComplete) {  // [MQTT-4.3.3-3]
@@ -149,7 +149,7 @@ TEST_P(Qos2, MovesFromPublishOverReceivedToComplete) {  // [MQTT-4.3.3-3]
     EXPECT_EQ(rig.statistics().inbox_messages, 1U);
     rig.ack(s, {{epoch, 1, 1}});
     EXPECT_EQ(rig.statistics().inbox_messages, 0U);
-    EXPECT_EQ(rig.counters().inbox_acknowledged, 1U);
+    EXPECT_EQ(rig.counters().inbox.acknowledged, 1U);
 }
 
 TEST_P(Qos2, AReceivedMessageHoldsItsPlaceInTheWindow) {
@@ -382,8 +382,8 @@ TEST_P(Eviction, TheOldestWaitingGoesAndIsCounted) {
     rig.subscribe(s, epoch, "t", 1);
     rig.close(s, epoch);
     publish_numbers(1, 5);
-    EXPECT_EQ(rig.counters().inbox_evicted, 2U);
-    EXPECT_EQ(rig.counters().inbox_made, 5U);
+    EXPECT_EQ(rig.counters().inbox.evicted, 2U);
+    EXPECT_EQ(rig.counters().inbox.made, 5U);
     open(2, 10);
     EXPECT_THAT(rig.delivered(s), ElementsAre("2 n3 q1 t=3", "2 n4 q1 t=4", "2 n5 q1 t=5"));
 }
@@ -393,7 +393,7 @@ TEST_P(Eviction, WhatIsInFlightStays) {
     const std::uint64_t epoch = open(1, 2);
     rig.subscribe(s, epoch, "t", 1);
     publish_numbers(1, 5);
-    EXPECT_EQ(rig.counters().inbox_evicted, 2U);
+    EXPECT_EQ(rig.counters().inbox.evicted, 2U);
     rig.ack(s, {{epoch, 1, 2}});
     EXPECT_THAT(rig.delivered(s), ElementsAre("1 n5 q1 t=5"));
 }
@@ -403,7 +403,7 @@ TEST_P(Eviction, AnInboxFullOfMessagesInFlightTurnsTheNewOneAway) {
     const std::uint64_t epoch = open(1, 10);
     rig.subscribe(s, epoch, "t", 1);
     publish_numbers(1, 3);
-    EXPECT_EQ(rig.counters().inbox_evicted, 1U);
+    EXPECT_EQ(rig.counters().inbox.evicted, 1U);
     rig.ack(s, {{epoch, 1, 2}});
     EXPECT_EQ(rig.statistics().inbox_messages, 0U);
     rig.publish("t", "4");
@@ -412,7 +412,7 @@ TEST_P(Eviction, AnInboxFullOfMessagesInFlightTurnsTheNewOneAway) {
 
 TEST_P(Eviction, ByBytesToo) {
     StateLimits limits;
-    limits.inbox_bytes_max = 3000;
+    limits.inbox.bytes_max = 3000;
     rig.limits(limits);
     const std::uint64_t epoch = open(1, 10);
     rig.subscribe(s, epoch, "t", 1);
@@ -420,11 +420,11 @@ TEST_P(Eviction, ByBytesToo) {
     for (int i = 0; i < 5; ++i) {
         rig.publish("t", std::string(1000, static_cast<char>('a' + i)));
     }
-    EXPECT_EQ(rig.counters().inbox_evicted, 3U);
+    EXPECT_EQ(rig.counters().inbox.evicted, 3U);
     EXPECT_EQ(rig.statistics().inbox_messages, 2U);
     rig.publish("t", std::string(4000, 'x'));
     EXPECT_EQ(rig.statistics().inbox_messages, 2U) << "too large for any inbox";
-    EXPECT_EQ(rig.counters().inbox_evicted, 4U);
+    EXPECT_EQ(rig.counters().inbox.evicted, 4U);
 }
 
 TEST_P(Eviction, OneFullInboxHarmsNoOther) {
@@ -437,7 +437,7 @@ TEST_P(Eviction, OneFullInboxHarmsNoOther) {
     rig.ack(s, {{b, 1, 1}});
     publish_numbers(2, 2);
     EXPECT_THAT(rig.delivered(s), ElementsAre("2 n2 q1 t=2"));
-    EXPECT_EQ(rig.counters().inbox_evicted, 1U);
+    EXPECT_EQ(rig.counters().inbox.evicted, 1U);
 }
 
 TEST_P(Expiry, AWaitingMessageIsNotPushedOnceExpired) {
@@ -454,7 +454,7 @@ TEST_P(Expiry, AWaitingMessageIsNotPushedOnceExpired) {
     open(2, 10);
     EXPECT_THAT(rig.delivered(s), ElementsAre("2 n2 q1 t=long"));
     EXPECT_EQ(rig.outputs(s).messages.at(0).expires_at, rig.now() + 45'000);
-    EXPECT_EQ(rig.counters().inbox_expired, 1U);
+    EXPECT_EQ(rig.counters().inbox.expired, 1U);
 }
 
 // [MQTT-3.3.2-5] is about messages whose delivery has not begun; what was sent is sent again until
@@ -472,7 +472,7 @@ TEST_P(Expiry, AMessageOnItsWayIsCompleted) {
     rig.pass_s(5);
     open(2, 10);
     EXPECT_THAT(rig.delivered(s), ElementsAre("2 n1 q2 t=short dup"));
-    EXPECT_EQ(rig.counters().inbox_expired, 0U);
+    EXPECT_EQ(rig.counters().inbox.expired, 0U);
 }
 
 TEST_P(Expiry, ExpiredMessagesDoNotStopTheBacklog) {
@@ -499,7 +499,7 @@ TEST_P(Expiry, ExpiredMessagesDoNotStopTheBacklog) {
         all.insert(all.end(), more.begin(), more.end());
     }
     EXPECT_THAT(all, ElementsAre("2 n601 q1 t=last"));
-    EXPECT_EQ(rig.counters().inbox_expired, 600U);
+    EXPECT_EQ(rig.counters().inbox.expired, 600U);
 }
 
 TEST_P(WithoutInbox, DeliveriesHaveNoNumberAndNothingIsStored) {
@@ -509,7 +509,7 @@ TEST_P(WithoutInbox, DeliveriesHaveNoNumberAndNothingIsStored) {
     EXPECT_THAT(rig.delivered(s), ElementsAre("1 n0 q1 t=1"));
     rig.publish("t", "2", 2);
     EXPECT_THAT(rig.delivered(s), ElementsAre("1 n0 q2 t=2")) << "windows are the gateway's";
-    EXPECT_EQ(rig.counters().inbox_made, 0U);
+    EXPECT_EQ(rig.counters().inbox.made, 0U);
     EXPECT_EQ(rig.run(s, Received{epoch, 1}).code, ResultCode::kStale);
 }
 
@@ -574,7 +574,7 @@ TEST_P(Bodies, SurviveTheEndOfOneOfTheirReaders) {
     clean.nonce = 3;
     clean.clean_start = true;
     rig.open(s, clean);
-    EXPECT_EQ(rig.counters().inbox_session_ended, 600U);
+    EXPECT_EQ(rig.counters().inbox.session_ended, 600U);
     EXPECT_EQ(rig.statistics().bodies, 600U);
     rig.step();
     rig.settle();
@@ -582,7 +582,7 @@ TEST_P(Bodies, SurviveTheEndOfOneOfTheirReaders) {
     open(4, 65535, 3600, "b");
     EXPECT_EQ(rig.delivered(s).front(), "4 n1 q1 t=0");
     rig.settle();
-    EXPECT_EQ(rig.counters().inbox_expired, 0U);
+    EXPECT_EQ(rig.counters().inbox.expired, 0U);
 }
 
 }  // namespace

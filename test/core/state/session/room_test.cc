@@ -23,7 +23,7 @@ protected:
     void inbox_limit(std::uint64_t messages, std::uint32_t level = kLevel) {
         StateLimits limits;
         limits.level = level;
-        limits.inbox_messages_max = messages;
+        limits.inbox.messages_max = messages;
         rig.limits(limits);
     }
     // A session that subscribes and leaves.
@@ -63,7 +63,7 @@ TEST_P(Room, ALoweredLimitIsReachedInBoundedParts) {
 TEST_P(Room, OneInboxTakesNearlyAllOfTheBoundAndMakesWayForOthers) {
     StateLimits limits;
     limits.level = kLevel;
-    limits.inbox_bytes_max = 100 * kMiB;
+    limits.inbox.bytes_max = 100 * kMiB;
     limits.all_inboxes_bytes_max = 24 * kMiB;
     rig.limits(limits);
     away("greedy", "a");
@@ -71,7 +71,7 @@ TEST_P(Room, OneInboxTakesNearlyAllOfTheBoundAndMakesWayForOthers) {
     const std::string payload(kMiB, 'x');
     rig.entry(std::vector(22, rig.publish_command("a", payload, 1)));
     rig.entry(std::vector(4, rig.publish_command("b", payload, 1)));
-    EXPECT_EQ(rig.counters().inbox_evicted, 0U);
+    EXPECT_EQ(rig.counters().inbox.evicted, 0U);
     rig.publish("a", payload);
     EXPECT_EQ(rig.statistics().inbox_messages, 18U + 4U);
     EXPECT_EQ(rig.machine().disk_use().inboxes / kMiB, 18U + 4U);
@@ -80,7 +80,7 @@ TEST_P(Room, OneInboxTakesNearlyAllOfTheBoundAndMakesWayForOthers) {
 TEST_P(Room, AtOlderLevelsAnInboxTakesHalfOfTheBound) {
     StateLimits limits;
     limits.level = kLevelOfBackpressure - 1;
-    limits.inbox_bytes_max = 100 * kMiB;
+    limits.inbox.bytes_max = 100 * kMiB;
     limits.all_inboxes_bytes_max = 60 * kMiB;
     rig.limits(limits);
     away("greedy", "a");
@@ -140,7 +140,7 @@ TEST_P(Room, RetainedMessagesWaitForIt) {
     ASSERT_THAT(got, SizeIs(50));
     EXPECT_EQ(got.front(), "r/100");
     EXPECT_EQ(got.back(), "r/149");
-    EXPECT_EQ(rig.counters().inbox_evicted, 0U);
+    EXPECT_EQ(rig.counters().inbox.evicted, 0U);
     EXPECT_EQ(rig.statistics().parked_work, 0U);
 }
 
@@ -359,7 +359,7 @@ TEST_P(Room, RetainedMessagesDoNotWaitForItInOlderVersions) {
     const std::uint64_t epoch = rig.open(s, command).epoch;
     rig.subscribe(s, epoch, "r/#", 1);
     EXPECT_EQ(rig.statistics().parked_work, 0U);
-    EXPECT_EQ(rig.counters().inbox_evicted, 40U);
+    EXPECT_EQ(rig.counters().inbox.evicted, 40U);
 }
 
 TEST(Bodies, BeyondABoundEachItemHoldsItsOwn) {

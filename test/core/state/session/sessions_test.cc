@@ -220,7 +220,7 @@ TEST_P(Ownership, CommandsOfAnOldEpochAreStale) {
     EXPECT_EQ(rig.publish(s, publish, "late"), ResultCode::kStale);
     rig.ack(s, {{old, 1, 1}});
     EXPECT_EQ(rig.statistics().inbox_messages, 1U);
-    EXPECT_EQ(rig.counters().inbox_made, 1U);
+    EXPECT_EQ(rig.counters().inbox.made, 1U);
     EXPECT_EQ(rig.statistics().subscriptions, 1U);
     EXPECT_EQ(rig.close(t, epoch), ResultCode::kStale) << "another stream's";
     EXPECT_EQ(rig.close(s, epoch), ResultCode::kOk);

@@ -137,7 +137,7 @@ TEST_P(SharedSubscription, GivesWhatWaitsForOneThatIsAwayToTheNextThatComes) {
     EXPECT_THAT(settle(), ElementsAre("2 n1 q1 t/x=1", "2 n2 q1 t/x=2"));
     open("a", 5);
     EXPECT_THAT(rig.delivered(s), IsEmpty());
-    EXPECT_EQ(rig.counters().inbox_handed_over, 2U);
+    EXPECT_EQ(rig.counters().inbox.handed_over, 2U);
 }
 
 TEST_P(SharedSubscription, EndsWithItsLastMember) {
@@ -177,7 +177,7 @@ TEST_P(LeavingMember, HasItsMessagesDeliveredByOthers) {
     publish({"1", "2", "3"});  // a, b, a
     rig.close(s, a.epoch);
     EXPECT_THAT(settle(), ElementsAre("2 n2 q1 t/x=1", "2 n3 q1 t/x=3"));
-    EXPECT_EQ(rig.counters().inbox_handed_over, 2U);
+    EXPECT_EQ(rig.counters().inbox.handed_over, 2U);
 }
 
 TEST_P(LeavingMember, WithoutSessionExpiryToo) {
@@ -231,7 +231,7 @@ TEST_P(LeavingMember, WhoseSessionEndsTakesItsQos2Along) {  // [MQTT-4.8.2-5]
     again.clean_start = true;
     rig.open(s, again);
     EXPECT_THAT(settle(), ElementsAre("2 n1 q2 t/x=waits"));
-    EXPECT_EQ(rig.counters().inbox_session_ended, 2U);
+    EXPECT_EQ(rig.counters().inbox.session_ended, 2U);
 }
 
 TEST_P(LeavingMember, ByUnsubscribeKeepsWhatItWasSent) {  // [MQTT-3.10.4-3]
@@ -266,7 +266,7 @@ TEST_P(LeavingMember, ManyMessagesGoInSlices) {
     request.qos = 1;
     rig.subscribe(s, rig.open(s, "b", 3), request);
     settle();
-    EXPECT_EQ(rig.counters().inbox_handed_over, 600U);
+    EXPECT_EQ(rig.counters().inbox.handed_over, 600U);
     EXPECT_EQ(rig.statistics().inbox_messages, 600U);
 }
 

@@ -129,7 +129,7 @@ TEST_P(Subscriptions, StayWithASessionThatIsAway) {  // [MQTT-4.5.0-1]
     EXPECT_EQ(rig.publish("t", "x"), ResultCode::kOk);
     EXPECT_EQ(rig.publish("t", "zero", 0), ResultCode::kOk);
     EXPECT_EQ(rig.publish("u", "x"), ResultCode::kNoSubscribers);
-    EXPECT_EQ(rig.counters().inbox_made, 1U) << "QoS 0 is not stored";
+    EXPECT_EQ(rig.counters().inbox.made, 1U) << "QoS 0 is not stored";
 }
 
 TEST_P(Subscriptions, NoLocalKeepsOnesOwnMessagesAway) {  // [MQTT-3.8.3-3]
@@ -252,7 +252,7 @@ TEST_P(RetainedMessages, WildcardsMatchAsForPublishes) {
 
 TEST_P(RetainedMessages, BeyondTheLimitAreRefusedButForgettingNever) {
     StateLimits limits;
-    limits.retained_messages_max = 2;
+    limits.retained.messages_max = 2;
     rig.limits(limits);
     retain("a", "1");
     retain("b", "2");
@@ -269,7 +269,7 @@ TEST_P(RetainedMessages, BeyondTheLimitAreRefusedButForgettingNever) {
 // [MQTT-3.3.2-5] Nobody has to subscribe for that.
 TEST_P(RetainedMessages, ThoseThatExpireMakeRoom) {
     StateLimits limits;
-    limits.retained_messages_max = 600;
+    limits.retained.messages_max = 600;
     rig.limits(limits);
     Publish command;
     command.retain = true;
@@ -347,7 +347,7 @@ TEST_P(RetainedMessages, ThoseThatExpireHoldUpNoOtherWork) {
 
 TEST_P(RetainedMessages, BytesAreLimitedWithTheTopicAndWhatIsReplacedCounts) {
     StateLimits limits;
-    limits.retained_bytes_max = 1000;
+    limits.retained.bytes_max = 1000;
     rig.limits(limits);
     EXPECT_EQ(rig.publish(std::string(900, 't'), std::string(100, 'x'), 1, true),
               ResultCode::kQuotaExceeded);
@@ -382,7 +382,7 @@ TEST_P(RetainedReplay, StopsWithTheSubscription) {
     const std::vector<std::string> first = rig.delivered(s);
     rig.unsubscribe(s, epoch, "r/+");
     EXPECT_THAT(drain({}), IsEmpty()) << "[MQTT-3.10.4-2]";
-    EXPECT_EQ(rig.counters().inbox_made, first.size());
+    EXPECT_EQ(rig.counters().inbox.made, first.size());
 }
 
 TEST_P(RetainedReplay, GoesOnIntoTheInboxOfASessionThatWasLost) {

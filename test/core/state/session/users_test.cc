@@ -162,7 +162,7 @@ TEST_P(Users, NothingIsRecordedBelowTheLevel) {
 }
 
 TEST_P(Users, WhatItMayNotReadTakesNoRoomInItsInbox) {
-    limits.inbox_messages_max = 4;
+    limits.inbox.messages_max = 4;
     sets.limits(limits);
     publish("x", true);
     publish("y", true);

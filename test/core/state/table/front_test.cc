@@ -192,7 +192,7 @@ TEST_P(Front, OfAnInboxInASharedSubscription) {
 // the one and goes on behind the others.
 TEST_P(Front, OfAnInboxBehindWhatWasDropped) {
     StateLimits few;
-    few.inbox_messages_max = 10;
+    few.inbox.messages_max = 10;
     limits(few);
     const StreamId s = rig.hello(1);
     std::uint64_t epoch = rig.open(s, "c", 1);

@@ -73,14 +73,14 @@ TEST_P(Interest, OfTopicsOfTheSetItselfNeedsNobody) {
 TEST_P(Interest, WithALiteralKeyIsOneSetsWithAWildcardAllSets) {
     EXPECT_EQ(sets.subscribe(in_1, epoch, in_2 + "/#").code, ResultCode::kLater);
     sets.pump();
-    EXPECT_EQ(sets.rig(2).statistics().held_interests, 1U);
-    EXPECT_EQ(sets.rig(3).statistics().held_interests, 0U);
+    EXPECT_EQ(sets.rig(2).statistics().exchange.held_interests, 1U);
+    EXPECT_EQ(sets.rig(3).statistics().exchange.held_interests, 0U);
     for (const char* filter : {"#", "+", "p/+/t", "+/d1", "p/#"}) {
         EXPECT_EQ(sets.subscribe(in_1, epoch, filter).code, ResultCode::kLater) << filter;
     }
     sets.pump();
-    EXPECT_EQ(sets.rig(2).statistics().held_interests, 6U);
-    EXPECT_EQ(sets.rig(3).statistics().held_interests, 5U);
+    EXPECT_EQ(sets.rig(2).statistics().exchange.held_interests, 6U);
+    EXPECT_EQ(sets.rig(3).statistics().exchange.held_interests, 5U);
     EXPECT_EQ(sets.interests_differ(), "");
 }
 
@@ -129,7 +129,7 @@ TEST_P(Interest, TheOrderOfTheStreamDecides) {
     sets.subscribe(in_1, epoch, filter);
     sets.pump();
     EXPECT_EQ(sets.interests_differ(), "");
-    EXPECT_EQ(sets.rig(2).statistics().held_interests, 1U);
+    EXPECT_EQ(sets.rig(2).statistics().exchange.held_interests, 1U);
     EXPECT_THAT(settled(), SizeIs(5));
     sets.publish(in_3, 1, filter, "x");
     sets.pump();
@@ -146,8 +146,8 @@ TEST_P(Interest, EndsWithTheSession) {
     sets.run(1, close);
     sets.pump();
     EXPECT_EQ(sets.interests_differ(), "");
-    EXPECT_EQ(sets.rig(3).statistics().held_interests, 0U);
-    EXPECT_EQ(sets.rig(1).statistics().asked_interests, 0U);
+    EXPECT_EQ(sets.rig(3).statistics().exchange.held_interests, 0U);
+    EXPECT_EQ(sets.rig(1).statistics().exchange.asked_interests, 0U);
 }
 
 TEST_P(Interest, OptionsAreTheHomesBusiness) {
@@ -186,12 +186,12 @@ TEST_P(Interest, MessagesExpireOnTheirWay) {
     sets.publish(in_3, 1, command, "in time");
     sets.pump();
     EXPECT_THAT(delivered(), ElementsAre("1 n1 q1 " + topic + "=in time"));
-    EXPECT_EQ(sets.rig(1).counters().peer_expired, 1U);
+    EXPECT_EQ(sets.rig(1).counters().peer.expired, 1U);
 }
 
 TEST_P(Interest, TooManyAtOnceAreRefused) {
     StateLimits limits;
-    limits.peer_messages_max = 4;
+    limits.peer.messages_max = 4;
     sets.rig(1).limits(limits);
     const auto code = [&](const std::string& filter) {
         return sets.subscribe(in_1, epoch, filter).detail;
@@ -210,7 +210,7 @@ TEST_P(Interest, TooManyAtOnceAreRefused) {
 TEST_P(LateAnswer, ComesWhenAllHaveAppliedIt) {
     EXPECT_EQ(sets.subscribe(in_1, epoch, "#", 2).code, ResultCode::kLater);
     const std::uint64_t seq = sets.rig(1).last_result(sets.stream(1)).seq;
-    EXPECT_EQ(sets.rig(1).statistics().waiting_subscribes, 1U);
+    EXPECT_EQ(sets.rig(1).statistics().exchange.waiting_subscribes, 1U);
     const auto acknowledge = [&](std::uint32_t set) {
         sets.lead(1, PeerAcked{GroupId(set), 1});
         return settled();
@@ -223,7 +223,7 @@ TEST_P(LateAnswer, ComesWhenAllHaveAppliedIt) {
     EXPECT_EQ(got[0].epoch, epoch);
     EXPECT_EQ(got[0].seq, seq);
     EXPECT_EQ(got[0].detail, std::string(1, '\2'));
-    EXPECT_EQ(sets.rig(1).statistics().waiting_subscribes, 0U);
+    EXPECT_EQ(sets.rig(1).statistics().exchange.waiting_subscribes, 0U);
     sets.pass_s(6);
     EXPECT_THAT(settled(), IsEmpty()) << "once";
 }
@@ -253,7 +253,7 @@ TEST_P(LateAnswer, IsRefusedAfterFiveSeconds) {
     EXPECT_EQ(sets.rig(1).statistics().subscriptions, 2U);
     sets.pump();
     EXPECT_EQ(sets.interests_differ(), "") << "the refused one is withdrawn";
-    EXPECT_EQ(sets.rig(3).statistics().held_interests, 0U);
+    EXPECT_EQ(sets.rig(3).statistics().exchange.held_interests, 0U);
 }
 
 TEST_P(LateAnswer, OfAnOlderSubscribeLeavesTheNewerOneAlone) {
@@ -289,7 +289,7 @@ TEST_P(LateAnswer, WithoutTheConnectionTheSessionKeepsIt) {
     sets.pass_s(6);
     EXPECT_THAT(settled(), IsEmpty());
     EXPECT_EQ(sets.rig(1).statistics().subscriptions, 1U);
-    EXPECT_EQ(sets.rig(1).statistics().waiting_subscribes, 0U);
+    EXPECT_EQ(sets.rig(1).statistics().exchange.waiting_subscribes, 0U);
     sets.pump();
     EXPECT_EQ(sets.interests_differ(), "");
 }
@@ -313,7 +313,7 @@ TEST_P(LateAnswer, ACommandSentAgainIsStillLater) {
     sets.rig(1).entry({bytes});
     sets.rig(1).entry({bytes});
     EXPECT_EQ(sets.rig(1).last_result(sets.stream(1)).code, ResultCode::kLater);
-    EXPECT_EQ(sets.rig(1).statistics().waiting_subscribes, 1U);
+    EXPECT_EQ(sets.rig(1).statistics().exchange.waiting_subscribes, 1U);
 }
 
 class LateWill : public InterestsTest {
@@ -384,7 +384,7 @@ TEST_P(LateWill, IsAwaitedForFiveSeconds) {
     sets.step(1);
     EXPECT_THAT(settled(), SizeIs(1));
     EXPECT_EQ(sets.rig(1).counters().subscribes_timed_out, 0U);
-    EXPECT_EQ(sets.rig(1).statistics().waiting_subscribes, 0U);
+    EXPECT_EQ(sets.rig(1).statistics().exchange.waiting_subscribes, 0U);
 }
 
 // In whatever order they fired: the table of a replica that restarted is that of one that did not.
@@ -464,7 +464,7 @@ TEST_P(RetainedElsewhere, IsNotForASubscriptionThatIsGone) {
 
 TEST_P(RetainedElsewhere, WaitsForRoomInTheStream) {
     StateLimits limits;
-    limits.peer_messages_max = 600;
+    limits.peer.messages_max = 600;
     sets.limits(limits);
     sets.batch_bytes = 20'000;
     std::vector<std::string> commands;
@@ -487,7 +487,7 @@ TEST_P(RetainedElsewhere, WaitsForRoomInTheStream) {
     EXPECT_LT(sets.rig(2).machine().peers().at(0).messages, 600U);
     sets.pump();
     EXPECT_EQ(sets.rig(2).statistics().parked_work, 0U);
-    EXPECT_EQ(sets.rig(2).counters().peer_evicted, 0U);
+    EXPECT_EQ(sets.rig(2).counters().peer.evicted, 0U);
     EXPECT_THAT(delivered(), SizeIs(1000));
 }
 

@@ -94,7 +94,7 @@ TEST_P(PeerStream, ItemsAreAppliedOnceAndInOrder) {
                 ElementsAre("1 n2 q1 " + in_a + "/t=2", "1 n3 q1 " + in_a + "/t=3"));
     EXPECT_EQ(number(give(all.first, all.items)), from + 3);
     EXPECT_THAT(b.delivered(sets.stream(2)), IsEmpty());
-    EXPECT_EQ(b.counters().peer_accepted, 3U);
+    EXPECT_EQ(b.counters().peer.accepted, 3U);
 }
 
 TEST_P(PeerStream, AGapIsNotCrossed) {
@@ -122,7 +122,7 @@ TEST_P(PeerStream, WhatIsAcknowledgedIsGone) {
         << "an old one changes nothing";
     EXPECT_EQ(sets.lead(1, PeerAcked{GroupId(2), before.made + 1}).code, ResultCode::kInvalid);
     EXPECT_EQ(sets.lead(1, PeerAcked{GroupId(9), 1}).code, ResultCode::kNotFound);
-    EXPECT_EQ(a.counters().peer_made, a.counters().peer_acknowledged + 1);
+    EXPECT_EQ(a.counters().peer.made, a.counters().peer.acknowledged + 1);
 }
 
 TEST_P(PeerStream, ManyAreRemovedInSlices) {
@@ -142,7 +142,7 @@ TEST_P(PeerStream, ManyAreRemovedInSlices) {
     sets.lead(1, PeerAcked{GroupId(2), peer.made + 1});
     a.settle();
     EXPECT_EQ(a.machine().peers().at(0).messages, 0U);
-    EXPECT_EQ(a.counters().peer_acknowledged, a.counters().peer_made);
+    EXPECT_EQ(a.counters().peer.acknowledged, a.counters().peer.made);
 }
 
 TEST_P(PeerStream, WhatIsNoItemOrTooOldIsCounted) {
@@ -152,9 +152,9 @@ TEST_P(PeerStream, WhatIsNoItemOrTooOldIsCounted) {
     append_peer_item(2, message("t", "old", b.now()), items);
     append_peer_item(3, message(in_a + "/t", "good"), items);
     EXPECT_EQ(number(give(1, items)), 3U);
-    EXPECT_EQ(b.counters().peer_invalid, 1U);
-    EXPECT_EQ(b.counters().peer_expired, 1U);
-    EXPECT_EQ(b.counters().peer_done, 1U);
+    EXPECT_EQ(b.counters().peer.invalid, 1U);
+    EXPECT_EQ(b.counters().peer.expired, 1U);
+    EXPECT_EQ(b.counters().peer.done, 1U);
     EXPECT_THAT(b.delivered(sets.stream(2)), SizeIs(1));
 }
 
@@ -176,7 +176,7 @@ TEST_P(FullPeerStream, EvictsTheOldestMessageAndNeverAnInterest) {
     subscriber();
     const std::uint64_t at_a = sets.open(in_a, 2);
     StateLimits limits;
-    limits.peer_messages_max = 3;
+    limits.peer.messages_max = 3;
     a.limits(limits);
     sets.subscribe(in_a, at_a, in_b + "/x");  // an interest and a question
     for (const char* payload : {"1", "2", "3"}) {
@@ -184,17 +184,17 @@ TEST_P(FullPeerStream, EvictsTheOldestMessageAndNeverAnInterest) {
     }
     const PeerStatus peer = a.machine().peers().at(0);
     EXPECT_EQ(peer.messages, 3U);
-    EXPECT_EQ(a.counters().peer_evicted, 2U);
+    EXPECT_EQ(a.counters().peer.evicted, 2U);
     sets.pump();
     EXPECT_EQ(b.statistics().inbox_messages, 1U);
-    EXPECT_EQ(b.statistics().held_interests, 1U);
-    EXPECT_EQ(a.counters().peer_made, a.counters().peer_acknowledged + 2);
+    EXPECT_EQ(b.statistics().exchange.held_interests, 1U);
+    EXPECT_EQ(a.counters().peer.made, a.counters().peer.acknowledged + 2);
 }
 
 TEST_P(FullPeerStream, BytesCountToo) {
     subscriber();
     StateLimits limits;
-    limits.peer_bytes_max = 1000;
+    limits.peer.bytes_max = 1000;
     a.limits(limits);
     for (int i = 0; i < 3; ++i) {
         publish(std::string(400, 'x'));
@@ -203,13 +203,13 @@ TEST_P(FullPeerStream, BytesCountToo) {
     EXPECT_LE(a.machine().peers().at(0).bytes, 1000U);
     publish(std::string(2000, 'x'));
     EXPECT_EQ(a.machine().peers().at(0).messages, 0U) << "nothing makes way enough";
-    EXPECT_EQ(a.counters().peer_evicted, 4U);
+    EXPECT_EQ(a.counters().peer.evicted, 4U);
 }
 
 TEST_P(FullPeerStream, RefusesWhatRulesOweAndNothingIsDone) {
     subscriber();
     StateLimits limits;
-    limits.peer_messages_max = 2;
+    limits.peer.messages_max = 2;
     a.limits(limits);
     const std::string topic = in_b + "/again";
     const std::string body = make_body("", "owed");
@@ -225,12 +225,12 @@ TEST_P(FullPeerStream, RefusesWhatRulesOweAndNothingIsDone) {
     append_route_output(output, three);
     EXPECT_EQ(publish("x", three), ResultCode::kQuotaExceeded);
     EXPECT_EQ(a.machine().peers().at(0).messages, 0U);
-    EXPECT_EQ(a.counters().queue_made, 0U);
+    EXPECT_EQ(a.counters().queue.made, 0U);
     // With its own message the one output fills the stream; then only messages go on.
     EXPECT_EQ(publish("x", one), ResultCode::kOk);
     EXPECT_EQ(publish("y", one), ResultCode::kQuotaExceeded);
     EXPECT_EQ(publish("z"), ResultCode::kOk);
-    EXPECT_EQ(a.counters().peer_evicted, 1U);
+    EXPECT_EQ(a.counters().peer.evicted, 1U);
     sets.pump();
     EXPECT_EQ(publish("y", one), ResultCode::kOk) << "room again";
 }
@@ -242,7 +242,7 @@ TEST_P(LayoutOfSets, BeforeItOneSetOwnsEverything) {
     EXPECT_EQ(alone.subscribe(s, epoch, "#", 1), std::string(1, '\1'));
     EXPECT_EQ(alone.publish(in_b + "/t", "x"), ResultCode::kOk);
     EXPECT_THAT(alone.machine().peers(), IsEmpty());
-    EXPECT_EQ(alone.statistics().asked_interests, 0U);
+    EXPECT_EQ(alone.statistics().exchange.asked_interests, 0U);
     // One set that owns all slots is the same.
     EXPECT_EQ(alone.run(0, SetLayout{GroupId(1), SlotMap::even(GroupId(1), 1)}).code,
               ResultCode::kOk);
@@ -260,14 +260,14 @@ TEST_P(LayoutOfSets, AnotherOneTellsOthersOfOldSubscriptions) {
     alone.run(0, SetLayout{GroupId(1), SlotMap::even(GroupId(1), 2)});
     EXPECT_TRUE(alone.machine().has_work());
     alone.settle();
-    EXPECT_EQ(alone.statistics().asked_interests, 2U);
+    EXPECT_EQ(alone.statistics().exchange.asked_interests, 2U);
     EXPECT_EQ(alone.machine().peers().at(0).made, 2U);
     // The same again is no other; without the other set both are taken back.
     alone.run(0, SetLayout{GroupId(1), SlotMap::even(GroupId(1), 2)});
     EXPECT_FALSE(alone.machine().has_work());
     alone.run(0, SetLayout{GroupId(1), SlotMap::even(GroupId(1), 1)});
     alone.settle();
-    EXPECT_EQ(alone.statistics().asked_interests, 0U);
+    EXPECT_EQ(alone.statistics().exchange.asked_interests, 0U);
     EXPECT_EQ(alone.machine().peers().at(0).made, 4U);
 }
 
@@ -289,14 +289,14 @@ TEST_P(Fence, LowerEpochsOfOtherSetsClientsAreStale) {
     EXPECT_EQ(sets.publish(in_b, 8, topic, "newer").code, ResultCode::kNoSubscribers);
     EXPECT_EQ(sets.publish(in_b, 7, topic, "old now").code, ResultCode::kStale);
     EXPECT_EQ(a.counters().publishes, 4U);
-    EXPECT_EQ(a.statistics().fences, 2U);
+    EXPECT_EQ(a.statistics().exchange.fences, 2U);
 }
 
 TEST_P(Fence, ClientsOfThisSetAreCheckedByTheirSession) {
     const std::uint64_t epoch = sets.open(in_a, 1);
     EXPECT_EQ(sets.publish(in_a, epoch, in_a + "/t", "x").code, ResultCode::kNoSubscribers);
     EXPECT_EQ(sets.publish(in_a, epoch + 1, in_a + "/t", "x").code, ResultCode::kStale);
-    EXPECT_EQ(a.statistics().fences, 0U);
+    EXPECT_EQ(a.statistics().exchange.fences, 0U);
 }
 
 TEST_P(Fence, IsForgottenWhenTheClientIsQuiet) {
@@ -311,7 +311,7 @@ TEST_P(Fence, IsForgottenWhenTheClientIsQuiet) {
     EXPECT_EQ(sets.publish(in_b, 6, topic, "x").code, ResultCode::kStale);
     sets.pass_s(41);
     sets.publish(sets.key_in(2, 1), 1, topic, "x");
-    EXPECT_EQ(a.statistics().fences, 1U);
+    EXPECT_EQ(a.statistics().exchange.fences, 1U);
     EXPECT_NE(sets.publish(in_b, 6, topic, "x").code, ResultCode::kStale);
 }
 
@@ -337,7 +337,7 @@ TEST_P(Fence, TheOldestGoFirstWhenThereAreTooMany) {
         sets.publish(sets.key_in(2, i), 7, topic, "x");
         sets.pass_s(1);
     }
-    EXPECT_EQ(a.statistics().fences, 2U);
+    EXPECT_EQ(a.statistics().exchange.fences, 2U);
     EXPECT_EQ(a.counters().fences_evicted, 1U);
     EXPECT_EQ(sets.publish(sets.key_in(2, 2), 6, topic, "x").code, ResultCode::kStale);
     EXPECT_NE(sets.publish(sets.key_in(2, 0), 6, topic, "x").code, ResultCode::kStale);

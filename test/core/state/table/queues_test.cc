@@ -140,12 +140,12 @@ TEST_P(OperatorQueue, QuotasRefuseAndDoNothing) {
     EXPECT_EQ(send("3"), ResultCode::kQuotaExceeded) << "leased messages count";
     acknowledge(got.at(0));
     EXPECT_EQ(send("3"), ResultCode::kOk);
-    EXPECT_EQ(rig.counters().queue_made, 3U);
+    EXPECT_EQ(rig.counters().queue.made, 3U);
 }
 
 TEST_P(OperatorQueue, AnUndeclaredOneHasTheDefaultLimits) {
     StateLimits limits;
-    limits.queue_messages_max = 1;
+    limits.queue.messages_max = 1;
     rig.limits(limits);
     EXPECT_EQ(send("1"), ResultCode::kOk);
     EXPECT_EQ(send("2"), ResultCode::kQuotaExceeded);
@@ -204,7 +204,7 @@ TEST_P(Lease, OnlyTheReceiptOfTheLatestLeaseAcknowledges) {
     EXPECT_FALSE(acknowledge(first)) << "of an old lease";
     EXPECT_TRUE(acknowledge(second));
     EXPECT_FALSE(acknowledge(second)) << "gone";
-    EXPECT_EQ(rig.counters().queue_acknowledged, 1U);
+    EXPECT_EQ(rig.counters().queue.acknowledged, 1U);
     EXPECT_EQ(rig.statistics().queues.at(0).messages, 0U);
 }
 
@@ -244,7 +244,7 @@ TEST_P(Delay, ALeasedMessageThatWasDelayedIsNotHandedOutTwice) {
 TEST_P(Delay, AMessageNeverReceivedHasNoReceipt) {
     send("late", 10);
     EXPECT_FALSE(acknowledge(Got{1, 0, 0, "", "", "", 0}));
-    EXPECT_EQ(rig.counters().queue_acknowledged, 0U);
+    EXPECT_EQ(rig.counters().queue.acknowledged, 0U);
 }
 
 TEST_P(DeadLetter, AMessageReceivedTooOftenMovesAway) {
@@ -260,7 +260,7 @@ TEST_P(DeadLetter, AMessageReceivedTooOftenMovesAway) {
     }
     EXPECT_THAT(receive(1), IsEmpty());
     EXPECT_THAT(rig.out().ready_queues, ::testing::Contains("dead"));
-    EXPECT_EQ(rig.counters().queue_dead_lettered, 1U);
+    EXPECT_EQ(rig.counters().queue.dead_lettered, 1U);
     const auto dead = receive(9, 0, "dead");
     ASSERT_THAT(bodies(dead), ElementsAre("poison"));
     EXPECT_EQ(dead[0].key, "key");
@@ -277,7 +277,7 @@ TEST_P(DeadLetter, WithoutOrWithAFullOneTheMessageIsCounted) {
     receive(1);
     rig.pass_ms(1000);
     EXPECT_THAT(receive(1), IsEmpty());
-    EXPECT_EQ(rig.counters().queue_dead_lettered, 1U);
+    EXPECT_EQ(rig.counters().queue.dead_lettered, 1U);
     QueueDeclare full;
     full.queue = "full";
     full.messages_max = 1;
@@ -289,8 +289,8 @@ TEST_P(DeadLetter, WithoutOrWithAFullOneTheMessageIsCounted) {
     receive(1);
     rig.pass_ms(1000);
     EXPECT_THAT(receive(1), IsEmpty());
-    EXPECT_EQ(rig.counters().queue_dead_lettered, in_blocks ? 1U : 2U) << "in a block it waits";
-    EXPECT_EQ(rig.counters().queue_evicted, in_blocks ? 0U : 1U);
+    EXPECT_EQ(rig.counters().queue.dead_lettered, in_blocks ? 1U : 2U) << "in a block it waits";
+    EXPECT_EQ(rig.counters().queue.evicted, in_blocks ? 0U : 1U);
 }
 
 TEST_P(Retention, EndsAMessageAfterItsTime) {
@@ -302,10 +302,10 @@ TEST_P(Retention, EndsAMessageAfterItsTime) {
     send("2");
     receive(1, 1000);
     rig.pass_s(6);
-    EXPECT_EQ(rig.counters().queue_expired, 1U) << "leased or not";
+    EXPECT_EQ(rig.counters().queue.expired, 1U) << "leased or not";
     EXPECT_EQ(rig.machine().next_timer(), rig.now() + 4000);
     rig.pass_s(4);
-    EXPECT_EQ(rig.counters().queue_expired, 2U);
+    EXPECT_EQ(rig.counters().queue.expired, 2U);
     EXPECT_EQ(rig.machine().next_timer(), 0U);
 }
 
@@ -320,12 +320,12 @@ TEST_P(Retention, DeclaredLaterHoldsForWhatIsThere) {
     declared.retention_s = 3;
     declare(declared);
     rig.step();
-    EXPECT_EQ(rig.counters().queue_expired, 1U) << "shortened";
+    EXPECT_EQ(rig.counters().queue.expired, 1U) << "shortened";
     send("2");
     declared.retention_s = 0;
     declare(declared);
     rig.pass_s(100);
-    EXPECT_EQ(rig.counters().queue_expired, 1U) << "kept for good";
+    EXPECT_EQ(rig.counters().queue.expired, 1U) << "kept for good";
 }
 
 TEST_P(Retention, ManyEndInSlices) {
@@ -339,12 +339,12 @@ TEST_P(Retention, ManyEndInSlices) {
     }
     rig.entry(commands);
     rig.pass_s(1);
-    EXPECT_GT(rig.counters().queue_expired, 0U);
-    EXPECT_LE(rig.counters().queue_expired, in_blocks ? 2048U : 256U);
+    EXPECT_GT(rig.counters().queue.expired, 0U);
+    EXPECT_LE(rig.counters().queue.expired, in_blocks ? 2048U : 256U);
     for (int i = 0; i < 5; ++i) {
         rig.step();
     }
-    EXPECT_EQ(rig.counters().queue_expired, count);
+    EXPECT_EQ(rig.counters().queue.expired, count);
 }
 
 TEST_P(OutboxQueue, IsReadInOrderAndEmptiedByTheRunner) {

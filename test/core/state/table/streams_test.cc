@@ -69,7 +69,7 @@ TEST_P(Streams, ACommandSentAgainChangesNothingAndIsAnsweredAsBefore) {
     EXPECT_EQ(results[0].code, ResultCode::kOk);
     EXPECT_EQ(results[0].seq, 1U);
     EXPECT_EQ(results[1].code, ResultCode::kQuotaExceeded);
-    EXPECT_EQ(rig.counters().queue_made, 1U);
+    EXPECT_EQ(rig.counters().queue.made, 1U);
 }
 
 TEST_P(Streams, TwoStreamsCountApart) {

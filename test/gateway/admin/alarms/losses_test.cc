@@ -63,7 +63,7 @@ protected:
 };
 
 TEST_F(SetLosses, StayWithTheParentUntilAllThatWereSeenAreCleared) {
-    limits.inbox_messages_max = 2;
+    limits.inbox.messages_max = 2;
     begin(kLevel);
     const SetMs first = rig.now();
     publish(1, 3);
@@ -79,7 +79,7 @@ TEST_F(SetLosses, StayWithTheParentUntilAllThatWereSeenAreCleared) {
 }
 
 TEST_F(SetLosses, BelowLevel13OnlyTheLogIsTold) {
-    limits.peer_messages_max = 4;
+    limits.peer.messages_max = 4;
     begin(kLevelOfBackpressure - 1);
     publish(2, 2);
     EXPECT_EQ(survey(2).sets[2].ways_full_percent, 50U);
@@ -87,14 +87,14 @@ TEST_F(SetLosses, BelowLevel13OnlyTheLogIsTold) {
     EXPECT_EQ(sets.rig(2).out().losses.count(Loss::kWayFull), 1U);
     EXPECT_TRUE(sets.rig(2).statistics().losses.empty());
     sets.rig(2).publish(sets.key_in(2), "x", 0);
-    EXPECT_EQ(sets.rig(2).counters().peer_evicted, 2U);
+    EXPECT_EQ(sets.rig(2).counters().peer.evicted, 2U);
     EXPECT_TRUE(sets.rig(2).out().losses.empty()) << "QoS 0 is no loss";
     EXPECT_EQ(clear(0), ResultCode::kNotFound) << "as older programs answer";
 }
 
 TEST_F(SetLosses, TheSurveyWarnsAtHalfOfAShare) {
     limits.all_inboxes_bytes_max = (10ULL << 20) / 15 * 16;  // One inbox alone may hold 10 MiB.
-    limits.peer_bytes_max = 2U << 20;
+    limits.peer.bytes_max = 2U << 20;
     begin(kLevel);
     publish(1, 4, 1U << 20);
     EXPECT_TRUE(survey(1).inboxes_full_percent.empty());
@@ -109,7 +109,7 @@ TEST(InboxSurvey, FindsTheFullestAmongManyInSlices) {
     Rig rig(Rig::Mode::kLive);
     StateLimits limits;
     limits.level = kLevel;
-    limits.inbox_messages_max = 2;
+    limits.inbox.messages_max = 2;
     rig.limits(limits);
     const StreamId stream = rig.hello(1);
     const std::uint64_t first = rig.open(stream, "z", 1);

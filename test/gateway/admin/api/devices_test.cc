@@ -42,7 +42,7 @@ public:
     void watch(Changed) override {}
 
     // Until nobody wants anything any more.
-    void work(RecordClient& client) {
+    void work(SetClient& client) {
         while (!questions_.empty() || !commands_.empty()) {
             if (!questions_.empty()) {
                 auto [key, take] = std::move(questions_.front());
@@ -61,7 +61,7 @@ public:
             std::string detail;
             const ResultCode code = perform(command, detail);
             if (loses_answers) {
-                client.on_lost(tag, true);
+                client.on_result_lost(tag, true);
             } else {
                 client.on_result(tag, code, detail);
             }
@@ -101,7 +101,7 @@ private:
 class DevicesTest : public testing::Test {
 protected:
     DevicesTest() {
-        records_.attach(&set_, &keys_);
+        records_.attach(&sets_, &keys_);
         control::Documents documents;
         documents[{"product", "pump"}] = {"product", "pump", 1,
                                           R"({"name": "pump", "auth": ["hmac"]})", ""};
@@ -128,7 +128,7 @@ protected:
             answer["status"] = response.status;
         });
         routes_.handle({loop_, request, std::move(responder)});
-        set_.work(records_);
+        set_.work(sets_);
         return answer;
     }
     auth::Device device(const std::string& key) {
@@ -136,6 +136,7 @@ protected:
     }
 
     TestSet set_;
+    SetClient sets_{set_, [] { return MonoMs{1}; }};
     keyring::Keyring keys_;
     RecordClient records_;
     registry::Directory directory_;

@@ -99,7 +99,7 @@ protected:
         for (auto& take : std::exchange(set.reads, {})) {
             take(&nothing);
         }
-        client.calls.on_timer();
+        sets.on_timer();
     }
     void send() {
         if (GetParam()) {
@@ -110,8 +110,8 @@ protected:
     }
     void on_room() {
         messages.on_room();
-        client.calls.on_room();
-        client.calls.on_timer();
+        sets.on_room();
+        sets.on_timer();
     }
     [[nodiscard]] std::vector<CommandKind> taken() const {
         std::vector<CommandKind> kinds;
@@ -132,7 +132,8 @@ protected:
     MessagesApi messages{set, marking, routes, nullptr};
     registry::Directory directory;
     Guard guard{loop, {}, directory, nullptr};
-    queues::Client client{set, [] { return MonoMs{1}; }};
+    SetClient sets{set, [] { return MonoMs{1}; }};
+    queues::Client client{sets};
     QueuesApi queues_api{loop, client, set, guard, nullptr, marking};
     std::shared_ptr<io::HttpExchange> exchange;  // of the last request
 };
@@ -157,7 +158,7 @@ TEST_P(MessagesTest, AMessageWaitsForRoomAndIsNotRefused) {
     mq::Answer sent;
     sent.outcomes.resize(1);
     mq::encode(sent, detail);
-    client.calls.on_result(set.taken[0].second, ResultCode::kOk, detail);
+    sets.on_result(set.taken[0].second, ResultCode::kOk, detail);
     messages.on_result(set.taken[0].second, ResultCode::kOk);
     EXPECT_THAT(answers, ElementsAre(GetParam() ? 201 : 200));
 }
@@ -190,7 +191,7 @@ TEST_P(MessagesTest, WhoWaitsHearsThatTheLeaderIsGone) {
     on_room();
     EXPECT_THAT(answers, ElementsAre(503));
     send();
-    client.calls.on_timer();  // The other sets are asked whether the queue spreads.
+    sets.on_timer();  // The other sets are asked whether the queue spreads.
     EXPECT_THAT(answers, ElementsAre(503, 503));
     EXPECT_THAT(set.taken, IsEmpty());
 }

@@ -23,7 +23,7 @@ TEST_F(EarlyBytes, ConnectsThatDoNotEndHoldLittleMemory) {
     const std::string head = "\x10\xC0\x96\x17\0\4MQTT\5\2\0\74\0"s;  // 379,712 bytes follow
     const std::string part = head + std::string(370'000, 'x');
     std::vector<std::unique_ptr<Client>> clients;
-    const auto refused = [&] { return status().sessions.limit_packet_bytes; };
+    const auto refused = [&] { return status().sessions.limits.packet_bytes; };
     while (clients.size() < 60 && refused() == 0) {
         clients.push_back(std::make_unique<Client>(port()));
         clients.back()->send(part);

@@ -246,7 +246,7 @@ TEST_F(GatewayTest, ReadsAClientAboveItsRateLater) {
     }
     client.send(sent);
     EXPECT_EQ(client.receive(sent.size()), sent);  // all of it, in order
-    EXPECT_GE(status().sessions.limit_publish_rate, 1U);
+    EXPECT_GE(status().sessions.limits.publish_rate, 1U);
 }
 
 TEST_F(GatewayTest, DoesNotReadAClientThatDoesNotRead) {

@@ -164,7 +164,7 @@ TEST_F(GatewayTls, AConnectionEndsWithItsCertificate) {
     client.begin_tls(certs.client("/devices/plant_dev7").get());
     ASSERT_TRUE(connects(client));
     EXPECT_TRUE(client.receive_rest().ends_with("\xE0\1\x87"));
-    EXPECT_EQ(status().sessions.credentials_expired, 1U);
+    EXPECT_EQ(status().sessions.denied.credentials_expired, 1U);
 }
 
 // The ClientHello names an identity of the file, but the handshake goes on without its key.

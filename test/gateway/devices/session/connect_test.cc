@@ -195,7 +195,7 @@ TEST_P(EachVersion, TheCoreRefuses) {
         device.connect(connect_of(GetParam()));
         device.answer(result);
         expect_refused(device, code);
-        EXPECT_EQ(device.counters.limit_sessions, result == ResultCode::kQuotaExceeded ? 1U : 0U);
+        EXPECT_EQ(device.counters.limits.sessions, result == ResultCode::kQuotaExceeded ? 1U : 0U);
     }
 }
 
@@ -376,7 +376,7 @@ TEST_P(EachVersion, AWillForATopicClientsMayNotPublishTo) {
         packet.will = will_of(topic, 0);
         device.connect(packet);
         expect_refused(device, code);
-        EXPECT_EQ(device.counters.limit_topic, code == ReasonCode::kTopicNameInvalid ? 1U : 0U);
+        EXPECT_EQ(device.counters.limits.topic, code == ReasonCode::kTopicNameInvalid ? 1U : 0U);
     }
 }
 
@@ -593,12 +593,12 @@ TEST(ConnectTooLarge, IsRefusedBeforeItHasCome) {
     device.bytes(std::string("\0\4MQTT\5", 7));
     EXPECT_EQ(device.take<mqtt::Connack>().reason_code, ReasonCode::kPacketTooLarge);
     EXPECT_EQ(device.end, End::kFlush);
-    EXPECT_EQ(device.counters.limit_packet_bytes, 1U);
+    EXPECT_EQ(device.counters.limits.packet_bytes, 1U);
     Device old;  // 3.1.1 has no such answer
     old.bytes(head + std::string("\0\4MQTT\4", 7));
     EXPECT_TRUE(old.sent.empty());
     EXPECT_EQ(old.end, End::kNow);
-    EXPECT_EQ(old.counters.limit_packet_bytes, 1U);
+    EXPECT_EQ(old.counters.limits.packet_bytes, 1U);
     Device other;
     other.online(Version::k5);
     other.publish("a", 1, 1, std::string(500'000, 'x'));

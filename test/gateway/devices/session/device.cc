@@ -302,12 +302,12 @@ void Device::settle() {
         unlogged.push_back({std::string(effects_.unlogged.topic),
                             std::string(effects_.unlogged.body), effects_.unlogged.retain});
     }
-    CW_CHECK(!was_over || (effects_.acknowledged.empty() && effects_.queue_done.empty()));
-    std::move(effects_.queue_done.begin(), effects_.queue_done.end(),
+    CW_CHECK(!was_over || (effects_.acknowledged.empty() && effects_.queues.done.empty()));
+    std::move(effects_.queues.done.begin(), effects_.queues.done.end(),
               std::back_inserter(queue_done));
-    std::move(effects_.queue_returned.begin(), effects_.queue_returned.end(),
+    std::move(effects_.queues.returned.begin(), effects_.queues.returned.end(),
               std::back_inserter(queue_returned));
-    queue_room_told = queue_room_told || effects_.queue_room;
+    queue_room_told = queue_room_told || effects_.queues.room;
     acknowledged.insert(acknowledged.end(), effects_.acknowledged.begin(),
                         effects_.acknowledged.end());
     if (effects_.end != End::kNone) {

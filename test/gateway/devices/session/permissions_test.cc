@@ -71,7 +71,7 @@ TEST_P(PermissionsEachVersion, Qos0IsDroppedAndCounted) {
     device.publish("up/d2", 0, 0);
     EXPECT_TRUE(device.quiet());
     EXPECT_THAT(device.unlogged, IsEmpty());
-    EXPECT_EQ(device.counters.publishes_denied, 1U);
+    EXPECT_EQ(device.counters.denied.publishes, 1U);
     EXPECT_EQ(device.end, End::kNone);
     EXPECT_TRUE(device.balanced());
 }
@@ -80,7 +80,7 @@ TEST_P(PermissionsEachVersion, Qos1And2AreAnsweredOrTheConnectionEnds) {
     device.publish("up/d2", 1, 4);
     if (!v5()) {
         EXPECT_EQ(device.end, End::kFlush);
-        EXPECT_EQ(device.counters.publishes_denied, 1U);
+        EXPECT_EQ(device.counters.denied.publishes, 1U);
         return;
     }
     EXPECT_EQ(device.take<mqtt::Puback>().reason_code, ReasonCode::kNotAuthorized);
@@ -103,7 +103,7 @@ TEST_P(PermissionsEachVersion, FiltersAreRefusedOneByOne) {
     const ReasonCode no = v5() ? ReasonCode::kNotAuthorized : ReasonCode::kUnspecifiedError;
     EXPECT_THAT(device.take<mqtt::Suback>().reason_codes,
                 ElementsAre(no, ReasonCode::kSuccess, no, no));
-    EXPECT_EQ(device.counters.filters_denied, 3U);
+    EXPECT_EQ(device.counters.denied.filters, 3U);
 }
 
 // Of a subscription that an earlier connection made, or that was permitted then.
@@ -112,7 +112,7 @@ TEST_P(PermissionsEachVersion, ADeliveryThatIsDeniedIsDoneWith) {
     device.deliver("down/x", 1, 42);
     EXPECT_EQ(device.take<mqtt::Publish>().topic, "down/x");
     EXPECT_THAT(device.take_acknowledged(), ElementsAre(41U));
-    EXPECT_EQ(device.counters.deliveries_denied, 1U);
+    EXPECT_EQ(device.counters.denied.deliveries, 1U);
 }
 
 INSTANTIATE_TEST_SUITE_P(Each, PermissionsEachVersion, testing::ValuesIn(kVersions),
@@ -293,7 +293,7 @@ TEST(Permissions, AChangeHoldsFromTheNextPacketOn) {
     device.take<mqtt::Suback>();
     ASSERT_EQ(device.session.queues().size(), 1U);
     device.session.on_policy(policy("other", "elsewhere"), effects);
-    EXPECT_TRUE(effects.queues_changed);
+    EXPECT_TRUE(effects.queues.changed);
     EXPECT_TRUE(device.session.queues().empty());
     // One that needs what this client does not have.
     const std::vector<auth::Permission> deny = {
@@ -344,7 +344,7 @@ TEST_F(PermissionsHeld, WhatWaitsIsDroppedAndCounted) {
     }
     puback();
     EXPECT_EQ(device.take<mqtt::Publish>().topic, "other");
-    EXPECT_EQ(device.counters.deliveries_denied, 2U);
+    EXPECT_EQ(device.counters.denied.deliveries, 2U);
     EXPECT_TRUE(device.take_acknowledged().empty()) << "the core has no number for these";
     EXPECT_TRUE(device.quiet());
 }
@@ -358,7 +358,7 @@ TEST_F(PermissionsHeld, ANarrowerQosHoldsForWhatWasSubscribed) {
     device.deliver("down/1", 1);
     device.deliver("down/2", 0);
     EXPECT_EQ(device.take<mqtt::Publish>().topic, "down/2");
-    EXPECT_EQ(device.counters.deliveries_denied, 1U);
+    EXPECT_EQ(device.counters.denied.deliveries, 1U);
 }
 
 TEST_F(PermissionsHeld, QueueMessagesGoBack) {
@@ -382,7 +382,7 @@ TEST(Permissions, CredentialsEnd) {
     EXPECT_TRUE(device.sent.empty());
     device.advance(1'000);
     EXPECT_EQ(device.take<mqtt::Disconnect>().reason_code, ReasonCode::kNotAuthorized);
-    EXPECT_EQ(device.counters.credentials_expired, 1U);
+    EXPECT_EQ(device.counters.denied.credentials_expired, 1U);
 }
 
 TEST(Permissions, CredentialsEndWhileAClientIsHeldBack) {
@@ -396,7 +396,7 @@ TEST(Permissions, CredentialsEndWhileAClientIsHeldBack) {
     EXPECT_EQ(device.session.deadline(), device.now + 2'000);
     device.advance(2'000);
     EXPECT_EQ(device.take<mqtt::Disconnect>().reason_code, ReasonCode::kNotAuthorized);
-    EXPECT_EQ(device.counters.credentials_expired, 1U);
+    EXPECT_EQ(device.counters.denied.credentials_expired, 1U);
 }
 
 TEST(Permissions, ADevicesOwnRateHoldsItBack) {
@@ -408,7 +408,7 @@ TEST(Permissions, ADevicesOwnRateHoldsItBack) {
     for (std::uint16_t id = 1; id <= 4; ++id) {
         device.publish("up/d1", 1, id);
     }
-    EXPECT_EQ(device.counters.limit_publish_rate, 1U);
+    EXPECT_EQ(device.counters.limits.publish_rate, 1U);
     EXPECT_FALSE(device.session.takes_packets());
 }
 

@@ -404,7 +404,7 @@ TEST(Publish311, AboveReceiveMaximumTheClientIsNotRead) {
     }
     EXPECT_EQ(device.asked.size(), 4U);
     EXPECT_FALSE(device.session.takes_packets());
-    EXPECT_EQ(device.counters.limit_receive_maximum, 1U);
+    EXPECT_EQ(device.counters.limits.receive_maximum, 1U);
     device.answer();
     EXPECT_EQ(device.asked.size(), 3U);
     device.answer();

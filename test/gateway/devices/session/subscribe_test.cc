@@ -65,7 +65,7 @@ TEST_P(SubscribeEachVersion, TooDeepFiltersAreAnsweredHereAndSharedOnesByTheCore
     expect_codes(device.take<mqtt::Suback>(),
                  {ReasonCode::kGrantedQos1, ReasonCode::kGrantedQos1,
                   ReasonCode::kTopicFilterInvalid, ReasonCode::kSuccess});
-    EXPECT_EQ(device.counters.limit_topic, 1U);
+    EXPECT_EQ(device.counters.limits.topic, 1U);
 }
 
 TEST_P(SubscribeEachVersion, NothingLeftToAskTheCore) {
@@ -82,7 +82,7 @@ TEST_P(SubscribeEachVersion, TheCoreRefusesAll) {
     device.answer(ResultCode::kQuotaExceeded);
     expect_codes(device.take<mqtt::Suback>(),
                  {ReasonCode::kQuotaExceeded, ReasonCode::kQuotaExceeded});
-    EXPECT_EQ(device.counters.limit_subscriptions, 2U);
+    EXPECT_EQ(device.counters.limits.subscriptions, 2U);
     device.answer(ResultCode::kInvalid);
     expect_codes(device.take<mqtt::Suback>(), {ReasonCode::kUnspecifiedError});
 }

@@ -59,11 +59,11 @@ TEST_F(ConfigPaths, WhatIsInTheWorkingDirectoryGoesOnBeingUsed) {
     Config config;
     config.node.data_dir = "data";
     config.rules_dir = "rules";
-    config.link_tls.certificate = "server.crt";
+    config.tls.link.certificate = "server.crt";
     resolve(config);
     EXPECT_EQ(config.node.data_dir, folder_ / "here/data");
     EXPECT_EQ(config.rules_dir, folder_ / "here/rules");
-    EXPECT_EQ(config.link_tls.certificate, folder_ / "here/server.crt");
+    EXPECT_EQ(config.tls.link.certificate, folder_ / "here/server.crt");
     EXPECT_THAT(config.warnings,
                 ElementsAre(AllOf(StartsWith("node.data_dir: " + (folder_ / "here/data") + " is"),
                                   HasSubstr(folder_ / "etc/data")),

@@ -30,11 +30,11 @@ TEST(Config, ASchemeNeedsWhatItAsks) {
 TEST(Config, OnlyATlsListenerCanKeepToOpenSsl) {
     const std::string tls =
         R"({"listeners": [{"type": "tls", "certificate": "c", "private_key": "k", "anonymous": true)";
-    EXPECT_TRUE(parse_config("f", tls + "}]}").value().listeners[0].tls_hand_over);
+    EXPECT_TRUE(parse_config("f", tls + "}]}").value().listeners[0].handshake.hand_over);
     EXPECT_FALSE(parse_config("f", tls + R"(, "tls_hand_over": false}]})")
                      .value()
                      .listeners[0]
-                     .tls_hand_over);
+                     .handshake.hand_over);
     EXPECT_NE(fault_of(R"({"listeners": [{"anonymous": true, "tls_hand_over": false}]})"), "");
 }
 
@@ -97,7 +97,7 @@ TEST(Config, MayBeWrittenLikeARuleFile) {
          other */], "rules_dir": "a//b/*", "log_level": "WARNING", "rules_dir": "c//d"})");
     ASSERT_TRUE(config) << config.error().message;
     EXPECT_EQ(config->rules_dir, "c//d");
-    EXPECT_EQ(config->log_level, "warning");
+    EXPECT_EQ(config->log.level, "warning");
     EXPECT_EQ(config->warnings.size(), 1U);
 }
 
@@ -175,7 +175,7 @@ TEST(Config, ByDefaultAnAppMayBeAwayForAMinute) {
         rig.entry(std::vector<std::string>(kInEntry,
                                            rig.publish_command("t", std::string(1024, 'x'), 1)));
     }
-    EXPECT_EQ(rig.counters().inbox_evicted, 0U);
+    EXPECT_EQ(rig.counters().inbox.evicted, 0U);
     EXPECT_EQ(rig.statistics().inbox_messages, kMessages);
 }
 
@@ -187,8 +187,8 @@ TEST(Config, LimitsOfTheInboxesKeepTheirMeaning) {
         "limits": {"inbox_messages_max": 1000, "inbox_bytes_max": 16777216}})");
     ASSERT_TRUE(config) << config.error().message;
     const StateLimits limits = state_limits_on(16ULL << 30, *config);
-    EXPECT_EQ(limits.inbox_messages_max, 1000U);
-    EXPECT_EQ(limits.inbox_bytes_max, 16U << 20);
+    EXPECT_EQ(limits.inbox.messages_max, 1000U);
+    EXPECT_EQ(limits.inbox.bytes_max, 16U << 20);
     EXPECT_EQ(disk_plan_of(*config).founding_sets, 4U);
 }
 
@@ -196,19 +196,19 @@ TEST(Config, SharesFollowTheDiskUnlessTheyAreConfigured) {
     constexpr std::uint64_t kDisk = 16ULL << 30;
     // The log, the reserve and the ways leave 14,080 MiB.
     const StateLimits limits = state_limits_on(kDisk, Config());
-    EXPECT_EQ(limits.peer_bytes_max, kDisk / 16);
+    EXPECT_EQ(limits.peer.bytes_max, kDisk / 16);
     EXPECT_EQ(limits.all_inboxes_bytes_max >> 20U, 3'520U);
     EXPECT_EQ(limits.streams_bytes_max >> 20U, 3'520U);
-    EXPECT_EQ(limits.outbox_bytes_max >> 20U, 1'760U);
+    EXPECT_EQ(limits.outbox.bytes_max >> 20U, 1'760U);
     EXPECT_EQ(limits.cover_bytes_max >> 20U, 440U);
-    EXPECT_GT(std::min(limits.inbox_bytes_max, limits.peer_messages_max), kDisk);
+    EXPECT_GT(std::min(limits.inbox.bytes_max, limits.peer.messages_max), kDisk);
     const auto given = parse_config("f", R"({
         "listeners": [{"bind": "127.0.0.1:0", "anonymous": true}],
         "limits": {"outbox_messages_max": 1000, "outbox_bytes_max": 4096, "ways_bytes_max": 8192}})");
     ASSERT_TRUE(given) << given.error().message;
-    EXPECT_EQ(state_limits_on(kDisk, *given).outbox_messages_max, 1000U);
-    EXPECT_EQ(state_limits_on(kDisk, *given).outbox_bytes_max, 4096U);
-    EXPECT_EQ(state_limits_on(kDisk, *given).peer_bytes_max, 8192U);
+    EXPECT_EQ(state_limits_on(kDisk, *given).outbox.messages_max, 1000U);
+    EXPECT_EQ(state_limits_on(kDisk, *given).outbox.bytes_max, 4096U);
+    EXPECT_EQ(state_limits_on(kDisk, *given).peer.bytes_max, 8192U);
 }
 
 }  // namespace

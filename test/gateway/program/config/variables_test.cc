@@ -50,7 +50,7 @@ TEST_F(Variables, GoBeforeTheFileAndBehindTheCommandLine) {
     EXPECT_EQ(config.listeners.at(0).bind.text(), "[::1]:7");
     EXPECT_TRUE(config.listeners.at(0).policy.anonymous);
     EXPECT_EQ(config.gateway.loops, 0U);
-    EXPECT_FALSE(config.keep_last_good);
+    EXPECT_FALSE(config.files.keep_last_good);
     EXPECT_EQ(config.node.data_dir, (std::filesystem::current_path() / "here").string());
     EXPECT_EQ(load_config({file_, "/mine", ""}, set)->node.data_dir, "/mine");
 }
@@ -79,7 +79,7 @@ TEST_F(Variables, NeedNoFile) {
                                  {"CAUSEWAY__CLUSTER__SEEDS__2", "127.0.0.1:10"}});
     ASSERT_EQ(joining.node.seeds.size(), 3U);
     EXPECT_EQ(joining.node.seeds[0].first, "::1");
-    EXPECT_EQ(joining.link_tls.private_key, "k");
+    EXPECT_EQ(joining.tls.link.private_key, "k");
 }
 
 TEST_F(Variables, NumberTheItemsOfAList) {
@@ -104,7 +104,7 @@ TEST_F(Variables, KeepTheSpellingOfAnOperator) {
               {"CAUSEWAY__API__OPERATORS__McCoy", "admin"},
               {"CAUSEWAY__API__OPERATORS__7", "admin"}});
     EXPECT_THAT(
-        config.api_access.operators,
+        config.api.access.operators,
         testing::ElementsAre(testing::Key("7"), testing::Key("McCoy"), testing::Key("ann")));
 }
 

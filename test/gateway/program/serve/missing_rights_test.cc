@@ -16,7 +16,7 @@ class MissingRights : public testing::Test {
 protected:
     MissingRights() {
         config_.node.data_dir = folder_ / "data";
-        config_.api.port = 0;
+        config_.api.bind.port = 0;
         close("identity", 0600);
         if (::geteuid() == 0) {
             for (const char* path : {"data/identity", "data"}) {

@@ -39,7 +39,7 @@ TEST(BridgeRules, AMessageGoesOutOnceByTheFirstMap) {
     MessageView message = message_on("l/it's/a", " {\xff");
     message.qos = 2;
     const std::array user{UserProperty{":qos", "0"}};
-    message.user_properties = user;
+    message.properties.user = user;
     const Evaluation& made = bench.run(message, {.random = bench.random()});
     EXPECT_EQ(properties_of(made), ":topic=r/it's/a :qos=1 :retain=false ::qos=0 ");
     EXPECT_EQ(made.outputs.at(0).body, " {\xff");
@@ -54,7 +54,7 @@ TEST(BridgeRules, NoActionSendsAMessageByABridgeThatItHasPassed) {
         "sql": "SELECT topic FROM '+'", "actions": [{"mqtt": {"sink": "up", "topic": "t"}}]})"));
     std::array user{UserProperty{"causeway-bridge", "other@h:1883"}};
     MessageView message = message_on("b", "");
-    message.user_properties = user;
+    message.properties.user = user;
     EXPECT_EQ(properties_of(bench.run(message, {.random = bench.random()})),
               ":topic=t :qos=0 :retain=false causeway-bridge=other@h:1883 ");
     user[0].value = "c@h:1883";
