@@ -7,8 +7,8 @@
 #include <optional>
 #include <string>
 
+#include "cluster/campus/coordinator.h"
 #include "cluster/campus/source.h"
-#include "cluster/campus/steward.h"
 
 namespace causeway::campus {
 

@@ -120,7 +120,7 @@ struct RaiseVoters {
     std::uint32_t voters_per_set = 0;
 };
 
-// The control group's leader proposes the rest (cluster/members/split_steward.h).
+// The control group's leader proposes the rest (cluster/members/split_coordinator.h).
 struct BeginSplit {
     GroupId parent{};
     GroupId child{};

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "cluster/control/machine.h"
+#include "cluster/members/coordination.h"
 #include "cluster/members/report.h"
-#include "cluster/members/steward.h"
 
 namespace causeway::node {
 

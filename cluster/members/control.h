@@ -23,7 +23,7 @@
 #include "cluster/members/control_group.h"
 #include "cluster/members/control_leader.h"
 #include "cluster/members/founding.h"
-#include "cluster/members/split_steward.h"
+#include "cluster/members/split_coordinator.h"
 #include "cluster/sets/core.h"
 
 namespace causeway::node {

@@ -4,7 +4,7 @@
 
 #include <map>
 
-#include "cluster/members/split_steward.h"
+#include "cluster/members/split_coordinator.h"
 
 namespace causeway::node {
 

@@ -16,7 +16,7 @@
 #include <optional>
 #include <vector>
 
-#include "cluster/members/steward.h"
+#include "cluster/members/coordination.h"
 #include "cluster/sets/lane.h"
 #include "cluster/sets/recovery.h"
 #include "core/base/result.h"

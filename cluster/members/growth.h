@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "cluster/control/machine.h"
-#include "cluster/members/steward.h"
+#include "cluster/members/coordination.h"
 
 namespace causeway::node {
 

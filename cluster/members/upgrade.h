@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "cluster/control/command.h"
-#include "cluster/members/steward.h"
+#include "cluster/members/coordination.h"
 
 namespace causeway::node {
 

@@ -18,11 +18,11 @@
 #include "core/state/session/session_table.h"
 #include "core/state/session/share.h"
 #include "core/state/session/subscription_index.h"
+#include "core/state/split_observer.h"
 #include "core/state/splitting.h"
 #include "core/state/table/context.h"
 #include "core/state/table/peers.h"
 #include "core/state/table/work.h"
-#include "core/state/witness.h"
 
 namespace causeway::state {
 

@@ -5,8 +5,8 @@
 
 #include "core/base/seeded_bug.h"
 #include "core/message/command_parts.h"
+#include "core/state/campus_follower.h"
 #include "core/state/machine_parts.h"
-#include "core/state/standby.h"
 #include "core/state/table/item.h"
 #include "core/state/table/outboxes.h"
 #include "core/state/table/tables.h"

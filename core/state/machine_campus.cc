@@ -4,9 +4,9 @@
 #include "core/base/flat_writer.h"
 #include "core/base/seeded_bug.h"
 #include "core/queue/command.h"
+#include "core/state/campus_follower.h"
 #include "core/state/machine_parts.h"
 #include "core/state/partition/leaps.h"
-#include "core/state/standby.h"
 #include "core/state/table/tables.h"
 #include "core/streaming/command.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "gateway/http/door.h"
+#include "gateway/http/authorizer.h"
 #include "gateway/http/error.h"
 #include "gateway/http/json_fields.h"
 

@@ -5,9 +5,9 @@
 #include <absl/strings/str_replace.h>
 
 #include "gateway/access/auth/repeated_key.h"
+#include "gateway/http/authorizer.h"
 #include "gateway/http/aws/forms.h"
 #include "gateway/http/aws/text.h"
-#include "gateway/http/door.h"
 #include "gateway/http/json_body.h"
 #include "gateway/http/openapi.h"
 #include "gateway/http/setting_json.h"

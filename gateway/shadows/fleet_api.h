@@ -6,9 +6,9 @@
 
 #include "core/keyring/keyring.h"
 #include "gateway/access/auth/registry.h"
-#include "gateway/calls/news.h"
+#include "gateway/calls/notifications.h"
 #include "gateway/calls/set_client.h"
-#include "gateway/http/door.h"
+#include "gateway/http/authorizer.h"
 
 namespace causeway::api {
 

@@ -15,7 +15,7 @@
 
 #include <absl/container/btree_map.h>
 
-#include "core/state/queue/lanes.h"
+#include "core/state/queue/due_lists.h"
 #include "core/state/queue/parts.h"
 #include "core/state/table/item.h"
 

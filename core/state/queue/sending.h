@@ -11,8 +11,8 @@
 #include <string>
 #include <string_view>
 
+#include "core/state/queue/dedup_window.h"
 #include "core/state/queue/messages.h"
-#include "core/state/queue/recollections.h"
 #include "core/state/table/covering.h"
 #include "core/state/table/peers.h"
 

@@ -12,8 +12,8 @@
 #include "core/shadow/texts.h"
 #include "core/state/session/retained.h"
 #include "core/state/session/session_parts.h"
+#include "core/state/shadow/notifier.h"
 #include "core/state/shadow/table.h"
-#include "core/state/shadow/voice.h"
 #include "core/state/table/due.h"
 
 namespace causeway::state {

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "core/shadow/texts.h"
+#include "core/state/shadow/notifier.h"
 #include "core/state/shadow/table.h"
-#include "core/state/shadow/voice.h"
 
 namespace causeway::state {
 

@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "core/shadow/texts.h"
+#include "core/state/shadow/notifier.h"
 #include "core/state/shadow/table.h"
-#include "core/state/shadow/voice.h"
 
 namespace causeway::state {
 

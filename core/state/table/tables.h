@@ -76,7 +76,7 @@ enum class Table : char {
     // From level 9 on.
     kSplit = 'Z',   // the last split that the set knows of (splitting.h)
     kMirror = '~',  // how far it follows its parent; no key is behind it
-    // From level 10 on (standby.h).
+    // From level 10 on (campus_follower.h).
     kGrace = 'G',
     kCampus = 'H',  // alone: its part in a second campus; 's', number: staged; 'u', index: undone
     // From level 11 on (core/state/shadow).

@@ -12,7 +12,7 @@
 #include "core/io/timer.h"
 #include "gateway/admin/alarms/forms.h"
 #include "gateway/admin/alarms/judge.h"
-#include "gateway/admin/alarms/lookout.h"
+#include "gateway/admin/alarms/node_watcher.h"
 #include "gateway/admin/api/questions.h"
 #include "gateway/http/json_body.h"
 #include "gateway/http/routes.h"

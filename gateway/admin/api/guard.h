@@ -21,7 +21,7 @@
 #include "gateway/admin/api/refusals.h"
 #include "gateway/admin/audit/log.h"
 #include "gateway/admin/registry/directory.h"
-#include "gateway/http/door.h"
+#include "gateway/http/authorizer.h"
 
 namespace causeway::api {
 

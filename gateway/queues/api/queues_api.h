@@ -5,7 +5,7 @@
 #include <functional>
 #include <memory>
 
-#include "gateway/http/door.h"
+#include "gateway/http/authorizer.h"
 #include "gateway/queues/api/marking.h"
 #include "gateway/queues/client/client.h"
 #include "rules/engine/rule_set.h"

@@ -17,7 +17,7 @@
 #include "core/trace/notes.h"
 #include "gateway/queues/client/client.h"
 #include "gateway/queues/push/failure_log.h"
-#include "gateway/queues/push/lookout.h"
+#include "gateway/queues/push/queue_watcher.h"
 #include "gateway/queues/push/request.h"
 #include "gateway/queues/push/status.h"
 

@@ -7,7 +7,7 @@
 #include <map>
 #include <memory>
 
-#include "gateway/http/door.h"
+#include "gateway/http/authorizer.h"
 #include "gateway/streams/client/client.h"
 #include "rules/engine/rule_set.h"
 

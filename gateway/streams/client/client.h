@@ -2,7 +2,7 @@
 // and gives `news` what Node::watch_queues() tells.
 #pragma once
 
-#include "gateway/calls/news.h"
+#include "gateway/calls/notifications.h"
 #include "gateway/streams/client/calls.h"
 #include "gateway/streams/client/catalog.h"
 #include "gateway/streams/client/fetches.h"

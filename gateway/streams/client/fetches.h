@@ -6,7 +6,7 @@
 #include <map>
 #include <vector>
 
-#include "gateway/calls/news.h"
+#include "gateway/calls/notifications.h"
 #include "gateway/streams/client/calls.h"
 
 namespace causeway::partitions {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/streaming/group.h"
-#include "gateway/calls/news.h"
+#include "gateway/calls/notifications.h"
 #include "gateway/streams/client/calls.h"
 
 namespace causeway::partitions {

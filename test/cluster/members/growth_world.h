@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/members/split_steward.h"
+#include "cluster/members/split_coordinator.h"
 #include "core/base/random.h"
 #include "core/message/level.h"
 #include "test/cluster/control/support.h"

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "gateway/http/door.h"
+#include "gateway/http/authorizer.h"
 #include "gateway/http/json_body.h"
 #include "gateway/http/openapi.h"
 

@@ -8,9 +8,9 @@
 #include <optional>
 #include <string>
 
+#include "cluster/campus/admin_requests.h"
 #include "cluster/campus/cut_taker.h"
 #include "cluster/campus/follower.h"
-#include "cluster/campus/wishes.h"
 
 namespace causeway::campus {
 

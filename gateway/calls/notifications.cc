@@ -1,4 +1,4 @@
-#include "gateway/calls/news.h"
+#include "gateway/calls/notifications.h"
 
 namespace causeway::partitions {
 

@@ -1,4 +1,4 @@
-#include "cluster/campus/wishes.h"
+#include "cluster/campus/admin_requests.h"
 
 #include <algorithm>
 #include <utility>

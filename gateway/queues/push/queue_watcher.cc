@@ -1,4 +1,4 @@
-#include "gateway/queues/push/lookout.h"
+#include "gateway/queues/push/queue_watcher.h"
 
 #include <utility>
 

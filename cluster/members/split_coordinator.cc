@@ -1,4 +1,4 @@
-#include "cluster/members/split_steward.h"
+#include "cluster/members/split_coordinator.h"
 
 #include <algorithm>
 #include <utility>

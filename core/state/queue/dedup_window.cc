@@ -1,4 +1,4 @@
-#include "core/state/queue/recollections.h"
+#include "core/state/queue/dedup_window.h"
 
 #include <algorithm>
 #include <utility>

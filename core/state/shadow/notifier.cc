@@ -1,4 +1,4 @@
-#include "core/state/shadow/voice.h"
+#include "core/state/shadow/notifier.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "core/state/witness.h"
+#include "core/state/split_observer.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "cluster/campus/steward.h"
+#include "cluster/campus/coordinator.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "cluster/members/steward.h"
+#include "cluster/members/coordination.h"
 
 #include <algorithm>
 #include <utility>

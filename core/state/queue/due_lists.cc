@@ -1,4 +1,4 @@
-#include "core/state/queue/lanes.h"
+#include "core/state/queue/due_lists.h"
 
 #include <algorithm>
 

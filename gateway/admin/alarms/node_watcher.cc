@@ -1,4 +1,4 @@
-#include "gateway/admin/alarms/lookout.h"
+#include "gateway/admin/alarms/node_watcher.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,5 +1,5 @@
 // What the leader of the control group does about reports: records, steps, who may go, who leads.
-#include "cluster/members/steward.h"
+#include "cluster/members/coordination.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "core/state/standby.h"
+#include "core/state/campus_follower.h"
 
 #include <algorithm>
 #include <utility>
