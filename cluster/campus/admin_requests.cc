@@ -41,7 +41,7 @@ StateChanges::Done answering(Answered answered) {
 
 }  // namespace
 
-void Wishes::take(const Request& request, Answered answered) {
+void AdminRequests::take(const Request& request, Answered answered) {
     if (request.step == Step::kStatus) {
         answered(encode(status()));
     } else if (site_.model().level < kLevelOfCampuses) {
@@ -59,7 +59,7 @@ void Wishes::take(const Request& request, Answered answered) {
     }
 }
 
-Status Wishes::status() const {
+Status AdminRequests::status() const {
     Status status = describe_();
     status.against_promote = against_promote(site_.campus(), status, orders_.trouble());
     status.against_switch = against_switch(site_.model(), status);
@@ -67,7 +67,7 @@ Status Wishes::status() const {
     return status;
 }
 
-void Wishes::follow(bool sure, Answered answered) {
+void AdminRequests::follow(bool sure, Answered answered) {
     const Role role = site_.campus().role;
     const auto promise = std::make_shared<Promise>(std::move(answered));
     if (role == Role::kFirst || role == Role::kPromoting) {
@@ -82,12 +82,12 @@ void Wishes::follow(bool sure, Answered answered) {
                   "export`, and then add --discard"));
     }
     const auto pair = guard_([this, promise] {
-        Word own = describe_().own;
-        own.wish = Word::Wish::kPair;
+        Heartbeat own = describe_().own;
+        own.wish = Heartbeat::Wish::kPair;
         site_.ports.call_other(
             {.step = Step::kWord, .bytes = encode(own)},
             guard_([this, promise](const Result<std::string>& answer) {
-                const Result<Word> first = decoded<Word>(answer);
+                const Result<Heartbeat> first = decoded<Heartbeat>(answer);
                 if (!first) {
                     return (*promise)(tl::unexpected(first.error()));
                 }
@@ -119,7 +119,7 @@ void Wishes::follow(bool sure, Answered answered) {
     heard(std::string());
 }
 
-void Wishes::switch_over(const Request& request, Answered answered) {
+void AdminRequests::switch_over(const Request& request, Answered answered) {
     if (const auto reasons = against_switch(site_.model(), describe_()); !reasons.empty()) {
         answered(fail(absl::StrJoin(reasons, "; ")));
     } else if (site_.campus().role == Role::kSecond && request.era == 0) {
@@ -140,7 +140,7 @@ void Wishes::switch_over(const Request& request, Answered answered) {
     }
 }
 
-void Wishes::promote_by_force(Answered answered) {
+void AdminRequests::promote_by_force(Answered answered) {
     const Status known = describe_();
     const bool gives_cuts = cut_at_ != 0 && site_.now() - cut_at_ <= kFreshMs;
     const auto reasons = against_force(site_.campus(), known, orders_.trouble(), gives_cuts);
@@ -160,7 +160,7 @@ void Wishes::promote_by_force(Answered answered) {
         answering(std::move(answered)));
 }
 
-void Wishes::leave(Answered answered) {
+void AdminRequests::leave(Answered answered) {
     changes_.add(
         [](control::Campus& own) -> Result<> {
             if (!control::serves(own)) {
@@ -173,7 +173,7 @@ void Wishes::leave(Answered answered) {
 }
 
 // If the other campus was promoted to its own seal, all of this era lies behind that.
-void Wishes::export_page(const Request& request, Answered answered) {
+void AdminRequests::export_page(const Request& request, Answered answered) {
     const control::Campus& own = site_.campus();
     if (!is_superseded(own.role, own.cause) || !is_wholly_sealed(own)) {
         answered(

@@ -9,11 +9,11 @@
 
 namespace causeway::campus {
 
-class Wishes {
+class AdminRequests {
 public:
     // `describe` gives both campuses as they are known now, without the reasons against anything.
-    Wishes(const Site& site, const Orders& orders, StateChanges& changes,
-           std::function<Status()> describe)
+    AdminRequests(const Site& site, const Orders& orders, StateChanges& changes,
+                  std::function<Status()> describe)
         : site_(site), orders_(orders), changes_(changes), describe_(std::move(describe)) {}
 
     // For any step of an operator. `answered` is called even if this object has gone meanwhile.

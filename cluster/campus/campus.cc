@@ -37,8 +37,8 @@ void Campus::ask(Request request, MonoMs limit_ms, Answered answered) {
     }
     if (to == site_.core.options().self) {
         fit_steward();
-        return steward_ ? steward_->take(request, std::move(answered))
-                        : answered(fail("the control group is changing its leader: try again"));
+        return coordinator_ ? coordinator_->take(request, std::move(answered))
+                            : answered(fail("the control group is changing its leader: try again"));
     }
     if (!site_.model().nodes.contains(to) || !site_.core.hears(to)) {
         return answered(fail(node::group_text(request.set) + " has no leader that answers"));
@@ -62,10 +62,10 @@ void Campus::fit_steward() {
     const node::ControlGroup& group = site_.control.group();
     const Term term = group.serving() ? group.replica()->term() : Term{};
     if (std::exchange(term_, term) != term) {
-        steward_.reset();
+        coordinator_.reset();
     }
-    if (term && !steward_) {
-        steward_.emplace(site_);
+    if (term && !coordinator_) {
+        coordinator_.emplace(site_);
         noted_ = site_.campus();
     }
 }
@@ -73,10 +73,10 @@ void Campus::fit_steward() {
 void Campus::on_tick() {
     source_.tick();
     fit_steward();
-    if (!steward_) {
+    if (!coordinator_) {
         return;
     }
-    steward_->tick();
+    coordinator_->tick();
     if (noted_.revision != site_.campus().revision) {
         const std::string line = news_of(noted_, site_.campus());
         noted_ = site_.campus();

@@ -1,5 +1,6 @@
 // A node's part in having a second campus (docs/decisions/0052-second-campus.md). It brings each
-// request to the node that it is for, and has the steward while this node leads the control group.
+// request to the node that it is for, and has the coordinator while this node leads the control
+// group.
 //
 // Deterministic; core loop only.
 #pragma once
@@ -31,7 +32,7 @@ private:
     Random random_;
     Site site_;
     Source source_{site_};
-    std::optional<Steward> steward_;
+    std::optional<Coordinator> coordinator_;
     Term term_;  // in which that has begun
     control::Campus noted_;
 };

@@ -23,15 +23,15 @@ constexpr MonoMs kQuietFaultMs = 2'000;
 
 }  // namespace
 
-Steward::Steward(const Site& site)
-    : site_(site), wishes_(site, orders_, changes_, [this] { return describe(); }) {
+Coordinator::Coordinator(const Site& site)
+    : site_(site), admin_requests_(site, orders_, changes_, [this] { return describe(); }) {
     other_.heard_at = latest_.taken_at = site.now();
 }
 
-void Steward::take(const Request& request, Answered answered) {
+void Coordinator::take(const Request& request, Answered answered) {
     if (request.step != Step::kWord) {
-        wishes_.take(request, std::move(answered));
-    } else if (Word other; decode(request.bytes, other)) {
+        admin_requests_.take(request, std::move(answered));
+    } else if (Heartbeat other; decode(request.bytes, other)) {
         answer(other, std::move(answered));
     } else {
         answered(fail("a malformed word"));
@@ -40,14 +40,14 @@ void Steward::take(const Request& request, Answered answered) {
 
 // --- words ---------------------------------------------------------------------------------------
 
-void Steward::answer(const Word& other, Answered answered) {
+void Coordinator::answer(const Heartbeat& other, Answered answered) {
     const control::Campus& own = site_.campus();
     if (other.name.empty() || other.name == site_.options.name) {
         return answered(
             fail("each campus needs its own campus.name, and campus.peers must lead "
                  "to the other one"));
     }
-    if (other.wish == Word::Wish::kPair) {
+    if (other.wish == Heartbeat::Wish::kPair) {
         return pair_with(other, std::move(answered));
     }
     if (own.role != Role::kAlone && other.name != own.other) {
@@ -55,7 +55,7 @@ void Steward::answer(const Word& other, Answered answered) {
                                           ", and not with ", other.name)));
     }
     hear(other);
-    const bool wanted = other.wish == Word::Wish::kCut &&
+    const bool wanted = other.wish == Heartbeat::Wish::kCut &&
                         (other.follows == own.era || other.follows == own.origin.era);
     if (!wanted || own.role != Role::kFirst || cuts_.busy()) {
         const bool offers = wanted && is_wholly_sealed(own) && own.cause == SealCause::kSwitch;
@@ -74,7 +74,7 @@ void Steward::answer(const Word& other, Answered answered) {
     });
 }
 
-void Steward::pair_with(const Word& second, Answered answered) {
+void Coordinator::pair_with(const Heartbeat& second, Answered answered) {
     const control::Model& model = site_.model();
     if (model.level < kLevelOfCampuses) {
         return answered(
@@ -94,8 +94,8 @@ void Steward::pair_with(const Word& second, Answered answered) {
 }
 
 // The control state is taken behind the sets, so it has every product that they rely on.
-Word Steward::reply_to(const Word& other, const Cut& cut) const {
-    Word word = own_word();
+Heartbeat Coordinator::reply_to(const Heartbeat& other, const Cut& cut) const {
+    Heartbeat word = own_word();
     if (word.role == Role::kSecond) {
         return word;
     }
@@ -110,7 +110,7 @@ Word Steward::reply_to(const Word& other, const Cut& cut) const {
     return word;
 }
 
-void Steward::call() {
+void Coordinator::call() {
     constexpr MonoMs kHurryMs = 50;
     const MonoMs now = site_.now();
     const bool wants_cut = follower_ && follower_->wants_cut();
@@ -122,21 +122,21 @@ void Steward::call() {
     }
     other_.calling = true;
     other_.call_at = now + site_.options.round_ms;
-    Word own = own_word();
-    own.wish = wants_cut ? Word::Wish::kCut : own.wish;
+    Heartbeat own = own_word();
+    own.wish = wants_cut ? Heartbeat::Wish::kCut : own.wish;
     const auto on_answer = [this, wants_cut,
                             asked_ms = own.wall_ms](const Result<std::string>& answer) {
         other_.calling = false;
-        const Result<Word> other = decoded<Word>(answer);
+        const Result<Heartbeat> other = decoded<Heartbeat>(answer);
         other_.fault = other ? "" : other.error().message;
         if (!other || other->name != site_.campus().other) {
-            wishes_.note_cut(false);
+            admin_requests_.note_cut(false);
             return;
         }
         hear(*other);
         const bool given = !other->cut.sets.empty();
         if (other->role == Role::kFirst && (given || !wants_cut)) {
-            wishes_.note_cut(true);
+            admin_requests_.note_cut(true);
         }
         if (follower_ && wants_cut) {
             follower_->on_answer(*other, asked_ms);
@@ -148,7 +148,7 @@ void Steward::call() {
     site_.ports.call_other({.step = Step::kWord, .bytes = encode(own)}, guard_(on_answer));
 }
 
-void Steward::hear(const Word& other) {
+void Coordinator::hear(const Heartbeat& other) {
     other_.word = other;
     other_.word.content.clear();
     other_.heard_at = site_.now();
@@ -164,7 +164,7 @@ void Steward::hear(const Word& other) {
     }
 }
 
-void Steward::note_cut(const Result<Cut>& cut) {
+void Coordinator::note_cut(const Result<Cut>& cut) {
     latest_.tried_at = site_.now();
     latest_.fault = cut ? "" : cut.error().message;
     if (cut) {
@@ -175,7 +175,7 @@ void Steward::note_cut(const Result<Cut>& cut) {
 
 // --- the sets ------------------------------------------------------------------------------------
 
-void Steward::tick() {
+void Coordinator::tick() {
     changes_.tick();
     const Role role = site_.campus().role;
     if (std::exchange(role_, role) != role) {
@@ -187,7 +187,7 @@ void Steward::tick() {
         return;
     }
     call();
-    if (orders_.steward() == 0) {
+    if (orders_.coordinator() == 0) {
         claim();
     } else if (role == Role::kFirst) {
         keep_logs();
@@ -202,12 +202,12 @@ void Steward::tick() {
     changes_.tick();
 }
 
-void Steward::claim() {
+void Coordinator::claim() {
     if (changes_.idle()) {
-        const std::uint64_t number = std::max(site_.campus().steward, orders_.highest()) + 1;
+        const std::uint64_t number = std::max(site_.campus().coordinator, orders_.highest()) + 1;
         changes_.add(
             [number](control::Campus& own) {
-                own.steward = number;
+                own.coordinator = number;
                 return Result<>();
             },
             guard_(
@@ -215,7 +215,7 @@ void Steward::claim() {
     }
 }
 
-void Steward::keep_logs() {
+void Coordinator::keep_logs() {
     constexpr MonoMs kKeepMs = 5'000;
     // An order is an entry too, and must not be the reason for the next one.
     constexpr std::uint64_t kReleasedMin = 8;
@@ -239,7 +239,7 @@ void Steward::keep_logs() {
     }
 }
 
-void Steward::seal_sets() {
+void Coordinator::seal_sets() {
     const control::Campus& campus = site_.campus();
     std::vector<control::SetInCut> sealed;
     for (const auto& [set, members] : site_.model().groups) {
@@ -266,7 +266,7 @@ void Steward::seal_sets() {
     });
 }
 
-void Steward::perform_cut() {
+void Coordinator::perform_cut() {
     const Cut& cut = site_.campus().cut;
     for (const control::SetInCut& set : cut.sets) {
         const CampusStatus* status = orders_.look(set.set);
@@ -277,7 +277,7 @@ void Steward::perform_cut() {
     }
 }
 
-void Steward::promote_sets() {
+void Coordinator::promote_sets() {
     const control::Campus& campus = site_.campus();
     perform_cut();
     bool all = true;
@@ -301,7 +301,7 @@ void Steward::promote_sets() {
 
 // --- how it is -----------------------------------------------------------------------------------
 
-std::uint64_t Steward::lag_bytes() const {
+std::uint64_t Coordinator::lag_bytes() const {
     std::uint64_t bytes = 0;
     for (const control::SetInCut& set : latest_.cut.sets) {
         const Position held = position_in(other_.word.cut, set.set);
@@ -313,21 +313,21 @@ std::uint64_t Steward::lag_bytes() const {
     return bytes;
 }
 
-Word Steward::own_word() const {
+Heartbeat Coordinator::own_word() const {
     const control::Model& model = site_.model();
     const control::Campus& own = model.campus;
     const MonoMs now = site_.now();
-    Word word{site_.options.name,
-              site_.options.reference,
-              own.role,
-              own.cause,
-              own.generation,
-              own.forced,
-              own.era,
-              own.follows,
-              own.refused,
-              {},
-              own.origin};
+    Heartbeat word{site_.options.name,
+                   site_.options.reference,
+                   own.role,
+                   own.cause,
+                   own.generation,
+                   own.forced,
+                   own.era,
+                   own.follows,
+                   own.refused,
+                   {},
+                   own.origin};
     word.level = model.level;
     word.sets.founded = control::founding_sets(model);
     for (const GroupId set : model.slots.sets()) {
@@ -353,12 +353,12 @@ Word Steward::own_word() const {
         }
     } else if (own.role == Role::kSealed && own.cause == SealCause::kSwitch && role_ == own.role &&
                now - role_since_ >= kSwitchPatienceMs) {
-        word.wish = Word::Wish::kBack;
+        word.wish = Heartbeat::Wish::kBack;
     }
     return word;
 }
 
-Status Steward::describe() const {
+Status Coordinator::describe() const {
     const control::Campus& own = site_.campus();
     Status status{own_word(), other_.word, own.other, site_.now() - other_.heard_at};
     // Words wait behind the pieces of a copy on a slow link, and those show as well that it lives.

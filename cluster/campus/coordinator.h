@@ -14,20 +14,20 @@
 
 namespace causeway::campus {
 
-class Steward {
+class Coordinator {
 public:
-    explicit Steward(const Site& site);
+    explicit Coordinator(const Site& site);
 
     // For a step of which Request::is_for_steward() holds.
     void take(const Request& request, Answered answered);
     void tick();
 
 private:
-    void answer(const Word& other, Answered answered);
-    void pair_with(const Word& second, Answered answered);
-    [[nodiscard]] Word reply_to(const Word& other, const Cut& cut) const;
+    void answer(const Heartbeat& other, Answered answered);
+    void pair_with(const Heartbeat& second, Answered answered);
+    [[nodiscard]] Heartbeat reply_to(const Heartbeat& other, const Cut& cut) const;
     void call();
-    void hear(const Word& other);
+    void hear(const Heartbeat& other);
     void note_cut(const Result<Cut>& cut);
 
     void claim();
@@ -36,13 +36,13 @@ private:
     void perform_cut();
     void promote_sets();
 
-    [[nodiscard]] Word own_word() const;
+    [[nodiscard]] Heartbeat own_word() const;
     [[nodiscard]] Status describe() const;
     [[nodiscard]] std::uint64_t lag_bytes() const;
 
     // What is known of the other campus.
     struct Other {
-        Word word{};
+        Heartbeat word{};
         MonoMs heard_at = 0;
         bool calling = false;
         MonoMs call_at = 0;
@@ -60,7 +60,7 @@ private:
     StateChanges changes_{site_};
     Orders orders_{site_};
     CutTaker cuts_{site_};
-    Wishes wishes_;
+    AdminRequests admin_requests_;
     std::optional<Follower> follower_;
     Other other_;
     Latest latest_;

@@ -58,7 +58,7 @@ void CutTaker::take(Taken taken) {
         }
         taking->leaders.insert(leader);
     }
-    // A deposed steward may not know that the era has ended.
+    // A deposed coordinator may not know that the era has ended.
     const raft::Raft& own = site_.control.group().replica()->raft();
     const auto& voters = own.configuration().voters;
     taking->held[control::kControlGroup] = {

@@ -10,7 +10,7 @@
 
 namespace causeway::campus {
 
-void Follower::on_answer(const Word& first, std::uint64_t asked_ms) {
+void Follower::on_answer(const Heartbeat& first, std::uint64_t asked_ms) {
     if (round_) {
         return;
     }
@@ -26,7 +26,7 @@ void Follower::on_answer(const Word& first, std::uint64_t asked_ms) {
     }
 }
 
-Result<Follower::Round> Follower::round_of(const Word& first, std::uint64_t asked_ms) const {
+Result<Follower::Round> Follower::round_of(const Heartbeat& first, std::uint64_t asked_ms) const {
     Round round{.cut = first.cut, .origin = first.origin, .digest = first.digest};
     round.cut.seen_ms = asked_ms;
     round.is_last = first.role == Role::kSealed;
@@ -183,7 +183,7 @@ Cut Follower::cut() const {
     return is_same_instant(confirmed_, recorded) ? confirmed_ : recorded;
 }
 
-void Follower::describe(Word& own) const {
+void Follower::describe(Heartbeat& own) const {
     own.cut = cut();
     own.digest = digest_;
     own.progress.lag_ms = own.wall_ms - std::min(own.wall_ms, own.cut.seen_ms);

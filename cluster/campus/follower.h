@@ -19,14 +19,14 @@ public:
 
     [[nodiscard]] bool wants_cut() const { return !round_; }
     // `asked_ms`: the wall clock here when the question left.
-    void on_answer(const Word& first, std::uint64_t asked_ms);
+    void on_answer(const Heartbeat& first, std::uint64_t asked_ms);
     void tick();
 
     // The recorded cut, with the last time at which the first campus was known to be there.
     [[nodiscard]] Cut cut() const;
     [[nodiscard]] MonoMs piece_at() const { return copier_.piece_at(); }
     // Effect: fills in what a second campus says of itself.
-    void describe(Word& own) const;
+    void describe(Heartbeat& own) const;
 
 private:
     struct Round {
@@ -38,7 +38,7 @@ private:
         std::deque<control::Adopt> adoptions{};
         enum class Stage : std::uint8_t { kStaging, kAdopting, kWaiting } stage = Stage::kStaging;
     };
-    [[nodiscard]] Result<Round> round_of(const Word& first, std::uint64_t asked_ms) const;
+    [[nodiscard]] Result<Round> round_of(const Heartbeat& first, std::uint64_t asked_ms) const;
     // False: the control group knows of no replica of some set yet.
     bool found_newcomers();
     [[nodiscard]] std::vector<control::Newcomer> newcomers() const;

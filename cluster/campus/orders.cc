@@ -28,8 +28,8 @@ NodeId holder_of(const Site& site, const control::SetInCut& sealed) {
                                                                           : voters.front();
 }
 
-void Orders::begin(std::uint64_t steward) {
-    steward_ = steward;
+void Orders::begin(std::uint64_t coordinator) {
+    coordinator_ = coordinator;
     for (auto& [set, known] : sets_) {
         known.current = false;
     }
@@ -75,13 +75,13 @@ NodeId Orders::next_node(GroupId set, Known& known) {
 
 void Orders::give(GroupId set, CampusOrder order) {
     Known& known = sets_[set];
-    if (known.under_way || steward() == 0 || site_.now() < known.next_at) {
+    if (known.under_way || coordinator() == 0 || site_.now() < known.next_at) {
         return;
     }
     if (!known.node || !site_.core.hears(known.node)) {
         known.node = next_node(set, known);
     }
-    order.number = {steward_, ++count_};
+    order.number = {coordinator_, ++count_};
     order.cut = position_in(site_.campus().cut, set);
     known.under_way = true;
     known.stages = !order.bytes.empty();
@@ -98,14 +98,14 @@ void Orders::on_answer(GroupId set, OrderNumber number, const Result<Replicas>& 
     Known& known = sets_.at(set);
     known.under_way = false;
     const ReplicaWord word = answer && !answer->all.empty() ? answer->all.front() : ReplicaWord{};
-    highest_ = std::max(highest_, word.status.last.steward);
-    // A steward before a restore may have had this very number.
-    if (word.status.last.steward == steward_ && word.status.last.count > count_) {
-        highest_ = std::max(highest_, steward_ + 1);
+    highest_ = std::max(highest_, word.status.last.coordinator);
+    // A coordinator before a restore may have had this very number.
+    if (word.status.last.coordinator == coordinator_ && word.status.last.count > count_) {
+        highest_ = std::max(highest_, coordinator_ + 1);
     }
     if (word.done && word.status.last == number) {
         known.status = word.status;
-        known.current = number.steward == steward_;
+        known.current = number.coordinator == coordinator_;
         known.failing_since = 0;
         known.fault.clear();
         return;

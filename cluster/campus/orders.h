@@ -1,6 +1,6 @@
-// Brings the steward's orders to the leaders of the sets, one at a time for each, and knows what
-// each set said after the last. Nothing else changes a CampusStatus, so that stays true until an
-// order's outcome is unknown. Core loop of the control group's leader.
+// Brings the coordinator's orders to the leaders of the sets, one at a time for each, and knows
+// what each set said after the last. Nothing else changes a CampusStatus, so that stays true until
+// an order's outcome is unknown. Core loop of the control group's leader.
 #pragma once
 
 #include <map>
@@ -16,9 +16,11 @@ public:
     explicit Orders(const Site& site) : site_(site) {}
 
     // Effect: orders carry this number from now on, and all that was known is forgotten.
-    void begin(std::uint64_t steward);
+    void begin(std::uint64_t coordinator);
     // 0: none has begun, or a set has heard of a higher one, which highest() then says.
-    [[nodiscard]] std::uint64_t steward() const { return highest_ > steward_ ? 0 : steward_; }
+    [[nodiscard]] std::uint64_t coordinator() const {
+        return highest_ > coordinator_ ? 0 : coordinator_;
+    }
     [[nodiscard]] std::uint64_t highest() const { return highest_; }
 
     // Null: an order is under way. If nothing is known, this gives one that only looks.
@@ -51,7 +53,7 @@ private:
     void on_answer(GroupId set, OrderNumber number, const Result<Replicas>& answer);
 
     const Site& site_;
-    std::uint64_t steward_ = 0;
+    std::uint64_t coordinator_ = 0;
     std::uint64_t highest_ = 0;
     std::uint64_t count_ = 0;
     std::map<GroupId, Known> sets_;

@@ -60,7 +60,7 @@ struct Site {
     [[nodiscard]] const control::Campus& campus() const { return control.model().campus; }
 };
 
-// A steward ends with the leadership, while answers may still be on their way to it.
+// A coordinator ends with the leadership, while answers may still be on their way to it.
 class Guard {
 public:
     // Returns a callback that does nothing once this guard is gone.

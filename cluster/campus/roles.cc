@@ -18,12 +18,12 @@ constexpr std::uint64_t kClocksApartMsMax = 10'000;
 constexpr const char* kBeginEmpty = "start this campus with empty data directories";
 
 // A campus that is sealed for a switch may still serve again.
-bool may_serve(const Word& word) {
+bool may_serve(const Heartbeat& word) {
     return word.role != Role::kSecond &&
            (word.role != Role::kSealed || word.cause == SealCause::kSwitch);
 }
 
-bool outranks(const Word& other, const control::Campus& own) {
+bool outranks(const Heartbeat& other, const control::Campus& own) {
     return may_serve(other) && std::tie(other.generation, other.forced, other.era) >
                                    std::tie(own.generation, own.forced, own.era);
 }
@@ -35,7 +35,7 @@ std::uint64_t clocks_apart_ms(const Status& status) {
                : std::max(there, status.own.wall_ms) - std::min(there, status.own.wall_ms);
 }
 
-bool has_split_otherwise(const control::Model& model, const Word& other) {
+bool has_split_otherwise(const control::Model& model, const Heartbeat& other) {
     const Cut& sets = other.cut.sets.empty() ? other.sets.now : other.cut;
     return !sets.sets.empty() && !control::slots_of(sets, model);
 }
@@ -73,7 +73,7 @@ bool is_superseded(Role role, SealCause cause) {
     return role == Role::kSealed && cause == SealCause::kSuperseded;
 }
 
-bool is_caught_up(const Word& first, const Word& second) {
+bool is_caught_up(const Heartbeat& first, const Heartbeat& second) {
     constexpr std::uint64_t kLagMsMax = 3'000;
     return first.role == Role::kFirst && second.role == Role::kSecond &&
            second.cut.era == first.era && second.progress.lag_ms <= kLagMsMax &&
@@ -98,7 +98,7 @@ void promote(bool forced, std::uint64_t new_era, control::Campus& own) {
     own.follows = 0;
 }
 
-Result<> pair(const Word& second, std::uint64_t new_era, control::Campus& own) {
+Result<> pair(const Heartbeat& second, std::uint64_t new_era, control::Campus& own) {
     if (!control::serves(own)) {
         return fail("the other campus does not serve, so it cannot be followed");
     }
@@ -114,7 +114,7 @@ Result<> pair(const Word& second, std::uint64_t new_era, control::Campus& own) {
     return {};
 }
 
-Result<> begin_following(const Word& first, const control::Model& model, std::uint64_t new_era,
+Result<> begin_following(const Heartbeat& first, const control::Model& model, std::uint64_t new_era,
                          control::Campus& own) {
     if (own.role == Role::kFirst || own.role == Role::kPromoting) {
         return fail("this campus has begun to serve meanwhile");
@@ -135,7 +135,7 @@ Result<> begin_following(const Word& first, const control::Model& model, std::ui
 }
 
 // A campus that is alone has been told to let the other one go, and so is never sealed by it.
-void react(const Word& other, std::uint64_t new_era, control::Campus& own) {
+void react(const Heartbeat& other, std::uint64_t new_era, control::Campus& own) {
     if (own.role == Role::kAlone || other.name != own.other) {
         return;
     }
@@ -149,7 +149,7 @@ void react(const Word& other, std::uint64_t new_era, control::Campus& own) {
     } else if (switches && is_wholly_sealed(own) && other.role == Role::kSecond &&
                other.refused == own.era) {
         promote(false, new_era, own);
-    } else if (own.role == Role::kSecond && other.wish == Word::Wish::kBack) {
+    } else if (own.role == Role::kSecond && other.wish == Heartbeat::Wish::kBack) {
         own.refused = other.era;
     }
     // With nothing behind the other's cut there is nothing to export.
@@ -159,7 +159,7 @@ void react(const Word& other, std::uint64_t new_era, control::Campus& own) {
     }
 }
 
-std::string misfit(const control::Model& model, const Word& other) {
+std::string misfit(const control::Model& model, const Heartbeat& other) {
     if (other.level > model.level) {
         return StrCat(other.name, " has format level ", other.level, ", and this campus only ",
                       model.level, ": upgrade this campus first");
@@ -181,7 +181,7 @@ std::string misfit(const control::Model& model, const Word& other) {
     return "";
 }
 
-std::string against_following(const control::Model& model, const Word& other) {
+std::string against_following(const control::Model& model, const Heartbeat& other) {
     const std::uint64_t follows = model.campus.follows;
     if (!may_serve(other)) {
         return StrCat(other.name, " does not serve either: run `causeway campus promote` in one");
@@ -237,8 +237,8 @@ std::vector<std::string> against_force(const control::Campus& own, const Status&
 
 std::vector<std::string> against_switch(const control::Model& model, const Status& status) {
     const bool first = status.own.role == Role::kFirst;
-    const Word& serving = first ? status.own : status.other;
-    const Word& second = first ? status.other : status.own;
+    const Heartbeat& serving = first ? status.own : status.other;
+    const Heartbeat& second = first ? status.other : status.own;
     if (status.own.role == Role::kAlone) {
         return {"no second campus follows this one"};
     }

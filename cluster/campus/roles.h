@@ -22,23 +22,23 @@ inline constexpr std::uint64_t kFreshMs = 3'000;
 // It has acknowledged what the other campus lacks, and waits for an operator.
 [[nodiscard]] bool is_superseded(Role role, control::SealCause cause);
 // The second campus holds a cut of the first that is at most a few seconds old.
-[[nodiscard]] bool is_caught_up(const Word& first, const Word& second);
+[[nodiscard]] bool is_caught_up(const Heartbeat& first, const Heartbeat& second);
 
 // Effect: what the other campus's word calls for. `new_era` is a random number that is not 0.
-void react(const Word& other, std::uint64_t new_era, control::Campus& own);
+void react(const Heartbeat& other, std::uint64_t new_era, control::Campus& own);
 void seal(control::SealCause cause, control::Campus& own);
 // Precondition: it has a cut, and does not serve.
 void promote(bool forced, std::uint64_t new_era, control::Campus& own);
 // Effect: `second` follows this campus from now on. An error leaves `own` as it is.
-Result<> pair(const Word& second, std::uint64_t new_era, control::Campus& own);
+Result<> pair(const Heartbeat& second, std::uint64_t new_era, control::Campus& own);
 // Effect: this campus gives up its data to follow `first`. An error leaves `own` as it is.
-Result<> begin_following(const Word& first, const control::Model& model, std::uint64_t new_era,
+Result<> begin_following(const Heartbeat& first, const control::Model& model, std::uint64_t new_era,
                          control::Campus& own);
 
 // Why a cluster with this model cannot hold that campus's sets, with the remedy. Empty: it can.
-[[nodiscard]] std::string misfit(const control::Model& model, const Word& other);
+[[nodiscard]] std::string misfit(const control::Model& model, const Heartbeat& other);
 // The same, and also why a second campus must not go on following by itself.
-[[nodiscard]] std::string against_following(const control::Model& model, const Word& other);
+[[nodiscard]] std::string against_following(const control::Model& model, const Heartbeat& other);
 
 // Why this campus could not be promoted. `trouble` is that of a set which takes no orders. Whether
 // the first campus is down is not asked, so that this can be checked while it serves.

@@ -198,7 +198,8 @@ void Source::tick() {
     }
 }
 
-// --- for this campus's steward -------------------------------------------------------------------
+// --- for this campus's coordinator
+// -------------------------------------------------------------------
 
 void Source::hold_or_release(const Request& request, Answered answered) {
     const bool holds = request.step == Step::kHold;

@@ -1,5 +1,5 @@
-// What one node does with its own replicas for a steward, be that of this campus or of the other.
-// Deterministic; core loop.
+// What one node does with its own replicas for a coordinator, be that of this campus or of the
+// other. Deterministic; core loop.
 #pragma once
 
 #include <map>

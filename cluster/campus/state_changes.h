@@ -1,5 +1,5 @@
-// The steward's changes of control::Campus, one after another, each made of the state that the one
-// before has left. Core loop of the control group's leader.
+// The coordinator's changes of control::Campus, one after another, each made of the state that the
+// one before has left. Core loop of the control group's leader.
 #pragma once
 
 #include <deque>

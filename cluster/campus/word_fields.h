@@ -20,7 +20,7 @@ void fields(auto& a, flat::Is<Request> auto& v) {
     a.unless_zero(11, "longest hold in ms (0: 50)", v.hold_ms);
 }
 
-void fields(auto& a, flat::Is<Word> auto& v) {
+void fields(auto& a, flat::Is<Heartbeat> auto& v) {
     a.field(1, "name", v.name);
     a.field(2, "server reference", v.reference);
     a.field(3, "role", v.role);
@@ -75,7 +75,7 @@ void fields(auto& a, flat::Is<ReplicaWord> auto& v) {
     a.field(8, "level", v.level);
     a.field(9, "mean bytes of an entry", v.entry_bytes);
     a.field(10, "it stands by", v.status.standby);
-    a.field(11, "steward of the last order", v.status.last.steward);
+    a.field(11, "coordinator of the last order", v.status.last.coordinator);
     a.field(12, "its count", v.status.last.count);
     a.field(13, "era of the table", v.status.performed.era);
     a.field(14, "index of the table", v.status.performed.index);

@@ -30,7 +30,7 @@ enum class Step : std::uint8_t {
     kOpenCopy,     // Piece: only the index of the table that is read from now on
     kChunk,        // Piece: chunk `number` of the table at `after`
     // And these of the leader of the control group.
-    kWord,    // Word: `bytes` is its own
+    kWord,    // Heartbeat: `bytes` is its own
     kSwitch,  // nothing; an operator may ask it too
     // An operator asks these of that leader.
     kStatus,   // Status
@@ -69,7 +69,7 @@ struct Request {
 };
 
 // What a campus says of itself, in a question and in the answer.
-struct Word {
+struct Heartbeat {
     enum class Wish : std::uint8_t {
         kNone = 0,
         kCut,   // a second campus wants the next one
@@ -106,8 +106,8 @@ struct Word {
 };
 
 struct Status {
-    Word own{};
-    Word other{};  // The last that was heard; it has no name if there was none.
+    Heartbeat own{};
+    Heartbeat other{};  // The last that was heard; it has no name if there was none.
     std::string other_name{};
     std::uint64_t silent_ms = 0;  // Since then, or since this node leads.
     std::vector<std::string> against_promote{};
@@ -157,14 +157,14 @@ struct Tail {
 };
 
 std::string encode(const Request& request);
-std::string encode(const Word& word);
+std::string encode(const Heartbeat& word);
 std::string encode(const Status& status);
 std::string encode(const Piece& piece);
 std::string encode(const Replicas& replicas);
 std::string encode(const Tail& tail);
 // False: damaged. Fields that are not known are skipped.
 bool decode(std::string_view bytes, Request& out);
-bool decode(std::string_view bytes, Word& out);
+bool decode(std::string_view bytes, Heartbeat& out);
 bool decode(std::string_view bytes, Status& out);
 bool decode(std::string_view bytes, Piece& out);
 bool decode(std::string_view bytes, Replicas& out);

@@ -144,7 +144,8 @@ struct SetWeights {
     Weights weights{};
 };
 
-// The next two are from kLevelOfCampuses on, and only the steward proposes them (cluster/campus).
+// The next two are from kLevelOfCampuses on, and only the coordinator proposes them
+// (cluster/campus).
 
 // Replaces Model::campus if that has the same revision. A second campus takes the sets of the cut.
 struct SetCampus {

@@ -90,9 +90,9 @@ Code room_for(const NewNode& wanted, const Model& model) {
     return wanted.roles.core && cores >= kCoreNodesMax ? Code::kTooManyCoreNodes : Code::kOk;
 }
 
-// The logs go on otherwise than the other campus has them. The sets still know their stewards.
+// The logs go on otherwise than the other campus has them. The sets still know their coordinators.
 void forget_other_campus(Campus& campus) {
-    campus = {.revision = campus.revision, .steward = campus.steward};
+    campus = {.revision = campus.revision, .coordinator = campus.coordinator};
 }
 
 }  // namespace

@@ -202,7 +202,7 @@ struct Newcomer {
 // From kLevelOfCampuses on (docs/decisions/0052-second-campus.md).
 struct Campus {
     std::uint64_t revision = 0;
-    std::uint64_t steward = 0;  // OrderNumber::steward
+    std::uint64_t coordinator = 0;  // OrderNumber::coordinator
     CampusRole role = CampusRole::kAlone;
     SealCause cause = SealCause::kSwitch;
     // Of the era in which it serves, or has served last, or that it follows. Of two campuses that

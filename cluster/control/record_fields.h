@@ -140,7 +140,7 @@ void fields(auto& a, flat::Is<Newcomer> auto& v) {
 
 void fields(auto& a, flat::Is<Campus> auto& v) {
     a.field(1, "revision", v.revision);
-    a.field(2, "steward", v.steward);
+    a.field(2, "coordinator", v.coordinator);
     a.field(3, "role (0 alone, 1 first, 2 sealed, 3 second, 4 promoting)", v.role);
     a.field(4, "cause of the seal (0 switch, 1 superseded, 2 follow)", v.cause);
     a.field(5, "generation", v.generation);

@@ -27,9 +27,9 @@ bool waits_for_record(const placement::Step& step, const control::Model& model) 
 ControlLeader::ControlLeader(Control& control)
     : control_(control), balance_(control.options_.balance_ms), splits_(fresh_splits()) {}
 
-SplitSteward ControlLeader::fresh_splits() const {
+SplitCoordinator ControlLeader::fresh_splits() const {
     const ControlOptions& options = control_.options_;
-    return SplitSteward({options.split_patience_ms, options.grow_after_ms, options.hot_load});
+    return SplitCoordinator({options.split_patience_ms, options.grow_after_ms, options.hot_load});
 }
 
 void ControlLeader::forget() {
@@ -202,7 +202,8 @@ void ControlLeader::steer_growth() {
         return;
     }
     std::erase_if(reports, [this](const auto& node) { return !control_.core_.hears(node.first); });
-    const SplitSteward::Actions actions = splits_.next(control_.model(), reports, control_.now());
+    const SplitCoordinator::Actions actions =
+        splits_.next(control_.model(), reports, control_.now());
     for (const control::Command& command : actions.commands) {
         control_.decide(command, [](const std::optional<control::Outcome>&) {});
     }

@@ -25,7 +25,7 @@ public:
     void on_disconnected(NodeId peer);
 
 private:
-    [[nodiscard]] SplitSteward fresh_splits() const;
+    [[nodiscard]] SplitCoordinator fresh_splits() const;
     [[nodiscard]] Reports recent_reports() const;
     void create();
     void steer(NodeReport own);
@@ -36,7 +36,7 @@ private:
 
     Control& control_;
     Balance balance_;
-    SplitSteward splits_;
+    SplitCoordinator splits_;
     bool creating_ = false;
     bool reporting_ = false;  // the lanes are asked for this round
     struct Heard {

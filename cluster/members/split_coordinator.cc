@@ -35,8 +35,8 @@ std::uint32_t configured_voters(const control::Model& model, const Reports& repo
 
 }  // namespace
 
-SplitSteward::Actions SplitSteward::next(const control::Model& model, const Reports& reports,
-                                         MonoMs now) {
+SplitCoordinator::Actions SplitCoordinator::next(const control::Model& model,
+                                                 const Reports& reports, MonoMs now) {
     Actions out;
     if (model.level < kLevelOfSplits) {
         return out;
@@ -73,8 +73,8 @@ SplitSteward::Actions SplitSteward::next(const control::Model& model, const Repo
     return out;
 }
 
-bool SplitSteward::is_hopeless(const SplitStep& step, const control::Model& model,
-                               const Reports& reports, MonoMs now) {
+bool SplitCoordinator::is_hopeless(const SplitStep& step, const control::Model& model,
+                                   const Reports& reports, MonoMs now) {
     if (trouble_.see({step.stage, step.trouble}, now) == 0 || step.distance < distance_ ||
         (step.stage == GrowthStage::kFounding && step.distance != distance_)) {
         distance_ = step.distance;  // A founder that has restarted copies from the beginning.
@@ -89,8 +89,8 @@ bool SplitSteward::is_hopeless(const SplitStep& step, const control::Model& mode
 }
 
 // One split, and then the load is watched anew.
-void SplitSteward::grow_if_hot(const control::Model& model, const Reports& reports, MonoMs now,
-                               Actions& out) {
+void SplitCoordinator::grow_if_hot(const control::Model& model, const Reports& reports, MonoMs now,
+                                   Actions& out) {
     control::Grow grow{model.sets + 1, kAutomaticBytesPerS};
     if (options_.grow_after_ms != 0 && !control::is_growing(model) &&
         model.growth.failed_tries < control::kFailedTriesMax) {
@@ -112,8 +112,8 @@ void SplitSteward::grow_if_hot(const control::Model& model, const Reports& repor
 
 // A set weighs 1, and 1 more for each eighth of a lane and each GiB. Above 8 GiB, sizes count in
 // eighths of the largest.
-void SplitSteward::reweigh(const control::Model& model, const Reports& reports, MonoMs now,
-                           Actions& out) {
+void SplitCoordinator::reweigh(const control::Model& model, const Reports& reports, MonoMs now,
+                               Actions& out) {
     constexpr std::uint32_t kLoadUnit = 125;
     if (now < weigh_at_) {
         return;

@@ -17,7 +17,7 @@ namespace causeway::node {
 // The recorded weights are replaced when they have been far off for so long.
 inline constexpr MonoMs kReweighMs = 300'000;
 
-class SplitSteward {
+class SplitCoordinator {
 public:
     // As in ControlOptions.
     struct Options {
@@ -30,7 +30,7 @@ public:
         std::optional<SplitOrder> order{};
     };
 
-    explicit SplitSteward(const Options& options) : options_(options) {}
+    explicit SplitCoordinator(const Options& options) : options_(options) {}
 
     // Call once a round, with reports that were asked for at the same moment.
     Actions next(const control::Model& model, const Reports& reports, MonoMs now);

@@ -1,5 +1,5 @@
-// What a replica does for a second campus beside its state: it proposes the steward's orders, and
-// holds committed entries back from apply while a cut is taken. Since only apply has outputs, a
+// What a replica does for a second campus beside its state: it proposes the coordinator's orders,
+// and holds committed entries back from apply while a cut is taken. Since only apply has outputs, a
 // set that is held has no effect outside.
 //
 // Deterministic; its lane's loop only.

@@ -21,15 +21,15 @@ struct Position {
     friend bool operator==(const Position&, const Position&) = default;
 };
 
-// Each leader of the control group is a steward with a higher number, and counts its orders.
+// Each leader of the control group is a coordinator with a higher number, and counts its orders.
 struct OrderNumber {
-    std::uint64_t steward = 0;
+    std::uint64_t coordinator = 0;
     std::uint64_t count = 0;
     auto operator<=>(const OrderNumber&) const = default;  // NOLINT(modernize-use-nullptr)
 };
 
 // It is the only command of its entry. A set ignores it behind one with a higher number, so the
-// steward knows the set's status from its last order.
+// coordinator knows the set's status from its last order.
 struct CampusOrder {
     enum class Action : std::uint8_t {
         kLook = 1,

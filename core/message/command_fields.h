@@ -413,7 +413,7 @@ void fields(auto& a, flat::Is<CampusOrder> auto& v) {
     using Action = CampusOrder::Action;
     a.fixed("action (see campus.md)", v.action);
     a.check("1 to 10", v.action >= Action::kLook && v.action <= Action::kForce);
-    a.varint("steward", v.number.steward);
+    a.varint("coordinator", v.number.coordinator);
     a.varint("its count", v.number.count);
     a.varint("era", v.at.era);
     a.varint("index", v.at.index);

@@ -47,7 +47,8 @@ Totals& Totals::operator+=(const Totals& other) {
 
 bool takes_space(const Request& request) {
     const Request::Action& action = request.action;
-    return std::holds_alternative<UpdateShadow>(action) || std::holds_alternative<Call>(action) ||
+    return std::holds_alternative<UpdateShadow>(action) ||
+           std::holds_alternative<DeviceCommand>(action) ||
            std::holds_alternative<DefineJob>(action) || std::holds_alternative<Enroll>(action);
 }
 

@@ -56,7 +56,7 @@ void fields(auto& a, flat::Is<Order> auto& v) {
     a.varint("expiry in s", v.expiry_s);
 }
 
-void fields(auto& a, flat::Is<Call> auto& v) {
+void fields(auto& a, flat::Is<DeviceCommand> auto& v) {
     fields(a, v.order);
     a.string("job", v.job);
     a.trailing("a job watches for silence, from level 15", v.silence_s != 0, [&] {
@@ -137,7 +137,7 @@ inline constexpr flat::Kinds kRequestKinds{
     flat::Kind<UpdateShadow>(2, "update shadow"),
     flat::Kind<DeleteShadow>(3, "delete shadow"),
     flat::Kind<Malformed>(4, "malformed"),
-    flat::Kind<Call>(5, "call"),
+    flat::Kind<DeviceCommand>(5, "call"),
     flat::Kind<Reply>(6, "reply"),
     flat::Kind<SteerCommand>(7, "steer command"),
     flat::Kind<ListWaiting>(8, "list waiting"),

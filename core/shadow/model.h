@@ -85,7 +85,7 @@ struct Order {
 
     friend bool operator==(const Order&, const Order&) = default;
 };
-struct Call {
+struct DeviceCommand {
     Order order;
     std::string_view job;  // that is told the outcome; empty: none
     // These two are only for jobs, from level 15 on.
@@ -185,8 +185,8 @@ enum class Sender : std::uint8_t {
 
 struct Request {
     using Action =
-        std::variant<GetShadow, UpdateShadow, DeleteShadow, Malformed, Call, Reply, SteerCommand,
-                     ListWaiting, DefineJob, Enroll, Outcome, SteerJob, Take, Report>;
+        std::variant<GetShadow, UpdateShadow, DeleteShadow, Malformed, DeviceCommand, Reply,
+                     SteerCommand, ListWaiting, DefineJob, Enroll, Outcome, SteerJob, Take, Report>;
     Sender sender{};
     std::string_view subject;  // a device's key, or subject_of() a job; it decides on the set
     std::string_view name;     // of the shadow, or the id of a command
@@ -235,7 +235,7 @@ struct CommandRow {
     SetMs made_at = 0;
     SetMs ended_at = 0;
     std::uint64_t timer = 0;  // its number among the timers, and that of its Offer
-    // As Call has it. The other two count only if it is not 0.
+    // As DeviceCommand has it. The other two count only if it is not 0.
     std::uint32_t silence_s = 0;
     SetMs heard_at = 0;  // when the device got the request or last spoke; 0: it has done neither
     bool silent = false;

@@ -70,7 +70,7 @@ private:
             deliver(parent_, id);
             // If the mark is lost, the parent's stream is beyond the place where the child's began.
             if (is_behind(set)) {
-                set.witness.take_mark(parent_, child_);
+                set.split_observer.take_mark(parent_, child_);
                 set.peers.open(child_)->accepted = before;
             }
         }

@@ -43,14 +43,14 @@ std::string standby_chunk() {
     return chunk;
 }
 
-bool Standby::load() {
+bool CampusFollower::load() {
     std::string bytes;
     const bool sound = !kv_.get(key_of(Table::kCampus), bytes) || flat::read_exactly(bytes, row_);
     stored_ = row_;
     return sound;
 }
 
-void Standby::flush() {
+void CampusFollower::flush() {
     if (row_ != stored_) {
         std::string bytes;
         flat::write(row_, bytes);
@@ -59,7 +59,7 @@ void Standby::flush() {
     }
 }
 
-void Standby::apply(Index index, const SharedBytes& entry, Outputs& out) {
+void CampusFollower::apply(Index index, const SharedBytes& entry, Outputs& out) {
     CampusStatus& status = row_.status;
     const std::optional<CampusOrder> order = order_in(entry.view());
     const bool obeys = order && order->number > status.last;
@@ -82,7 +82,7 @@ void Standby::apply(Index index, const SharedBytes& entry, Outputs& out) {
 
 // --- a set that serves ---------------------------------------------------------------------------
 
-void Standby::perform(Index index, const SharedBytes& entry, Outputs& out) {
+void CampusFollower::perform(Index index, const SharedBytes& entry, Outputs& out) {
     Machine::Parts& parts = *parts_;
     parts.applied = index;
     parts.notes_undone = static_cast<bool>(row_.status.kept);
@@ -100,7 +100,7 @@ void Standby::perform(Index index, const SharedBytes& entry, Outputs& out) {
     parts.undone.clear();
 }
 
-std::vector<Undone> Standby::undone_in(Index index) const {
+std::vector<Undone> CampusFollower::undone_in(Index index) const {
     std::vector<Undone> all;
     if (std::string bytes; row_.notes != 0 && kv_.get(note_key(index), bytes)) {
         for (ByteReader in(bytes); !in.at_end();) {
@@ -110,7 +110,7 @@ std::vector<Undone> Standby::undone_in(Index index) const {
     return all;
 }
 
-void Standby::obey_while_serving(const CampusOrder& order, Index index) {
+void CampusFollower::obey_while_serving(const CampusOrder& order, Index index) {
     CampusStatus& status = row_.status;
     if (order.action == CampusAction::kKeep) {
         const Index upto = status.kept ? std::clamp(order.at.index, status.kept, index) : index;
@@ -122,7 +122,7 @@ void Standby::obey_while_serving(const CampusOrder& order, Index index) {
     }
 }
 
-void Standby::forget_notes(Index upto) {
+void CampusFollower::forget_notes(Index upto) {
     std::vector<std::string> keys;
     if (row_.notes != 0) {
         kv_.scan(note_key(row_.status.kept), note_key(upto.next()),
@@ -140,7 +140,7 @@ void Standby::forget_notes(Index upto) {
 // --- a set that stands by ------------------------------------------------------------------------
 
 // The other campus performs this entry too, and so has the same table without a copy.
-void Standby::promote(const CampusOrder& order, Index index, const SharedBytes& entry) {
+void CampusFollower::promote(const CampusOrder& order, Index index, const SharedBytes& entry) {
     CampusStatus& status = row_.status;
     if (!order.cut.index || status.performed != order.cut) {
         return;
@@ -157,7 +157,7 @@ void Standby::promote(const CampusOrder& order, Index index, const SharedBytes& 
     parts_->take_over(order);
 }
 
-void Standby::obey_while_standing_by(const CampusOrder& order) {
+void CampusFollower::obey_while_standing_by(const CampusOrder& order) {
     CampusStatus& status = row_.status;
     const bool last = order.action == CampusAction::kLastChunk;
     if (order.action == CampusAction::kAttach || order.action == CampusAction::kCopy) {
@@ -180,7 +180,7 @@ void Standby::obey_while_standing_by(const CampusOrder& order) {
     }
 }
 
-void Standby::begin_staging(const CampusOrder& order) {
+void CampusFollower::begin_staging(const CampusOrder& order) {
     if (replaces_table()) {
         return;
     }
@@ -195,7 +195,7 @@ void Standby::begin_staging(const CampusOrder& order) {
     status.holder = row_.attached ? 0 : order.value;
 }
 
-void Standby::discard_staged() {
+void CampusFollower::discard_staged() {
     if (row_.first != row_.next) {
         kv_.drop(staged_key(row_.first), staged_key(row_.next));
     }
@@ -208,7 +208,7 @@ void Standby::discard_staged() {
     status.awaits_chunks = false;
 }
 
-void Standby::advance(Position cut) {
+void CampusFollower::advance(Position cut) {
     const CampusStatus& status = row_.status;
     if (cut.era != status.staged.era || cut.index < status.staged_from ||
         cut.index > status.staged.index || !cut.index || status.awaits_chunks) {
@@ -224,7 +224,7 @@ void Standby::advance(Position cut) {
     }
 }
 
-void Standby::erase_slice() {
+void CampusFollower::erase_slice() {
     if (!replaces_table()) {
         parts_->flush();  // Replicas store at different entries, and must find the same rows.
         parts_ = std::make_unique<Machine::Parts>(kv_);
@@ -254,13 +254,13 @@ void Standby::erase_slice() {
     }
 }
 
-SharedBytes Standby::first_staged() const {
+SharedBytes CampusFollower::first_staged() const {
     std::string bytes;
     CW_CHECK(kv_.get(staged_key(row_.first), bytes), "what is staged stays until it is used");
     return SharedBytes::take(std::move(bytes));
 }
 
-void Standby::unpack_slice() {
+void CampusFollower::unpack_slice() {
     for (std::size_t bytes = 0; row_.first != row_.chunks_end && bytes < kAdvanceBytes;) {
         const SharedBytes chunk = first_staged();
         visit_chunk(chunk.view(), [this](std::string_view key, std::string_view value) {
@@ -279,8 +279,8 @@ void Standby::unpack_slice() {
     }
 }
 
-// Every cut is at the end of a bundle, because the steward fetches up to one and no further.
-void Standby::perform_bundles(Index upto) {
+// Every cut is at the end of a bundle, because the coordinator fetches up to one and no further.
+void CampusFollower::perform_bundles(Index upto) {
     CampusStatus& status = row_.status;
     for (std::size_t bytes = 0; row_.first != row_.next && bytes < kAdvanceBytes;) {
         const SharedBytes bundle = first_staged();

@@ -18,10 +18,10 @@
 
 namespace causeway::state {
 
-class Standby {
+class CampusFollower {
 public:
     // It puts other parts into `parts` when it replaces the table.
-    Standby(Kv& kv, std::unique_ptr<Machine::Parts>& parts) : kv_(kv), parts_(parts) {}
+    CampusFollower(Kv& kv, std::unique_ptr<Machine::Parts>& parts) : kv_(kv), parts_(parts) {}
 
     // False: the row is damaged.
     bool load();

@@ -147,10 +147,10 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
             inboxes_.deliver_retained_from_peer(item.session, item.filter, message);
             break;
         case PeerItemKind::kSplit:
-            witness_.take_mark(from, GroupId(static_cast<std::uint32_t>(item.session)));
+            split_observer_.take_mark(from, GroupId(static_cast<std::uint32_t>(item.session)));
             break;
         case PeerItemKind::kSplitReady:
-            witness_.take_ready(from);
+            split_observer_.take_ready(from);
             break;
         case PeerItemKind::kOutboxClear:
             outboxes_.take_clear(from, item.body);
@@ -174,8 +174,8 @@ ResultCode Exchange::acknowledged(const PeerAcked& command, std::string& answer)
     if (command.upto > peer.tail) {
         return ResultCode::kInvalid;
     }
-    if (witness_.concerns(command.set)) {
-        advance(*peers_.open(context_.split.parent), witness_.acknowledged(command));
+    if (split_observer_.concerns(command.set)) {
+        advance(*peers_.open(context_.split.parent), split_observer_.acknowledged(command));
     }
     if (!context_.split.witnesses(command.set)) {
         advance(peer, command.upto);

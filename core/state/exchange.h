@@ -45,7 +45,7 @@ public:
         StreamService& streams;
         Queues& outboxes;
         Splitting& splitting;
-        Witness& witness;
+        SplitObserver& split_observer;
         HandBack& hand_back;
         ShadowService& shadows;
         Shortages& shortages;
@@ -67,7 +67,7 @@ public:
           streams_(uses.streams),
           outboxes_(uses.outboxes),
           splitting_(uses.splitting),
-          witness_(uses.witness),
+          split_observer_(uses.split_observer),
           hand_back_(uses.hand_back),
           shadows_(uses.shadows),
           shortages_(uses.shortages) {}
@@ -106,7 +106,7 @@ private:
     StreamService& streams_;
     Queues& outboxes_;
     Splitting& splitting_;
-    Witness& witness_;
+    SplitObserver& split_observer_;
     HandBack& hand_back_;
     ShadowService& shadows_;
     Shortages& shortages_;

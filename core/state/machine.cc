@@ -22,7 +22,7 @@ constexpr std::uint32_t kExpireBudget = 64;
 }  // namespace
 
 Machine::Machine(Kv& kv)
-    : parts_(std::make_unique<Parts>(kv)), standby_(std::make_unique<Standby>(kv, parts_)) {}
+    : parts_(std::make_unique<Parts>(kv)), standby_(std::make_unique<CampusFollower>(kv, parts_)) {}
 Machine::~Machine() = default;
 
 Result<> Machine::load() {
@@ -533,7 +533,7 @@ void Machine::Parts::step(bool quiet) {
     shadows.step(quiet);
     stream_service.step();
     splitting.step();
-    witness.step();
+    split_observer.step();
 }
 
 void Machine::Parts::publish_unlogged(const Publish& publish, const SharedBytes& owner,

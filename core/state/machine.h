@@ -30,7 +30,7 @@
 
 namespace causeway::state {
 
-class Standby;
+class CampusFollower;
 struct QueueSurvey;
 
 // The streams between this set and another one. made = acknowledged + pending + evicted.
@@ -189,10 +189,10 @@ public:
 private:
     friend class Reconciler;  // reconcile.cc
     friend class BrokenSplit;
-    friend class Standby;
+    friend class CampusFollower;
     struct Parts;
     std::unique_ptr<Parts> parts_;
-    std::unique_ptr<Standby> standby_;
+    std::unique_ptr<CampusFollower> standby_;
 };
 
 }  // namespace causeway::state

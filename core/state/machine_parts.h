@@ -49,7 +49,7 @@ struct Machine::Parts {
           exchange(context, {peers, work, publisher, sessions.table, sessions.index,
                              sessions.inboxes, sessions.sharing, sessions.fanout,
                              sessions.late_answers, queue_service, keys, replays, stream_service,
-                             queues, splitting, witness, hand_back, shadows, shortages}) {}
+                             queues, splitting, split_observer, hand_back, shadows, shortages}) {}
 
     Context context;
     Items items;
@@ -78,7 +78,7 @@ struct Machine::Parts {
     Splitting splitting{context,
                         {streams, work, peers, interests, sessions, queues, queue_service, keys,
                          stream_service, retained, records, shadows}};
-    Witness witness{context, {work, peers, interests, sessions, stream_service}};
+    SplitObserver split_observer{context, {work, peers, interests, sessions, stream_service}};
     Exchange exchange;
     Steering steering{context, items, streams, sessions, retained};
     Index applied;

@@ -56,7 +56,7 @@ bool Machine::has_quiet_work() const {
     return !p.splitting.mirrors() &&
            (p.work.has_quiet() || p.queue_service.has_work() || p.keys.has_work() ||
             (of_streams != 0 && of_streams <= time()) || p.splitting.has_work() ||
-            p.witness.has_work());
+            p.split_observer.has_work());
 }
 
 std::optional<std::uint64_t> Machine::stream_position(StreamId id) const {

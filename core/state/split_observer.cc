@@ -7,7 +7,7 @@
 
 namespace causeway::state {
 
-void Witness::take_mark(GroupId parent, GroupId child) {
+void SplitObserver::take_mark(GroupId parent, GroupId child) {
     const SetLayout* before = context_.layout.held();
     if (before == nullptr || !child || before->slots.count(child) != 0) {
         return;
@@ -23,12 +23,12 @@ void Witness::take_mark(GroupId parent, GroupId child) {
     uses_.sessions.index.repeat_memberships(parent, child);
     uses_.work.repeat_replays(parent, child);
     uses_.interests.repeat_marks(parent, child);
-    uses_.stream_service.witness(parent, child);
+    uses_.stream_service.split_observer(parent, child);
 }
 
-void Witness::take_ready(GroupId from) { row_.ready = row_.ready || concerns(from); }
+void SplitObserver::take_ready(GroupId from) { row_.ready = row_.ready || concerns(from); }
 
-std::uint64_t Witness::acknowledged(const PeerAcked& command) {
+std::uint64_t SplitObserver::acknowledged(const PeerAcked& command) {
     std::uint64_t& acked = command.set == row_.parent ? row_.parent_acked : row_.child_acked;
     // A child without a leader must not fill the stream with what only the parent needed.
     if (const std::uint64_t after = std::max(acked, row_.shared_upto);
@@ -41,7 +41,7 @@ std::uint64_t Witness::acknowledged(const PeerAcked& command) {
                : std::min(row_.parent_acked, row_.child_acked);
 }
 
-bool Witness::has_work() const {
+bool SplitObserver::has_work() const {
     if (row_.stage != SplitStage::kWitness) {
         return false;
     }
@@ -50,7 +50,7 @@ bool Witness::has_work() const {
                : row_.ready && std::min(row_.parent_acked, row_.child_acked) >= row_.shared_upto;
 }
 
-void Witness::step() {
+void SplitObserver::step() {
     if (!has_work()) {
         return;
     }

@@ -16,7 +16,7 @@
 
 namespace causeway::state {
 
-class Witness {
+class SplitObserver {
 public:
     // The parts it works with.
     struct Uses {
@@ -26,7 +26,7 @@ public:
         SessionParts& sessions;
         StreamService& stream_service;
     };
-    Witness(Context& context, const Uses& uses) : context_(context), uses_(uses) {}
+    SplitObserver(Context& context, const Uses& uses) : context_(context), uses_(uses) {}
 
     // The items kSplit and kSplitReady.
     void take_mark(GroupId parent, GroupId child);

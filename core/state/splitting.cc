@@ -183,7 +183,7 @@ void Splitting::count_anew() {
 }
 
 // A message for a shared subscription goes to one set only, so no ghost can stand in here. Each
-// witness takes both halves for members at the mark, and is told the truth right behind it.
+// observer takes both halves for members at the mark, and is told the truth right behind it.
 void Splitting::divide_groups() {
     SessionParts& sessions = uses_.sessions;
     for (Group* group = sessions.groups.after({}); group != nullptr;

@@ -25,7 +25,7 @@ Table table_of(std::string_view row_key) {
 }
 
 bool grows_with_a_backlog(Table table) {
-    return table == Table::kBlock || table == Table::kLane || table == Table::kMarks ||
+    return table == Table::kBlock || table == Table::kDueList || table == Table::kMarks ||
            table == Table::kAttempts || table == Table::kKey || table == Table::kSharedBody ||
            table == Table::kBodyUsers || table == Table::kPrepared || table == Table::kBatch ||
            table == Table::kBatchIndex || table == Table::kItem;
@@ -42,8 +42,8 @@ std::string_view list_of(std::string_view key) {
         table == Table::kBatchIndex || table == Table::kItem) {
         return key.substr(0, key.size() - kNumberBytes);
     }
-    return table == Table::kLane ? key.substr(0, key.size() - row.size() + 1 + 2 * kNumberBytes)
-                                 : std::string_view();
+    return table == Table::kDueList ? key.substr(0, key.size() - row.size() + 1 + 2 * kNumberBytes)
+                                    : std::string_view();
 }
 
 // A stretch is rows of one list without a gap, so no other file has much that lies between them.

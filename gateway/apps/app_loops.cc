@@ -26,9 +26,9 @@ struct AppLoops::OnLoop {
                (request.header("Authorization") || !request.header("Cookie"));
     }
 
-    void serve(Door& door, Call call) {
+    void serve(Authorizer& authorizer, Call call) {
         if (submitter.elsewhere() == nullptr) {
-            routes.serve(door, std::move(call));
+            routes.serve(authorizer, std::move(call));
             return;
         }
         io::HttpResponse away =
@@ -49,12 +49,13 @@ struct AppLoops::OnLoop {
 AppLoops::AppLoops(io::HttpServer& server, net::Gateway& gateway, const AppParts& parts) {
     for (const auto& shard : gateway.shards()) {
         OnLoop& one = *loops_.emplace_back(std::make_unique<OnLoop>(*shard, parts));
-        one.server = server.beside(one.loop, [&one, &door = parts.door](io::HttpRequest request,
-                                                                        io::HttpResponder responder,
-                                                                        std::string_view peer) {
-            one.serve(door,
-                      {one.loop, std::move(request), std::move(responder), std::string(peer)});
-        });
+        one.server = server.beside(
+            one.loop,
+            [&one, &authorizer = parts.authorizer](
+                io::HttpRequest request, io::HttpResponder responder, std::string_view peer) {
+                one.serve(authorizer,
+                          {one.loop, std::move(request), std::move(responder), std::string(peer)});
+            });
         one.server->pass_on([&one, &server](const io::HttpRequest& request) {
             return one.answers(request) ? nullptr : &server;
         });

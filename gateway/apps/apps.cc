@@ -9,10 +9,10 @@ Apps::Apps(io::Loop& loop, Submitter& submitter, const AppParts& parts, Routes& 
       submitter_(submitter),
       marking_(loop, parts.recorder),
       sets_(submitter, [&loop] { return loop.now_ms(); }),
-      queues_{loop, client_, submitter, parts.door, parts.active_rules, marking_},
-      streams_api_{streams_, parts.door, parts.active_rules,
+      queues_{loop, client_, submitter, parts.authorizer, parts.active_rules, marking_},
+      streams_api_{streams_, parts.authorizer, parts.active_rules,
                    [this] { return fleet_.catalogue()->level; }},
-      fleet_{sets_, streams_.news, parts.door, parts.keys, parts.catalogue},
+      fleet_{sets_, streams_.news, parts.authorizer, parts.keys, parts.catalogue},
       messages_(
           submitter, marking_, routes,
           [this](std::string_view product) { return fleet_.catalogue()->features_of(product); }),

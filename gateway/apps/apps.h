@@ -21,7 +21,7 @@ namespace causeway::api {
 
 // All of it may be used on any loop, and outlives the loops' last turn.
 struct AppParts {
-    Door& door;
+    Authorizer& authorizer;
     const keyring::Keyring& keys;
     trace::Recorder* recorder = nullptr;  // null: nothing is traced
     std::function<std::shared_ptr<const rules::RuleSet>()> active_rules;

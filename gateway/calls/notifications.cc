@@ -2,7 +2,8 @@
 
 namespace causeway::partitions {
 
-std::uint64_t News::await(std::vector<std::string> names, absl::AnyInvocable<void()> heard) {
+std::uint64_t Notifications::await(std::vector<std::string> names,
+                                   absl::AnyInvocable<void()> heard) {
     const std::uint64_t wait = ++last_;
     for (const std::string& name : names) {
         by_name_.emplace(name, wait);
@@ -12,7 +13,7 @@ std::uint64_t News::await(std::vector<std::string> names, absl::AnyInvocable<voi
     return wait;
 }
 
-void News::cancel(std::uint64_t wait) {
+void Notifications::cancel(std::uint64_t wait) {
     if (const auto over = waits_.extract(wait)) {
         for (const std::string& name : over.mapped().names) {
             by_name_.erase({name, wait});
@@ -21,7 +22,7 @@ void News::cancel(std::uint64_t wait) {
     }
 }
 
-void News::wake(const std::vector<std::string>& names) {
+void Notifications::wake(const std::vector<std::string>& names) {
     std::vector<std::uint64_t> woken;
     if (names.empty()) {
         for (const auto& [wait, waiting] : waits_) {

@@ -15,7 +15,7 @@
 
 namespace causeway::partitions {
 
-class News {
+class Notifications {
 public:
     // Effect: `heard` is called once, at the first news of any of the names. Begin to wait before
     // looking, or news may fall between. Returns a number for cancel(), which is never 0.

@@ -11,9 +11,9 @@
 
 namespace causeway::api {
 
-class Door {
+class Authorizer {
 public:
-    virtual ~Door() = default;
+    virtual ~Authorizer() = default;
 
     // Effect: calls `go` for somebody who has the right, at once or as change() does; else answers.
     virtual void admit(Call call, const Right& right, Handler go) = 0;

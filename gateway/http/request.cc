@@ -4,14 +4,14 @@
 
 namespace causeway::api {
 
-Request::Request(Door& door, Call call)
+Request::Request(Authorizer& authorizer, Call call)
     : http(std::move(call.request)),
       responder(std::move(call.responder)),
       who(std::move(call.who)),
       peer(std::move(call.peer)),
       route(*call.route),
       names(std::move(call.names)),
-      door_(door),
+      authorizer_(authorizer),
       loop_(call.loop) {}
 
 JsonFields Request::body() {
@@ -37,17 +37,17 @@ bool Request::refuse_problem() {
 }
 
 Error Request::forbidden(std::string why) {
-    door_.note_forbidden(http, who, peer, why);
+    authorizer_.note_forbidden(http, who, peer, why);
     return {403, "forbidden", std::move(why)};
 }
 
 void Request::audit(std::function<void()> then) {
-    door_.change({loop_, std::move(http), std::move(responder), peer, who},
-                 [this, go_on = std::move(then)](Call& recorded) {
-                     http = std::move(recorded.request);
-                     responder = std::move(recorded.responder);
-                     go_on();
-                 });
+    authorizer_.change({loop_, std::move(http), std::move(responder), peer, who},
+                       [this, go_on = std::move(then)](Call& recorded) {
+                           http = std::move(recorded.request);
+                           responder = std::move(recorded.responder);
+                           go_on();
+                       });
 }
 
 void Request::shrink() {

@@ -15,7 +15,7 @@ namespace causeway::api {
 
 class Request {
 public:
-    Request(Door& door, Call call);
+    Request(Authorizer& authorizer, Call call);
 
     // Both refuse keys that the route lacks. The texts of the body live only until this or another
     // request is read or answered.
@@ -43,7 +43,7 @@ public:
     std::string problem;             // the first in body() and query()
 
 private:
-    Door& door_;
+    Authorizer& authorizer_;
     io::Loop& loop_;
     JsonView body_;
     JsonView query_;

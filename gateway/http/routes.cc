@@ -174,7 +174,7 @@ const Route* Routes::nearest(const io::HttpRequest& request) const {
     return best;
 }
 
-void Routes::serve(Door& door, Call call) {
+void Routes::serve(Authorizer& authorizer, Call call) {
     const Found found = look_up(call.request);
     const Route* like = found.route != nullptr ? found.route : nearest(call.request);
     const bool reads = only_reads(call.request.method);
@@ -187,7 +187,7 @@ void Routes::serve(Door& door, Call call) {
     }
     call.route = found.route;
     call.responder.time(latencies_.*(like != nullptr ? like->timed : &ApiLatencies::other));
-    door.admit(std::move(call), right, [this](Call& admitted) { answer(admitted); });
+    authorizer.admit(std::move(call), right, [this](Call& admitted) { answer(admitted); });
 }
 
 void Routes::handle(Call call) const {

@@ -38,7 +38,7 @@ constexpr Right changes(Area area) {
 }
 
 struct Route;
-class Door;
+class Authorizer;
 
 // A request on its way to its handler.
 struct Call {
@@ -124,9 +124,10 @@ public:
 
     // Null: none. A word in a path goes before a {name}.
     [[nodiscard]] const Route* find(const io::HttpRequest& request) const;
-    // Effect: the route's handler gets the call if the door lets it in. Without a route, the door
-    // is asked for the right of the nearest one, so that strangers learn nothing from 404 or 405.
-    void serve(Door& door, Call call);
+    // Effect: the route's handler gets the call if the authorizer lets it in. Without a route, the
+    // authorizer is asked for the right of the nearest one, so that strangers learn nothing from
+    // 404 or 405.
+    void serve(Authorizer& authorizer, Call call);
     // The same for a call that the program makes itself, in the name of `call.who`.
     void handle(Call call) const;
 

@@ -18,8 +18,8 @@ using CatalogueNow = std::function<std::shared_ptr<const auth::Catalogue>()>;
 // It and its parts must live while requests are under way.
 struct FleetApi {
     SetClient& sets;
-    partitions::News& news;
-    Door& door;
+    partitions::Notifications& news;
+    Authorizer& authorizer;
     const keyring::Keyring& keys;
     CatalogueNow catalogue;
     bool stopping = false;  // nobody waits for an outcome any more

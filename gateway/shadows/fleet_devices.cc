@@ -145,7 +145,7 @@ void call(const FleetRequestPtr& request) {
     id = id.empty() ? new_command_id() : id;
     request->notes = {{"command", order.name}, {"id", id}};
     const auto wait = std::make_shared<OutcomeWait>(request, id, wait_s, 202);
-    request->perform(id, shadow::Call{std::move(order), {}}, [wait](shadow::Answer made) {
+    request->perform(id, shadow::DeviceCommand{std::move(order), {}}, [wait](shadow::Answer made) {
         if (!wait->settle(std::move(made))) {
             wait->look();
         }

@@ -20,7 +20,7 @@ class FleetRequest : public Request, public std::enable_shared_from_this<FleetRe
 public:
     using Then = absl::AnyInvocable<void(shadow::Answer answer)>;
 
-    FleetRequest(FleetApi& of, Call from) : Request(of.door, std::move(from)), api(of) {}
+    FleetRequest(FleetApi& of, Call from) : Request(of.authorizer, std::move(from)), api(of) {}
 
     // Empty: there is none.
     static std::string name_in(JsonFields& fields, std::string_view key);

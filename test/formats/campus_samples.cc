@@ -32,25 +32,25 @@ void add_campus_samples(std::vector<Sample>& all) {
     const campus::Cut cut{
         "east",     1, 2, 3, 4, {{GroupId(5), Index(300), Slot(6), Index(7), NodeId(8), 9}},
         GroupId(10)};
-    const campus::Word word{"east",
-                            "e:1",
-                            campus::Role::kSealed,
-                            control::SealCause::kFollow,
-                            1,
-                            true,
-                            2,
-                            3,
-                            4,
-                            cut,
-                            {},
-                            campus::Word::Wish::kBack,
-                            10,
-                            {5},
-                            true,
-                            6,
-                            7,
-                            "content",
-                            {8, 300, "doing", "trouble"}};
+    const campus::Heartbeat word{"east",
+                                 "e:1",
+                                 campus::Role::kSealed,
+                                 control::SealCause::kFollow,
+                                 1,
+                                 true,
+                                 2,
+                                 3,
+                                 4,
+                                 cut,
+                                 {},
+                                 campus::Heartbeat::Wish::kBack,
+                                 10,
+                                 {5},
+                                 true,
+                                 6,
+                                 7,
+                                 "content",
+                                 {8, 300, "doing", "trouble"}};
     all.push_back(command_sample(
         "campus/order",
         CampusOrder{CampusOrder::Action::kEntries, {1, 2}, at, 3, {4, Index(5)}, "bytes"}));
@@ -64,7 +64,7 @@ void add_campus_samples(std::vector<Sample>& all) {
                                                Index(4), Index(300), 5, true, true, "bytes"}));
     all.push_back(campus_word("request_hold", campus::Request{.hold_ms = 300}));
     all.push_back(campus_word("word", word));
-    all.push_back(campus_word("word_with_sets", campus::Word{.sets = {1, cut}}));
+    all.push_back(campus_word("word_with_sets", campus::Heartbeat{.sets = {1, cut}}));
     all.push_back(campus_word(
         "status", campus::Status{{"east"}, {"west"}, "west", 300, {"a"}, {"b"}, {"c"}}));
     all.push_back(campus_word("piece", campus::Piece{true, true, 300, "bytes"}));

@@ -128,7 +128,7 @@ std::string control_records() {
 std::string campus_words() {
     return records({
         tagged<campus::Request>("request"),
-        tagged<campus::Word>("word"),
+        tagged<campus::Heartbeat>("word"),
         tagged<campus::Status>("status"),
         tagged<campus::Piece>("piece"),
         tagged<campus::Replicas>("replicas"),

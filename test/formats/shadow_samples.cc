@@ -44,7 +44,7 @@ void add_requests(std::vector<Sample>& all) {
     add("update", shadow::UpdateShadow{300, tree});
     add("delete", shadow::DeleteShadow{});
     add("malformed", shadow::Malformed{"topic", 400, "why"});
-    add("call", shadow::Call{order(), "job"});
+    add("call", shadow::DeviceCommand{order(), "job"});
     add("reply", shadow::Reply{State::kFailed, "1"});
     add("steer_command", shadow::SteerCommand{shadow::SteerCommand::Action::kHold, "job"});
     add("list_waiting", shadow::ListWaiting{});
@@ -151,7 +151,7 @@ void add_rows(std::vector<Sample>& all) {
         all.push_back(record_sample(
             name, shadow::Request{shadow::Sender::kSet, "p/d", "id", std::move(action)}));
     };
-    add_request("shadows/call.announces", shadow::Call{order(), "job", 300, true});
+    add_request("shadows/call.announces", shadow::DeviceCommand{order(), "job", 300, true});
     add_request("shadows/steer_command.confirmed",
                 shadow::SteerCommand{shadow::SteerCommand::Action::kHold, "job", 300});
     add_request("shadows/take", shadow::Take{300, true, true});

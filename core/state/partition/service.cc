@@ -273,7 +273,7 @@ bool StreamService::erase_ghosts(std::string& cursor) {
     return parts_->groups.erase_ghosts(cursor) && !parts_->partitions.has_ghosts();
 }
 
-void StreamService::witness(GroupId parent, GroupId child) {
+void StreamService::split_observer(GroupId parent, GroupId child) {
     parts_->intake.set_full(child, parts_->intake.is_full(parent));
 }
 

@@ -61,7 +61,7 @@ public:
     bool erase_ghosts(std::string& cursor);
     // In any other set. Effect: the child counts as full while its parent did, until it says
     // otherwise.
-    void witness(GroupId parent, GroupId child);
+    void split_observer(GroupId parent, GroupId child);
 
     void skip_offsets(std::uint64_t count);
     void plan_leaps(const LostTime& lost);

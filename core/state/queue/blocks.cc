@@ -18,16 +18,16 @@ std::size_t memory_of(const Block& block) {
 
 void list_as_ready(const Mark& mark, std::string_view tags, Block::Listings& listings) {
     if (mark.ahead) {
-        listings.emplace_back(Lane::kAhead, 0);
+        listings.emplace_back(DueList::kAhead, 0);
         return;
     }
     const std::string_view consumer = mark.reserved ? mark.consumer : std::string_view();
-    const std::pair<Lane, SetMs> any(ready_lane(consumer, {}), 0);
+    const std::pair<DueList, SetMs> any(ready_list(consumer, {}), 0);
     if (listings.empty() || listings.back() != any) {
         listings.push_back(any);
     }
     for (ByteReader in(tags); !in.at_end();) {
-        listings.emplace_back(ready_lane(consumer, in.string()), 0);
+        listings.emplace_back(ready_list(consumer, in.string()), 0);
     }
 }
 
@@ -48,13 +48,13 @@ Block::Listings listings_of(const Block& block) {
         }
     }
     if (live) {
-        listings.emplace_back(Lane::kLive, block.sent_at);
+        listings.emplace_back(DueList::kLive, block.sent_at);
     }
     if (kept) {
-        listings.emplace_back(Lane::kKept, block.sent_at);
+        listings.emplace_back(DueList::kKept, block.sent_at);
     }
     if (due != 0) {
-        listings.emplace_back(Lane::kDue, due);
+        listings.emplace_back(DueList::kDue, due);
     }
     std::sort(listings.begin(), listings.end());
     listings.erase(std::unique(listings.begin(), listings.end()), listings.end());
@@ -268,17 +268,17 @@ void Blocks::write(Part& part, Block& block) {
     const Block::Listings before = std::exchange(block.listed, listings_of(block));
     for (const auto& listing : before) {
         if (!std::binary_search(block.listed.begin(), block.listed.end(), listing)) {
-            lanes_.erase(block.storage, listing.first, {listing.second, block.last});
+            due_lists_.erase(block.storage, listing.first, {listing.second, block.last});
         }
     }
     for (const auto& listing : block.listed) {
         if (std::binary_search(before.begin(), before.end(), listing)) {
             continue;
         }
-        lanes_.put(block.storage, listing.first, {listing.second, block.last});
-        if (listing.first == Lane::kDue) {
+        due_lists_.put(block.storage, listing.first, {listing.second, block.last});
+        if (listing.first == DueList::kDue) {
             parts_.wake_at(part, listing.second);
-        } else if (listing.first == Lane::kLive && part.settings().retention_s != 0) {
+        } else if (listing.first == DueList::kLive && part.settings().retention_s != 0) {
             parts_.wake_at(part, block.sent_at + ms_of(part.settings().retention_s));
         }
     }

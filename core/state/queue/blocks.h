@@ -1,7 +1,7 @@
 // Where the messages of queues lie. Those that one entry gives to one queue are stored together as
 // a block, which is written once and erased as a whole. What becomes of each is in the block's
-// marks, and lanes say which block comes next. So the table is written some times for each block,
-// and not for each message.
+// marks, and due lists say which block comes next. So the table is written some times for each
+// block, and not for each message.
 //
 // The blocks that were used last are in memory; that decides nothing. Apply thread only.
 #pragma once
@@ -25,14 +25,14 @@ inline constexpr std::uint32_t kBlockMessagesMax = 64;
 inline constexpr std::uint64_t kBlockBytes = 64U << 10;  // it ends with the message that reaches it
 
 struct Block : MarksRow {
-    using Listings = std::vector<std::pair<Lane, SetMs>>;
+    using Listings = std::vector<std::pair<DueList, SetMs>>;
 
     std::uint64_t storage = 0;
     std::uint64_t last = 0;  // the numbers of its messages end here, and have no gaps
     SetMs sent_at = 0;
     std::string row;
     std::vector<Stored> messages;    // with views into `row`
-    Listings listed;                 // where the lanes have it; sorted
+    Listings listed;                 // where the due lists have it; sorted
     std::uint64_t shared_bytes = 0;  // of the bodies that are not in `row`
     bool has_marks_row = false;
     bool touched = false;
@@ -61,12 +61,12 @@ struct Place {
 
 class Blocks {
 public:
-    Blocks(Context& context, Items& items, QueueParts& parts, Lanes& lanes)
-        : context_(context), items_(items), parts_(parts), lanes_(lanes) {}
+    Blocks(Context& context, Items& items, QueueParts& parts, DueLists& due_lists)
+        : context_(context), items_(items), parts_(parts), due_lists_(due_lists) {}
 
     // Effect: stores `row`, which is a varint time and Stored records. All its messages are ready.
     Block& add(Part& part, std::uint64_t last, std::string row);
-    // One that a lane names.
+    // One that a list names.
     Block& at(const Part& part, std::uint64_t last);
     // Effect: if the message is still an item, it becomes a block.
     std::optional<Place> find(Part& part, std::uint64_t n);
@@ -75,7 +75,8 @@ public:
 
     // Effect: the next write() stores it.
     Mark& change(const Place& place);
-    // Effect: the table and the lanes have all changes, and a block with nothing left is erased.
+    // Effect: the table and the due lists have all changes, and a block with nothing left is
+    // erased.
     void write();
     // The same, but only once the changed blocks take much memory. For a loop over many.
     void write_if_large();
@@ -99,7 +100,7 @@ private:
     Context& context_;
     Items& items_;
     QueueParts& parts_;
-    Lanes& lanes_;
+    DueLists& due_lists_;
     Cache cache_;  // the one used last comes last
     absl::btree_map<std::pair<std::uint64_t, std::uint64_t>, Cache::iterator> by_number_;
     std::size_t cache_bytes_ = 0;

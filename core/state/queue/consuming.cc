@@ -43,25 +43,27 @@ struct Consuming::Taking {
     SetMs until = 0;
     std::uint32_t left = 0;
     std::int64_t budget = kTakingBudget;
-    absl::InlinedVector<Lane, 4> lanes{};
+    absl::InlinedVector<DueList, 4> due_lists{};
 
-    void add_lanes(std::string_view consumer) {
+    void add_due_lists(std::string_view consumer) {
         if (command.tags.empty()) {
-            lanes.push_back(ready_lane(consumer, {}));
+            due_lists.push_back(ready_list(consumer, {}));
         }
         for (const std::string_view tag : command.tags) {
-            lanes.push_back(ready_lane(consumer, tag));
+            due_lists.push_back(ready_list(consumer, tag));
         }
     }
-    // By lanes and not by names, so that a block which they list always has something.
+    // By due lists and not by names, so that a block which they list always has something.
     [[nodiscard]] bool matches(const Place& place) const {
         if (place.mark().ahead) {
-            return std::find(lanes.begin(), lanes.end(), Lane::kAhead) != lanes.end();
+            return std::find(due_lists.begin(), due_lists.end(), DueList::kAhead) !=
+                   due_lists.end();
         }
         const std::string_view consumer =
             place.mark().reserved ? place.mark().consumer : std::string_view();
         const auto asked = [&](std::string_view tag) {
-            return std::find(lanes.begin(), lanes.end(), ready_lane(consumer, tag)) != lanes.end();
+            return std::find(due_lists.begin(), due_lists.end(), ready_list(consumer, tag)) !=
+                   due_lists.end();
         };
         bool found = asked({});
         for (ByteReader in(place.stored().message.tags); !found && !in.at_end();) {
@@ -80,12 +82,12 @@ void Consuming::receive(Part& part, const mq::Receive& command, mq::Answer& answ
         command.visibility_timeout_s.value_or(part.settings().visibility_timeout_s);
     Taking taking{command, context_.now() + ms_of(timeout_s),
                   std::clamp(command.max, 1U, mq::kReceiveMax)};
-    taking.add_lanes({});
+    taking.add_due_lists({});
     if (!command.consumer.empty() && part.counts.rewound != 0) {
-        taking.add_lanes(command.consumer);
+        taking.add_due_lists(command.consumer);
     }
     if (command.runs && command.tags.empty()) {
-        taking.lanes.push_back(Lane::kAhead);
+        taking.due_lists.push_back(DueList::kAhead);
     }
     taken_.clear();
     std::int64_t for_time = kTakingBudget / 4;
@@ -102,7 +104,7 @@ void Consuming::receive(Part& part, const mq::Receive& command, mq::Answer& answ
     const bool stopped = !wants_more(taking) || taking.budget <= 0;
     answer.more = stopped && part.counts.ready() != 0;
     if (part.counts.leased + part.counts.delayed != 0) {
-        const SetMs due = lanes_.first(part.storage, Lane::kDue).at;
+        const SetMs due = due_lists_.first(part.storage, DueList::kDue).at;
         answer.due_in_ms = std::max(due, context_.now() + 1) - context_.now();
     }
     answer.number = ms_of(timeout_s);
@@ -115,8 +117,8 @@ void Consuming::receive(Part& part, const mq::Receive& command, mq::Answer& answ
 std::uint64_t Consuming::next_block(Part& part, Taking& taking) {
     while (taking.budget > 0) {
         std::uint64_t last = 0;
-        for (const Lane lane : taking.lanes) {
-            last = earlier(last, lanes_.first(part.storage, lane).n);
+        for (const DueList list : taking.due_lists) {
+            last = earlier(last, due_lists_.first(part.storage, list).n);
         }
         if (part.adopting() && (last == 0 || last > part.adopted)) {
             taking.budget -= blocks_.adopt_some(part);

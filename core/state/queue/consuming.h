@@ -13,10 +13,10 @@ namespace causeway::state {
 class Consuming {
 public:
     // `events` has the set's stream to itself.
-    Consuming(Context& context, Lanes& lanes, Blocks& blocks, QueueMessages& messages,
+    Consuming(Context& context, DueLists& due_lists, Blocks& blocks, QueueMessages& messages,
               Sending& sending, Queues& events)
         : context_(context),
-          lanes_(lanes),
+          due_lists_(due_lists),
           blocks_(blocks),
           messages_(messages),
           sending_(sending),
@@ -42,7 +42,7 @@ private:
     void release(const Place& place, const mq::Receipt& receipt);
 
     Context& context_;
-    Lanes& lanes_;
+    DueLists& due_lists_;
     Blocks& blocks_;
     QueueMessages& messages_;
     Sending& sending_;

@@ -12,24 +12,24 @@ namespace {
 // Rows stay a little longer than they count, so that one step erases many.
 constexpr SetMs kForgetLaterMs = 1'000;
 
-// Of a key that Recollections::key() has made.
+// Of a key that DedupWindow::key() has made.
 std::uint64_t number_in(std::string_view key) { return ByteReader(key.substr(2)).key_u64(); }
 
 }  // namespace
 
-std::string Recollections::key(char kind, std::uint64_t number, std::string_view id) const {
+std::string DedupWindow::key(char kind, std::uint64_t number, std::string_view id) const {
     std::string whole = key_of(table_) + kind;
     ByteWriter(whole).key_u64(number);
     return whole.append(id);
 }
 
-void Recollections::flush() {
+void DedupWindow::flush() {
     if (std::exchange(dirty_, false)) {
         put_row(context_.kv, key_of(table_), range_);
     }
 }
 
-std::optional<Recollection> Recollections::find(std::uint64_t owner, std::string_view id) const {
+std::optional<Recollection> DedupWindow::find(std::uint64_t owner, std::string_view id) const {
     Recollection found;
     // What a partner has held may also be older than what is remembered.
     const SetMs at = context_.accepted_at();
@@ -40,8 +40,8 @@ std::optional<Recollection> Recollections::find(std::uint64_t owner, std::string
     return found;
 }
 
-void Recollections::add(std::uint64_t owner, std::string_view id, std::uint64_t n,
-                        std::uint64_t uid) {
+void DedupWindow::add(std::uint64_t owner, std::string_view id, std::uint64_t n,
+                      std::uint64_t uid) {
     if (id.empty()) {
         return;
     }
@@ -58,7 +58,7 @@ void Recollections::add(std::uint64_t owner, std::string_view id, std::uint64_t 
     dirty_ = true;
 }
 
-void Recollections::forget(std::uint32_t max) {
+void DedupWindow::forget(std::uint32_t max) {
     std::string row;
     for (; max != 0 && range_.timer_at != 0 && range_.timer_at <= context_.now(); --max) {
         dirty_ = true;
@@ -84,7 +84,7 @@ void Recollections::forget(std::uint32_t max) {
     }
 }
 
-void Recollections::pass_gap() {
+void DedupWindow::pass_gap() {
     const std::uint64_t from = std::exchange(range_.first, range_.end);
     context_.kv.scan(key('n', from), key('n', range_.end),
                      [this](std::string_view by_number, std::string_view) {
@@ -96,8 +96,8 @@ void Recollections::pass_gap() {
     }
 }
 
-std::uint64_t Recollections::erase_ghosts(std::uint64_t from, std::uint64_t end,
-                                          absl::FunctionRef<bool(std::uint64_t owner)> is_ghost) {
+std::uint64_t DedupWindow::erase_ghosts(std::uint64_t from, std::uint64_t end,
+                                        absl::FunctionRef<bool(std::uint64_t owner)> is_ghost) {
     constexpr std::uint64_t kSlice = 1'024;
     from = std::min(std::max(from, range_.first), end);
     const std::uint64_t next = std::min(from + kSlice, end);

@@ -14,9 +14,9 @@
 
 namespace causeway::state {
 
-class Recollections {
+class DedupWindow {
 public:
-    Recollections(Context& context, Table table, SetMs window_ms)
+    DedupWindow(Context& context, Table table, SetMs window_ms)
         : context_(context), table_(table), window_ms_(window_ms) {}
     void load() { get_row(context_.kv, key_of(table_), range_); }
     void flush();

@@ -12,59 +12,60 @@ namespace {
 constexpr std::size_t kFrontsMax = 50'000;
 constexpr std::size_t kFrontRowsMax = 400'000;
 
-std::string lane_key(std::uint64_t owner, Lane lane) {
-    return key_of(Table::kLane, owner, static_cast<std::uint64_t>(lane));
+std::string due_list_key(std::uint64_t owner, DueList list) {
+    return key_of(Table::kDueList, owner, static_cast<std::uint64_t>(list));
 }
 
 }  // namespace
 
-Lane ready_lane(std::string_view consumer, std::string_view tag) {
+DueList ready_list(std::string_view consumer, std::string_view tag) {
     constexpr std::uint64_t kNamed = std::uint64_t{1} << 63;
-    return consumer.empty() && tag.empty() ? Lane::kReady
-                                           : Lane{hash64(tag, hash64(consumer)) | kNamed};
+    return consumer.empty() && tag.empty() ? DueList::kReady
+                                           : DueList{hash64(tag, hash64(consumer)) | kNamed};
 }
 
-void Lanes::with(std::uint64_t owner, Lane lane, auto use) {
+void DueLists::with(std::uint64_t owner, DueList list, auto use) {
     if (young_.size() >= kFrontsMax || young_rows_ >= kFrontRowsMax) {
         old_ = std::exchange(young_, {});
         young_rows_ = 0;
     }
-    const auto [at, fresh] = young_.try_emplace({owner, lane});
+    const auto [at, fresh] = young_.try_emplace({owner, list});
     young_rows_ -= at->second.rows_in_memory();
     if (const auto known = fresh ? old_.find(at->first) : old_.end(); known != old_.end()) {
         at->second = std::move(known->second);
         old_.erase(known);
     }
-    use(at->second, lane_key(owner, lane));
+    use(at->second, due_list_key(owner, list));
     young_rows_ += at->second.rows_in_memory();
 }
 
-void Lanes::put(std::uint64_t owner, Lane lane, Row row) {
-    with(owner, lane, [&](DueRows& rows, const auto& key) { rows.put(kv_, key, row.at, row.n); });
+void DueLists::put(std::uint64_t owner, DueList list, Row row) {
+    with(owner, list, [&](DueRows& rows, const auto& key) { rows.put(kv_, key, row.at, row.n); });
 }
 
-void Lanes::erase(std::uint64_t owner, Lane lane, Row row) {
-    with(owner, lane, [&](DueRows& rows, const auto& key) {
+void DueLists::erase(std::uint64_t owner, DueList list, Row row) {
+    with(owner, list, [&](DueRows& rows, const auto& key) {
         rows.erase(kv_, key, row.at, row.n);
         // The front moves along. Else the next look would pass all that was erased since the last.
         static_cast<void>(rows.next(kv_, key));
     });
 }
 
-Lanes::Row Lanes::first(std::uint64_t owner, Lane lane) {
+DueLists::Row DueLists::first(std::uint64_t owner, DueList list) {
     Row row;
-    with(owner, lane, [&](DueRows& rows, const auto& key) { row = rows.next(kv_, key); });
+    with(owner, list, [&](DueRows& rows, const auto& key) { row = rows.next(kv_, key); });
     return row;
 }
 
-std::vector<Lanes::Row> Lanes::behind(std::uint64_t owner, Lane lane, Row row, std::size_t max) {
+std::vector<DueLists::Row> DueLists::behind(std::uint64_t owner, DueList list, Row row,
+                                            std::size_t max) {
     std::vector<Row> rows;
-    const Row front = first(owner, lane);
+    const Row front = first(owner, list);
     if (front.n == 0) {
         return rows;
     }
     const Row from = std::max(front, Row{row.at, row.n + 1});
-    const std::string prefix = lane_key(owner, lane);
+    const std::string prefix = due_list_key(owner, list);
     std::string begin = prefix;
     ByteWriter(begin).key_u64(from.at);
     ByteWriter(begin).key_u64(from.n);

@@ -1,6 +1,6 @@
-// A lane is a list of (time, number) in the table, by which a queue finds its next block or
-// transaction. The fronts of lanes are in memory too (due.h); that decides nothing. Apply thread
-// only.
+// A due list is a list of (time, number) in the table, by which a queue finds its next block or
+// transaction. The fronts of due lists are in memory too (due.h); that decides nothing. Apply
+// thread only.
 #pragma once
 
 #include <cstdint>
@@ -14,36 +14,37 @@
 
 namespace causeway::state {
 
-enum class Lane : std::uint64_t {
+enum class DueList : std::uint64_t {
     kLive = 1,  // blocks with messages that are still owed, by the time they were sent
     kKept,      // blocks with messages that are kept for a rewind, the same
     kDue,       // blocks by the first end of a lease, a delay or a keeping
     kPrepared,  // transactions by age
     kChecks,    // transactions by their next check-back
     kReady,     // blocks with messages that anybody may receive, by number
-    kAhead,     // the same of ready messages that are Mark::ahead; no other lane offers those
+    kAhead,     // the same of ready messages that are Mark::ahead; no other list offers those
 };
 // Like kReady, but of messages that are reserved for `consumer` and have `tag`. Both may be empty.
-[[nodiscard]] Lane ready_lane(std::string_view consumer, std::string_view tag);
+[[nodiscard]] DueList ready_list(std::string_view consumer, std::string_view tag);
 
-class Lanes {
+class DueLists {
 public:
     using Row = DueRows::Row;
 
-    explicit Lanes(Kv& kv) : kv_(kv) {}
+    explicit DueLists(Kv& kv) : kv_(kv) {}
 
-    void put(std::uint64_t owner, Lane lane, Row row);
-    void erase(std::uint64_t owner, Lane lane, Row row);
-    // Its number is 0 if the lane is empty.
-    [[nodiscard]] Row first(std::uint64_t owner, Lane lane);
-    [[nodiscard]] std::vector<Row> behind(std::uint64_t owner, Lane lane, Row row, std::size_t max);
+    void put(std::uint64_t owner, DueList list, Row row);
+    void erase(std::uint64_t owner, DueList list, Row row);
+    // Its number is 0 if the list is empty.
+    [[nodiscard]] Row first(std::uint64_t owner, DueList list);
+    [[nodiscard]] std::vector<Row> behind(std::uint64_t owner, DueList list, Row row,
+                                          std::size_t max);
 
 private:
-    void with(std::uint64_t owner, Lane lane, auto use);
+    void with(std::uint64_t owner, DueList list, auto use);
 
     Kv& kv_;
     // What was not used during a whole generation is forgotten.
-    using Fronts = absl::flat_hash_map<std::pair<std::uint64_t, Lane>, DueRows>;
+    using Fronts = absl::flat_hash_map<std::pair<std::uint64_t, DueList>, DueRows>;
     Fronts young_;
     Fronts old_;
     std::size_t young_rows_ = 0;

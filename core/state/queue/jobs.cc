@@ -90,10 +90,10 @@ void Jobs::pass_time(Part& part, std::int64_t& budget) {
     job.state = mq::Job::State::kRunning;
     work.next_at_us = std::max(work.next_at_us,
                                (context_.now() - std::min(context_.now(), kJobCatchUpMs)) * 1000);
-    const Lane lane = job.order.kind == JobKind::kRewind ? Lane::kKept : Lane::kLive;
+    const DueList list = job.order.kind == JobKind::kRewind ? DueList::kKept : DueList::kLive;
     const SetMs sent_before = job.order.filter.sent_before;
     for (bool goes_on = true; goes_on && budget > 0;) {
-        const auto next = lanes_.behind(part.storage, lane, {work.cursor.at, work.cursor.n}, 1);
+        const auto next = due_lists_.behind(part.storage, list, {work.cursor.at, work.cursor.n}, 1);
         if (next.empty() || work.cursor.n >= work.upto ||
             (sent_before != 0 && next.front().at >= sent_before)) {
             job.state = mq::Job::State::kDone;

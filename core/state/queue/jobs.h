@@ -11,10 +11,10 @@ namespace causeway::state {
 
 class Jobs {
 public:
-    Jobs(Context& context, Lanes& lanes, Blocks& blocks, QueueMessages& messages, Sending& sending,
-         Queues& outboxes)
+    Jobs(Context& context, DueLists& due_lists, Blocks& blocks, QueueMessages& messages,
+         Sending& sending, Queues& outboxes)
         : context_(context),
-          lanes_(lanes),
+          due_lists_(due_lists),
           blocks_(blocks),
           messages_(messages),
           sending_(sending),
@@ -37,7 +37,7 @@ private:
     bool give_to_rule(const mq::Message& message);
 
     Context& context_;
-    Lanes& lanes_;
+    DueLists& due_lists_;
     Blocks& blocks_;
     QueueMessages& messages_;
     Sending& sending_;

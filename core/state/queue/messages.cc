@@ -308,22 +308,22 @@ SetMs QueueMessages::next_expiry(const Part& part) {
     if (part.settings().retention_s == 0) {
         return 0;
     }
-    const Lanes::Row oldest = lanes_.first(part.storage, Lane::kLive);
+    const DueLists::Row oldest = due_lists_.first(part.storage, DueList::kLive);
     return oldest.n == 0 ? 0 : oldest.at + ms_of(part.settings().retention_s);
 }
 
 SetMs QueueMessages::next_due(const Part& part) {
-    return earlier(lanes_.first(part.storage, Lane::kDue).at, next_expiry(part));
+    return earlier(due_lists_.first(part.storage, DueList::kDue).at, next_expiry(part));
 }
 
 void QueueMessages::pass_time(Part& part, std::int64_t& budget) {
     for (SetMs due = next_due(part); budget > 0 && due != 0 && due <= context_.now();
          due = next_due(part)) {
-        const Lane lane = due == next_expiry(part) ? Lane::kLive : Lane::kDue;
-        Block& block = blocks_.at(part, lanes_.first(part.storage, lane).n);
+        const DueList list = due == next_expiry(part) ? DueList::kLive : DueList::kDue;
+        Block& block = blocks_.at(part, due_lists_.first(part.storage, list).n);
         budget -= block.cost();
         for (std::size_t i = 0; i < block.size(); ++i) {
-            if (lane == Lane::kDue) {
+            if (list == DueList::kDue) {
                 pass_time(Place{part, block, i});
             } else if (block.marks[i].live()) {
                 expire(Place{part, block, i});

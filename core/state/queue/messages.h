@@ -20,8 +20,8 @@ class QueueMessages {
 public:
     enum class End : std::uint8_t { kAcknowledged, kExpired, kDeadLetter, kRedriven, kPurged };
 
-    QueueMessages(Context& context, QueueParts& parts, Lanes& lanes, Blocks& blocks)
-        : context_(context), parts_(parts), lanes_(lanes), blocks_(blocks) {}
+    QueueMessages(Context& context, QueueParts& parts, DueLists& due_lists, Blocks& blocks)
+        : context_(context), parts_(parts), due_lists_(due_lists), blocks_(blocks) {}
 
     // Effect: the message counts at once, and can be found once it is sealed. Returns its number.
     std::uint64_t stage(Part& part, Stored stored);
@@ -87,7 +87,7 @@ private:
 
     Context& context_;
     QueueParts& parts_;
-    Lanes& lanes_;
+    DueLists& due_lists_;
     Blocks& blocks_;
     std::vector<Part*> staging_;
     std::uint64_t parked_bytes_ = 0;

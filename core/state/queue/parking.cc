@@ -96,7 +96,7 @@ void Parking::end_entry() {
     for (; use.bytes > goal; use = parking_use(parts_)) {
         Part& part = *use.largest;
         const std::uint64_t others = use.bytes - share_bytes(part);
-        Block& oldest = blocks_.at(part, lanes_.first(part.storage, Lane::kLive).n);
+        Block& oldest = blocks_.at(part, due_lists_.first(part.storage, DueList::kLive).n);
         for (std::size_t i = 0; i < oldest.size() && others + share_bytes(part) > goal; ++i) {
             if (oldest.marks[i].live()) {
                 messages_.end({part, oldest, i}, QueueMessages::End::kPurged);

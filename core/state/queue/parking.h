@@ -17,9 +17,13 @@ struct ParkingUse {
 
 class Parking {
 public:
-    Parking(Context& context, QueueParts& parts, Lanes& lanes, Blocks& blocks,
+    Parking(Context& context, QueueParts& parts, DueLists& due_lists, Blocks& blocks,
             QueueMessages& messages)
-        : context_(context), parts_(parts), lanes_(lanes), blocks_(blocks), messages_(messages) {}
+        : context_(context),
+          parts_(parts),
+          due_lists_(due_lists),
+          blocks_(blocks),
+          messages_(messages) {}
 
     // These two are as in OperatorQueues.
     void park(std::string_view sink, const Item& item, std::string_view reason);
@@ -32,7 +36,7 @@ public:
 private:
     Context& context_;
     QueueParts& parts_;
-    Lanes& lanes_;
+    DueLists& due_lists_;
     Blocks& blocks_;
     QueueMessages& messages_;
 };

@@ -52,7 +52,7 @@ mq::View QueueReads::read(const mq::Query& query) {
         view.fault = mq::Fault::kNotFound;
     } else if (query.kind == QueryKind::kQueue) {
         mq::QueueView& queue = view.queues.emplace_back(view_of(*part));
-        queue.oldest_sent_at = lanes_.first(part->storage, Lane::kLive).at;
+        queue.oldest_sent_at = due_lists_.first(part->storage, DueList::kLive).at;
         queue.jobs = part->work.jobs;
     } else if (query.kind == QueryKind::kTransaction) {
         transactions_.find(*part, query.after, view);
@@ -129,13 +129,13 @@ void QueueReads::browse(Part& part, const mq::Query& query, mq::View& view) {
         }
         return;
     }
-    const Lane lane = query.kind == QueryKind::kMessages ? Lane::kLive : Lane::kKept;
-    const Lanes::Row from = std::max(Lanes::Row{query.cursor.at, query.cursor.n},
-                                     Lanes::Row{query.filter.sent_from, 0});
-    const auto rows = lanes_.behind(part.storage, lane, from, mq::kBatchMax);
+    const DueList list = query.kind == QueryKind::kMessages ? DueList::kLive : DueList::kKept;
+    const DueLists::Row from = std::max(DueLists::Row{query.cursor.at, query.cursor.n},
+                                        DueLists::Row{query.filter.sent_from, 0});
+    const auto rows = due_lists_.behind(part.storage, list, from, mq::kBatchMax);
     std::uint32_t left = std::clamp(query.max, 1U, mq::kReceiveMax);
     std::int64_t budget = kBrowseBudget;
-    for (const Lanes::Row& row : rows) {
+    for (const DueLists::Row& row : rows) {
         if (query.filter.sent_before != 0 && row.at >= query.filter.sent_before) {
             return;
         }
@@ -146,7 +146,7 @@ void QueueReads::browse(Part& part, const mq::Query& query, mq::View& view) {
                 view.more = true;
                 return;
             }
-            if (Lanes::Row{row.at, place.n()} > from) {
+            if (DueLists::Row{row.at, place.n()} > from) {
                 left -= show(place, query, view) ? 1 : 0;
                 view.cursor = {row.at, place.n()};
             }

@@ -8,10 +8,10 @@ namespace causeway::state {
 
 class QueueReads {
 public:
-    QueueReads(QueueParts& parts, Lanes& lanes, Blocks& blocks, QueueMessages& messages,
+    QueueReads(QueueParts& parts, DueLists& due_lists, Blocks& blocks, QueueMessages& messages,
                Transactions& transactions, const Topics& topics)
         : parts_(parts),
-          lanes_(lanes),
+          due_lists_(due_lists),
           blocks_(blocks),
           messages_(messages),
           transactions_(transactions),
@@ -27,7 +27,7 @@ private:
     bool show(const Place& place, const mq::Query& query, mq::View& view);
 
     QueueParts& parts_;
-    Lanes& lanes_;
+    DueLists& due_lists_;
     Blocks& blocks_;
     QueueMessages& messages_;
     Transactions& transactions_;

@@ -26,7 +26,7 @@ public:
         CoverNumber cover = 0;  // under which they come
     };
 
-    Sending(Context& context, QueueParts& parts, QueueMessages& messages, Recollections& ids,
+    Sending(Context& context, QueueParts& parts, QueueMessages& messages, DedupWindow& ids,
             Peers& peers)
         : context_(context), parts_(parts), messages_(messages), ids_(ids), peers_(peers) {}
     // After the parts.
@@ -63,7 +63,7 @@ private:
     Context& context_;
     QueueParts& parts_;
     QueueMessages& messages_;
-    Recollections& ids_;
+    DedupWindow& ids_;
     Peers& peers_;
     std::set<std::string> crowded_;  // wherever their home is, since the layout may change
 };

@@ -57,20 +57,20 @@ struct QueueService::Wiring {
     Queues& older;
     Peers& peers;
     QueueParts parts{context};
-    Lanes lanes{context.kv};
-    Recollections ids{context, Table::kDeduplication, mq::kDeduplicationMs};
-    Recollections decisions{context, Table::kDecision, mq::kDecisionMs};
-    Blocks blocks{context, items, parts, lanes};
+    DueLists due_lists{context.kv};
+    DedupWindow ids{context, Table::kDeduplication, mq::kDeduplicationMs};
+    DedupWindow decisions{context, Table::kDecision, mq::kDecisionMs};
+    Blocks blocks{context, items, parts, due_lists};
     Trash trash{context, blocks};
-    QueueMessages messages{context, parts, lanes, blocks};
-    Parking parking{context, parts, lanes, blocks, messages};
+    QueueMessages messages{context, parts, due_lists, blocks};
+    Parking parking{context, parts, due_lists, blocks, messages};
     Sending sending{context, parts, messages, ids, peers};
-    Consuming consuming{context, lanes, blocks, messages, sending, older};
-    Transactions transactions{context, parts, lanes, sending, decisions};
+    Consuming consuming{context, due_lists, blocks, messages, sending, older};
+    Transactions transactions{context, parts, due_lists, sending, decisions};
     Topics topics{context, blocks, messages, sending, ids};
-    Jobs jobs{context, lanes, blocks, messages, sending, older};
+    Jobs jobs{context, due_lists, blocks, messages, sending, older};
     Definitions definitions{context, parts, messages, sending, trash};
-    QueueReads reads{parts, lanes, blocks, messages, transactions, topics};
+    QueueReads reads{parts, due_lists, blocks, messages, transactions, topics};
 
     template <typename Action>
     void at_home(std::string_view name, const Action& action, mq::Answer& answer) {
@@ -321,7 +321,7 @@ bool QueueService::erase_ghosts(std::string& cursor) {
     const std::string before = std::exchange(cursor, {});
     ByteReader in(before);
     bool done = true;
-    for (Recollections* kind : {&w.ids, &w.decisions}) {
+    for (DedupWindow* kind : {&w.ids, &w.decisions}) {
         const std::uint64_t from = before.empty() ? 0 : in.varint();
         const std::uint64_t end = before.empty() ? kind->range().end : in.varint();
         const std::uint64_t next = kind->erase_ghosts(
@@ -451,7 +451,7 @@ std::vector<QueueStatus> QueueService::status() const {
 }
 
 void QueueService::survey(QueueSurvey& survey) const {
-    survey_slice(wiring_->parts, wiring_->lanes, wiring_->blocks, wiring_->context.meta.limits,
+    survey_slice(wiring_->parts, wiring_->due_lists, wiring_->blocks, wiring_->context.meta.limits,
                  survey);
 }
 

@@ -7,13 +7,13 @@
 namespace causeway::state {
 namespace {
 
-// An empty queue costs 1. The front of a lane is read from the store once, and then remembered.
+// An empty queue costs 1. The front of a list is read from the store once, and then remembered.
 constexpr std::int64_t kSurveyBudget = 2048;
 constexpr std::int64_t kFrontCost = 8;
 
 struct SurveySlice {
     QueueParts& parts;
-    Lanes& lanes;
+    DueLists& due_lists;
     Blocks& blocks;
     const StateLimits& limits;
     QueueSurvey& survey;
@@ -43,13 +43,13 @@ struct SurveySlice {
             return survey.now - std::min(survey.now, sent_at + ms_of(part.settings().delay_s));
         };
         budget -= kFrontCost;
-        const Lanes::Row oldest = lanes.first(part.storage, Lane::kLive);
+        const DueLists::Row oldest = due_lists.first(part.storage, DueList::kLive);
         const std::uint64_t age = oldest.n == 0 ? 0 : since(oldest.at);
         if (part.counts.delayed == 0 || age < survey.from.age_ms / 2) {
             return age;
         }
         // The oldest may be one that is meant to wait.
-        const Lanes::Row ready = lanes.first(part.storage, Lane::kReady);
+        const DueLists::Row ready = due_lists.first(part.storage, DueList::kReady);
         if (ready.n == 0) {
             return 0;
         }
@@ -84,9 +84,9 @@ struct SurveySlice {
 
 }  // namespace
 
-void survey_slice(QueueParts& parts, Lanes& lanes, Blocks& blocks, const StateLimits& limits,
+void survey_slice(QueueParts& parts, DueLists& due_lists, Blocks& blocks, const StateLimits& limits,
                   QueueSurvey& survey) {
-    SurveySlice slice{parts, lanes, blocks, limits, survey};
+    SurveySlice slice{parts, due_lists, blocks, limits, survey};
     if (survey.after.empty()) {
         survey.sets[survey.set].parking_full_percent =
             limits.parked_bytes_max == kNoParking

@@ -6,7 +6,7 @@
 
 namespace causeway::state {
 
-void survey_slice(QueueParts& parts, Lanes& lanes, Blocks& blocks, const StateLimits& limits,
+void survey_slice(QueueParts& parts, DueLists& due_lists, Blocks& blocks, const StateLimits& limits,
                   QueueSurvey& survey);
 
 }  // namespace causeway::state

@@ -19,7 +19,7 @@ public:
     using ByName = std::map<std::string, Topic, std::less<>>;
 
     Topics(Context& context, Blocks& blocks, QueueMessages& messages, Sending& sending,
-           Recollections& ids)
+           DedupWindow& ids)
         : context_(context), blocks_(blocks), messages_(messages), sending_(sending), ids_(ids) {}
     // False: a row is damaged.
     bool load();
@@ -39,7 +39,7 @@ private:
     Blocks& blocks_;
     QueueMessages& messages_;
     Sending& sending_;
-    Recollections& ids_;
+    DedupWindow& ids_;
     ByName topics_;
 };
 

@@ -45,7 +45,7 @@ void Transactions::schedule(const Part& part, std::uint64_t number, TransactionR
     transaction.check_at = 0;
     if (settings.checks_max == 0 || transaction.checks < settings.checks_max) {
         transaction.check_at = context_.now() + ms_of(std::max(settings.check_after_s, 1U));
-        lanes_.put(part.id, Lane::kChecks, {transaction.check_at, number});
+        due_lists_.put(part.id, DueList::kChecks, {transaction.check_at, number});
     }
     put_row(context_.kv, key_of(Table::kTransaction, part.id, number), row);
 }
@@ -87,14 +87,14 @@ mq::Fault Transactions::prepare(std::string_view queue, const mq::Prepare& comma
     const std::uint64_t number = context_.meta.next_id++;
     context_.kv.put(key_of(Table::kPrepared, part.id, number), messages);
     put_row(context_.kv, key_of(Table::kTransactionId, part.id, command.transaction), number);
-    lanes_.put(part.id, Lane::kPrepared, {context_.now(), number});
+    due_lists_.put(part.id, DueList::kPrepared, {context_.now(), number});
     schedule(part, number, row);
     ++part.counts.transactions;
     part.counts.prepared += amount.messages;
     part.counts.prepared_bytes += amount.bytes;
     parts_.mark(part);
     parts_.wake_at(part, next_due(part));
-    if (lanes_.first(part.id, Lane::kChecks).n == number) {
+    if (due_lists_.first(part.id, DueList::kChecks).n == number) {
         context_.out->ready_queues.push_back(std::string(mq::kChecksOf) + part.name);
     }
     return mq::Fault::kNone;
@@ -133,9 +133,9 @@ void Transactions::end(Part& part, std::uint64_t number, mq::Decision decision) 
     context_.kv.erase(key_of(Table::kTransaction, part.id, number));
     context_.kv.erase(key_of(Table::kTransactionId, part.id, transaction.id));
     context_.kv.erase_large(key_of(Table::kPrepared, part.id, number), transaction.bytes);
-    lanes_.erase(part.id, Lane::kPrepared, {transaction.prepared_at, number});
+    due_lists_.erase(part.id, DueList::kPrepared, {transaction.prepared_at, number});
     if (transaction.check_at != 0) {
-        lanes_.erase(part.id, Lane::kChecks, {transaction.check_at, number});
+        due_lists_.erase(part.id, DueList::kChecks, {transaction.check_at, number});
     }
     decisions_.add(part.id, transaction.id, static_cast<std::uint64_t>(decision), 0);
     --part.counts.transactions;
@@ -146,13 +146,13 @@ void Transactions::end(Part& part, std::uint64_t number, mq::Decision decision) 
 
 void Transactions::take_checks(Part& part, const mq::TakeChecks& command, mq::Answer& answer) {
     const std::size_t max = std::clamp(command.max, 1U, mq::kReceiveMax);
-    for (Lanes::Row next; (next = lanes_.first(part.id, Lane::kChecks)).n != 0;) {
+    for (DueLists::Row next; (next = due_lists_.first(part.id, DueList::kChecks)).n != 0;) {
         if (next.at > context_.now() || answer.transactions.size() == max) {
             answer.more = next.at <= context_.now();
             answer.due_in_ms = answer.more ? 1 : next.at - context_.now();
             return;
         }
-        lanes_.erase(part.id, Lane::kChecks, next);
+        due_lists_.erase(part.id, DueList::kChecks, next);
         TransactionRow row = row_of(part, next.n);
         ++row.transaction.checks;
         schedule(part, next.n, row);
@@ -164,13 +164,13 @@ SetMs Transactions::next_due(const Part& part) {
     const std::uint32_t timeout_s = part.settings().transaction_timeout_s;
     return timeout_s == 0 || part.counts.transactions == 0
                ? 0
-               : lanes_.first(part.id, Lane::kPrepared).at + ms_of(timeout_s);
+               : due_lists_.first(part.id, DueList::kPrepared).at + ms_of(timeout_s);
 }
 
 void Transactions::pass_time(Part& part, std::int64_t& budget) {
     constexpr std::int64_t kCost = 8;
     for (; budget > 0 && next_due(part) != 0 && next_due(part) <= context_.now(); budget -= kCost) {
-        end(part, lanes_.first(part.id, Lane::kPrepared).n, mq::Decision::kRolledBack);
+        end(part, due_lists_.first(part.id, DueList::kPrepared).n, mq::Decision::kRolledBack);
     }
 }
 
@@ -188,8 +188,8 @@ void Transactions::find(const Part& part, std::string_view id, mq::View& view) {
 
 void Transactions::list(const Part& part, const mq::Query& query, mq::View& view) {
     const std::size_t max = std::clamp(query.max, 1U, mq::kReceiveMax);
-    for (const Lanes::Row& row :
-         lanes_.behind(part.id, Lane::kPrepared, {query.cursor.at, query.cursor.n}, max + 1)) {
+    for (const DueLists::Row& row : due_lists_.behind(part.id, DueList::kPrepared,
+                                                      {query.cursor.at, query.cursor.n}, max + 1)) {
         view.more = view.transactions.size() == max;
         if (!view.more) {
             view.transactions.push_back(row_of(part, row.n).transaction);

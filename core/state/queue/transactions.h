@@ -11,11 +11,11 @@ namespace causeway::state {
 
 class Transactions {
 public:
-    Transactions(Context& context, QueueParts& parts, Lanes& lanes, Sending& sending,
-                 Recollections& decisions)
+    Transactions(Context& context, QueueParts& parts, DueLists& due_lists, Sending& sending,
+                 DedupWindow& decisions)
         : context_(context),
           parts_(parts),
-          lanes_(lanes),
+          due_lists_(due_lists),
           sending_(sending),
           decisions_(decisions) {}
 
@@ -40,9 +40,9 @@ private:
 
     Context& context_;
     QueueParts& parts_;
-    Lanes& lanes_;
+    DueLists& due_lists_;
     Sending& sending_;
-    Recollections& decisions_;  // `n` is the mq::Decision
+    DedupWindow& decisions_;  // `n` is the mq::Decision
 };
 
 }  // namespace causeway::state

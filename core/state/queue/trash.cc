@@ -12,8 +12,8 @@ namespace causeway::state {
 namespace {
 
 constexpr std::array kOwnedTables{
-    Table::kBlock, Table::kDue, Table::kAttempts, Table::kItem,        Table::kMarks,
-    Table::kLane,  Table::kKey, Table::kPrepared, Table::kTransaction, Table::kTransactionId};
+    Table::kBlock,   Table::kDue, Table::kAttempts, Table::kItem,        Table::kMarks,
+    Table::kDueList, Table::kKey, Table::kPrepared, Table::kTransaction, Table::kTransactionId};
 static_assert(std::is_sorted(kOwnedTables.begin(), kOwnedTables.end()));
 
 }  // namespace

@@ -52,7 +52,7 @@ public:
     // Effect: of the next `count` interests from `cursor` on, those in the other half's topics go.
     // True: they were the last.
     bool erase_ghosts(std::string& cursor, std::size_t count);
-    // In a witness. Effect: the child is a member of every group that the parent is in.
+    // In an observer. Effect: the child is a member of every group that the parent is in.
     void repeat_memberships(GroupId parent, GroupId child);
 
     // Calls `visit` with each Target whose filter matches. It must neither change the index nor

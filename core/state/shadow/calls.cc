@@ -104,7 +104,8 @@ shadow::Answer DeviceCalls::check(const shadow::Request& request, const Found& c
                : shadow::Answer{507, "the set has no room for more commands"};
 }
 
-shadow::Answer DeviceCalls::perform(const shadow::Request& request, const shadow::Call& call) {
+shadow::Answer DeviceCalls::perform(const shadow::Request& request,
+                                    const shadow::DeviceCommand& call) {
     Found command = find(request.subject, request.name);
     const Found before = command;
     const bool makes = !command.there || (command.is_queued() && command.row.job == call.job);
@@ -260,8 +261,8 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request,
         return {200, text()};
     }
     // In an inbox the list could outlive a cancellation.
-    uses_.voice.publish(shadow::command_topic(request.subject, "get", "accepted"), text,
-                        context_.since(kLevelOfOffers) ? 0 : 1);
+    uses_.notifier.publish(shadow::command_topic(request.subject, "get", "accepted"), text,
+                           context_.since(kLevelOfOffers) ? 0 : 1);
     return {};
 }
 
@@ -280,7 +281,7 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request, const shadow
         hear(first);
     }
     if (offered.size() > 1 && take.wants_wake_up) {
-        uses_.voice.publish(WakeUp(request.subject).message());
+        uses_.notifier.publish(WakeUp(request.subject).message());
     }
     shadow::Answer answer;
     encode(shadow::Offer{first.row.timer, first.id(), request_json(first.id(), first.row),
@@ -302,7 +303,7 @@ void DeviceCalls::offer(const Found& command, bool publishes) {
     message.retain = true;
     uses_.retained.put(message);
     if (publishes) {
-        uses_.voice.publish(message);
+        uses_.notifier.publish(message);
     }
 }
 
@@ -370,8 +371,8 @@ void DeviceCalls::end(Found& command, State outcome, std::string_view result) {
     }
     const std::string topic = command.topic("ended");
     const auto text = [&command] { return command.json(); };
-    uses_.voice.publish(topic, text);
-    uses_.voice.emit(EventKind::kCommandEnded, command.device(), topic, text);
+    uses_.notifier.publish(topic, text);
+    uses_.notifier.emit(EventKind::kCommandEnded, command.device(), topic, text);
     if (row.job.empty()) {
         context_.out->ready_queues.push_back(shadow::news_of(command.device(), command.id()));
     }
@@ -383,14 +384,14 @@ void DeviceCalls::tell_job(std::string_view job, const Found& command, State out
     constexpr std::size_t kResultBytesMax = 256;
     if (!job.empty()) {
         const bool tells = outcome != State::kSucceeded && result.size() <= kResultBytesMax;
-        uses_.voice.post({shadow::Sender::kSet, shadow::subject_of(job), command.id(),
-                          shadow::Outcome{command.device(), outcome, tells ? result : ""}});
+        uses_.notifier.post({shadow::Sender::kSet, shadow::subject_of(job), command.id(),
+                             shadow::Outcome{command.device(), outcome, tells ? result : ""}});
     }
 }
 
 void DeviceCalls::report(std::string_view job, const Found& command, shadow::Report what) {
     what.device = command.device();
-    uses_.voice.post({shadow::Sender::kSet, shadow::subject_of(job), command.id(), what});
+    uses_.notifier.post({shadow::Sender::kSet, shadow::subject_of(job), command.id(), what});
 }
 
 void DeviceCalls::arm(Found& command, bool anew) {

@@ -23,14 +23,14 @@ public:
     // The parts it works with.
     struct Uses {
         ShadowTable& table;
-        ShadowVoice& voice;
+        ShadowNotifier& notifier;
         Retained& retained;
         SessionParts& sessions;
         Items& items;
     };
     DeviceCalls(Context& context, const Uses& uses) : context_(context), uses_(uses) {}
 
-    shadow::Answer perform(const shadow::Request& request, const shadow::Call& call);
+    shadow::Answer perform(const shadow::Request& request, const shadow::DeviceCommand& call);
     shadow::Answer perform(const shadow::Request& request, const shadow::Reply& reply);
     shadow::Answer perform(const shadow::Request& request, const shadow::SteerCommand& steer);
     shadow::Answer perform(const shadow::Request& request, const shadow::ListWaiting& list);

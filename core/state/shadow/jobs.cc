@@ -207,8 +207,8 @@ shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::
         // While its stage had no room for it, a device has missed nothing.
         if (admits && report.device <= rollout.cursor && skip(State::kExpired)) {
             // This report may have crossed a new announcement.
-            voice_.post({shadow::Sender::kSet, report.device, row.id,
-                         shadow::SteerCommand{shadow::SteerCommand::Action::kCancel, {}}});
+            notifier_.post({shadow::Sender::kSet, report.device, row.id,
+                            shadow::SteerCommand{shadow::SteerCommand::Action::kCancel, {}}});
         }
     } else if (admits && move(*job, report.device, State::kQueued, {State::kPending, {}})) {
         rollout.admitted_at = context_.now();
@@ -299,7 +299,7 @@ void FleetJobs::enter(Job& job, JobPhase phase, std::string reason) {
     row.rollout.stops += confirms && phase == JobPhase::kStopped ? 1 : 0;
     row.rollout.unconfirmed = 0;
     if (is_news && phase != JobPhase::kRunning && phase != JobPhase::kDeleted) {
-        voice_.emit(EventKind::kJobStopped, {}, std::string(name_of_job(job.first)), [&] {
+        notifier_.emit(EventKind::kJobStopped, {}, std::string(name_of_job(job.first)), [&] {
             return job_json(name_of_job(job.first), row, {.with_silent = confirms});
         });
     }
@@ -331,19 +331,19 @@ void FleetJobs::sweep(Job& job) {
     const std::vector<Device> devices = devices_behind(job, row.swept, kJobSlice);
     for (const Device& device : devices) {
         if (ends && device.state == State::kQueued && device.mark == DeviceMark::kAnnounced) {
-            voice_.post(
+            notifier_.post(
                 {shadow::Sender::kSet, device.key, row.id, shadow::SteerCommand{action, {}}});
         }
         if (row.phase == JobPhase::kDeleted) {
             erase_row(ShadowTable::key(ShadowTable::Kind::kJobDevice, job.first, device.key));
         } else if (device.state == State::kPending) {
-            if (!is_urgent && voice_.is_crowded(device.key)) {
+            if (!is_urgent && notifier_.is_crowded(device.key)) {
                 row.due_at = context_.now() + kCrowdedPauseMs;
                 return;
             }
             row.rollout.unconfirmed += stop != 0 ? 1 : 0;
-            voice_.post({shadow::Sender::kSet, device.key, row.id,
-                         shadow::SteerCommand{action, name_of_job(job.first), stop}});
+            notifier_.post({shadow::Sender::kSet, device.key, row.id,
+                            shadow::SteerCommand{action, name_of_job(job.first), stop}});
         } else if (ends) {
             move(job, device.key, State::kQueued, {State::kCancelled, {}});
         }
@@ -362,11 +362,12 @@ void FleetJobs::sweep(Job& job) {
 
 void FleetJobs::call(const Job& job, std::string_view device, bool announces) {
     const shadow::Plan& plan = job.second.plan;
-    shadow::Call call{{plan.order.name, announces ? "" : plan.order.payload, plan.order.expiry_s},
-                      name_of_job(job.first),
-                      context_.since(kLevelOfOffers) ? stages::silence_s(plan) : 0,
-                      announces};
-    voice_.post({shadow::Sender::kSet, device, job.second.id, std::move(call), {}, true});
+    shadow::DeviceCommand call{
+        {plan.order.name, announces ? "" : plan.order.payload, plan.order.expiry_s},
+        name_of_job(job.first),
+        context_.since(kLevelOfOffers) ? stages::silence_s(plan) : 0,
+        announces};
+    notifier_.post({shadow::Sender::kSet, device, job.second.id, std::move(call), {}, true});
 }
 
 bool FleetJobs::send(Job& job) {
@@ -394,7 +395,7 @@ bool FleetJobs::send(Job& job) {
         if (left-- == 0) {
             break;
         }
-        const bool crowded = voice_.is_crowded(device.key);
+        const bool crowded = notifier_.is_crowded(device.key);
         if (crowded && (announces || !CAUSEWAY_BUG(kCursorBeforeCommands))) {
             return true;
         }

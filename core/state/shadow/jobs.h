@@ -20,8 +20,8 @@ namespace causeway::state {
 
 class FleetJobs {
 public:
-    FleetJobs(Context& context, ShadowTable& table, ShadowVoice& voice)
-        : context_(context), table_(table), voice_(voice) {}
+    FleetJobs(Context& context, ShadowTable& table, ShadowNotifier& notifier)
+        : context_(context), table_(table), notifier_(notifier) {}
     // False: damaged.
     bool load();
 
@@ -75,7 +75,7 @@ private:
 
     Context& context_;
     ShadowTable& table_;
-    ShadowVoice& voice_;
+    ShadowNotifier& notifier_;
     All jobs_;
     std::set<std::string, std::less<>> changed_;
     std::set<std::string, std::less<>> timed_;  // those that have a timer, and the changed ones

@@ -6,7 +6,7 @@
 
 namespace causeway::state {
 
-void ShadowVoice::publish(const std::string& topic, Text text, std::uint8_t qos) {
+void ShadowNotifier::publish(const std::string& topic, Text text, std::uint8_t qos) {
     if (mark_.empty() && !fanout_.is_wanted(topic)) {
         return;
     }
@@ -16,7 +16,7 @@ void ShadowVoice::publish(const std::string& topic, Text text, std::uint8_t qos)
     publish({.topic = topic, .body = body, .client_id = {}, .qos = qos});
 }
 
-void ShadowVoice::publish(const Outgoing& message) {
+void ShadowNotifier::publish(const Outgoing& message) {
     Outgoing own = message;
     own.from_event = context_.from_event;
     if (fanout_.deliver(own) != 0) {
@@ -24,8 +24,8 @@ void ShadowVoice::publish(const Outgoing& message) {
     }
 }
 
-void ShadowVoice::emit(EventKind kind, std::string_view device, const std::string& topic,
-                       Text text) {
+void ShadowNotifier::emit(EventKind kind, std::string_view device, const std::string& topic,
+                          Text text) {
     if (!context_.wants(kind)) {
         return;
     }
@@ -39,13 +39,13 @@ void ShadowVoice::emit(EventKind kind, std::string_view device, const std::strin
     queues_.emit(event);
 }
 
-void ShadowVoice::post(const shadow::Request& request) {
+void ShadowNotifier::post(const shadow::Request& request) {
     std::string bytes;
     encode(request, bytes);
     post(request.subject, bytes);
 }
 
-void ShadowVoice::post(std::string_view subject, std::string_view request) {
+void ShadowNotifier::post(std::string_view subject, std::string_view request) {
     if (context_.layout.owns(subject)) {
         own_.emplace_back(request);
         return;
@@ -57,7 +57,7 @@ void ShadowVoice::post(std::string_view subject, std::string_view request) {
     peers_.append(context_.layout.owner(subject), item);
 }
 
-std::optional<std::string> ShadowVoice::next() {
+std::optional<std::string> ShadowNotifier::next() {
     if (own_.empty()) {
         return std::nullopt;
     }
@@ -66,7 +66,7 @@ std::optional<std::string> ShadowVoice::next() {
     return request;
 }
 
-bool ShadowVoice::is_crowded(std::string_view subject) const {
+bool ShadowNotifier::is_crowded(std::string_view subject) const {
     return !context_.layout.owns(subject) && peers_.busy(context_.layout.owner(subject));
 }
 

@@ -16,12 +16,12 @@
 
 namespace causeway::state {
 
-class ShadowVoice {
+class ShadowNotifier {
 public:
     // It is asked for only if somebody would get it.
     using Text = absl::FunctionRef<std::string()>;
 
-    ShadowVoice(Context& context, Fanout& fanout, Queues& queues, Peers& peers)
+    ShadowNotifier(Context& context, Fanout& fanout, Queues& queues, Peers& peers)
         : context_(context), fanout_(fanout), queues_(queues), peers_(peers) {}
 
     // Effect: what is published from now on belongs to the trace of this body, if it has one.

@@ -66,7 +66,7 @@ shadow::Answer ShadowService::answer(const shadow::Request& request) {
         }
     };
     const bool is_busy = asks<shadow::GetShadow, shadow::ListWaiting>(request)
-                             ? voice_.has_said(kSaidToReadsMax)
+                             ? notifier_.has_said(kSaidToReadsMax)
                              : shadow::waits(request.sender) && !has_room();
     shadow::Answer given = is_busy
                                ? shadow::rejection(429, "too many ask at once: try again", stamp)
@@ -74,23 +74,23 @@ shadow::Answer ShadowService::answer(const shadow::Request& request) {
     const bool is_rejected = given.status >= 400 && request.sender != shadow::Sender::kSet;
     table_.count().rejected += is_rejected ? 1 : 0;
     if (shadow::waits(request.sender)) {
-        voice_.count(given.json.size());
+        notifier_.count(given.json.size());
     } else if (is_rejected) {
-        voice_.publish(topic_of_rejection(request), [&given] { return given.json; });
+        notifier_.publish(topic_of_rejection(request), [&given] { return given.json; });
     }
     return given;
 }
 
-bool ShadowService::has_room() const { return !voice_.has_said(kSaidMax); }
+bool ShadowService::has_room() const { return !notifier_.has_said(kSaidMax); }
 
 void ShadowService::perform_posted() {
-    while (const auto bytes = voice_.next()) {
+    while (const auto bytes = notifier_.next()) {
         if (shadow::Request request; decode(*bytes, request)) {
-            voice_.follow(*bytes);
+            notifier_.follow(*bytes);
             answer(request);
         }
     }
-    voice_.follow({});
+    notifier_.follow({});
 }
 
 ResultCode ShadowService::perform(ByteReader& in, std::string& detail) {
@@ -108,9 +108,9 @@ ResultCode ShadowService::perform(ByteReader& in, std::string& detail) {
 void ShadowService::take(std::string_view subject, std::string_view request) {
     shadow::Request read;
     if (!context_.layout.owns(subject)) {
-        voice_.post(subject, request);
+        notifier_.post(subject, request);
     } else if (decode(request, read) && read.subject == subject) {
-        voice_.follow(request);
+        notifier_.follow(request);
         const shadow::Answer given = answer(read);
         if (read.sender == shadow::Sender::kWaitingDevice) {
             answer_.clear();
@@ -125,7 +125,7 @@ void ShadowService::take_from_peer(std::string_view request, bool from_event) {
     if (shadow::Request read;
         decode(request, read) && (!context_.half.for_both || context_.layout.owns(read.subject))) {
         context_.from_event = from_event;
-        voice_.post(read.subject, request);
+        notifier_.post(read.subject, request);
         perform_posted();
         context_.from_event = false;
     }
@@ -150,7 +150,7 @@ void ShadowService::step(bool quiet) {
 void ShadowService::end_entry() {
     calls_.end_entry();
     jobs_.end_entry();
-    voice_.end_entry();
+    notifier_.end_entry();
     answer_.clear();
 }
 

@@ -27,10 +27,10 @@ public:
     ShadowService(Context& context, const Uses& uses)
         : context_(context),
           table_(context),
-          voice_(context, uses.sessions.fanout, uses.queues, uses.peers),
-          shadows_(context, table_, voice_),
-          calls_(context, {table_, voice_, uses.retained, uses.sessions, uses.items}),
-          jobs_(context, table_, voice_) {}
+          notifier_(context, uses.sessions.fanout, uses.queues, uses.peers),
+          shadows_(context, table_, notifier_),
+          calls_(context, {table_, notifier_, uses.retained, uses.sessions, uses.items}),
+          jobs_(context, table_, notifier_) {}
     // False: damaged.
     bool load();
     void flush() { table_.flush(); }
@@ -72,7 +72,7 @@ private:
 
     Context& context_;
     ShadowTable table_;
-    ShadowVoice voice_;
+    ShadowNotifier notifier_;
     Shadows shadows_;
     DeviceCalls calls_;
     FleetJobs jobs_;

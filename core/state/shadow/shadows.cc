@@ -22,10 +22,10 @@ ShadowTable::Place place_of_shadow(const shadow::Request& request) {
 }  // namespace
 
 shadow::Answer Shadows::accept(const shadow::Request& request, std::string_view rest,
-                               ShadowVoice::Text text) {
+                               ShadowNotifier::Text text) {
     const bool waits = shadow::waits(request.sender);
     if (!waits || !std::holds_alternative<shadow::GetShadow>(request.action)) {
-        voice_.publish(shadow::shadow_topic(request.subject, request.name, rest), text);
+        notifier_.publish(shadow::shadow_topic(request.subject, request.name, rest), text);
     }
     return {200, waits ? text() : std::string()};
 }
@@ -70,8 +70,8 @@ shadow::Answer Shadows::perform(const shadow::Request& request,
         return shadow::accepted_json(update.change, after.version, stamp);
     });
     if (const std::string delta = shadow::delta_of(state); !delta.empty()) {
-        voice_.publish(shadow::shadow_topic(request.subject, request.name, "update/delta"),
-                       [&] { return shadow::delta_json(delta, after.version, stamp); });
+        notifier_.publish(shadow::shadow_topic(request.subject, request.name, "update/delta"),
+                          [&] { return shadow::delta_json(delta, after.version, stamp); });
     }
     store(request, place, before, after);
     return answer;
@@ -105,9 +105,9 @@ void Shadows::store(const shadow::Request& request, const ShadowTable::Place& pl
         return documents_json(request, before, after, stamp_of(request));
     };
     if (after.exists) {
-        voice_.publish(topic, documents);
+        notifier_.publish(topic, documents);
     }
-    voice_.emit(EventKind::kShadowUpdated, request.subject, topic, documents);
+    notifier_.emit(EventKind::kShadowUpdated, request.subject, topic, documents);
 }
 
 // A deleted shadow gives up its row when all are taken. From then on a new name goes on from the

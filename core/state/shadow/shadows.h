@@ -13,8 +13,8 @@ namespace causeway::state {
 
 class Shadows {
 public:
-    Shadows(Context& context, ShadowTable& table, ShadowVoice& voice)
-        : context_(context), table_(table), voice_(voice) {}
+    Shadows(Context& context, ShadowTable& table, ShadowNotifier& notifier)
+        : context_(context), table_(table), notifier_(notifier) {}
 
     // The JSON of an answer that is no rejection is made only for a sender who waits for it.
     shadow::Answer perform(const shadow::Request& request, const shadow::GetShadow& get);
@@ -36,11 +36,11 @@ private:
     void store(const shadow::Request& request, const ShadowTable::Place& place,
                const shadow::ShadowRow& before, const shadow::ShadowRow& after);
     shadow::Answer accept(const shadow::Request& request, std::string_view rest,
-                          ShadowVoice::Text text);
+                          ShadowNotifier::Text text);
 
     Context& context_;
     ShadowTable& table_;
-    ShadowVoice& voice_;
+    ShadowNotifier& notifier_;
 };
 
 }  // namespace causeway::state

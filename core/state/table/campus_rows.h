@@ -43,7 +43,7 @@ struct Undone {
 
 void fields(auto& a, flat::Is<CampusRow> auto& v) {
     a.boolean("it stands by", v.status.standby);
-    a.varint("steward of the last order", v.status.last.steward);
+    a.varint("coordinator of the last order", v.status.last.coordinator);
     a.varint("its count", v.status.last.count);
     a.varint("era of the table", v.status.performed.era);
     a.varint("index of the table", v.status.performed.index);

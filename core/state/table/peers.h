@@ -114,8 +114,8 @@ public:
     // In a child. Effect: the items so far are left to the parent to send. They stay, since an
     // answer may wait for them, until one that is behind them is acknowledged.
     void inherit(GroupId set);
-    // In a witness. Effect: both streams with the child go on from where those with the parent are.
-    // Returns the last item that is for both.
+    // In an observer. Effect: both streams with the child go on from where those with the parent
+    // are. Returns the last item that is for both.
     std::uint64_t fork(GroupId parent, GroupId child);
     // In a child, the last item for that set that is the parent's; else 0.
     [[nodiscard]] std::uint64_t inherited(GroupId set) const {

@@ -1,5 +1,5 @@
 // What a set keeps of the last split that it had a part in. Every part may read it in the Context.
-// Splitting changes it in the parent and the child, and Witness in every other set.
+// Splitting changes it in the parent and the child, and SplitObserver in every other set.
 #pragma once
 
 #include <algorithm>
@@ -13,7 +13,7 @@
 
 namespace causeway::state {
 
-// What a half does, in this order. A witness has only the first two.
+// What a half does, in this order. An observer has only the first two.
 enum class SplitPhase : std::uint8_t {
     kTell,            // its interests are fitted to the new layout
     kAwaitLoops,      // the gateways' streams cross
@@ -30,7 +30,7 @@ enum class SplitPhase : std::uint8_t {
     kShadows,  // only in a half that has such rows
 };
 
-// The two streams between a half and a witness.
+// The two streams between a half and an observer.
 struct SplitWay {
     GroupId set;
     std::uint64_t mark = 0;      // the item kSplit for it; up to there the stream is the parent's
@@ -62,7 +62,7 @@ struct SplitRow {
     std::vector<StreamId> uncrossed;
     std::vector<SplitWay> ways;  // by set
 
-    // Of a witness: up to its kSplitKnown, the stream to the parent is for both halves.
+    // Of an observer: up to its kSplitKnown, the stream to the parent is for both halves.
     std::uint64_t shared_upto = 0;
     std::uint64_t parent_acked = 0;
     std::uint64_t child_acked = 0;
@@ -77,12 +77,12 @@ struct SplitRow {
         child = into;
         divided = has_divided;
     }
-    // Null: this is no half, or that is no witness.
+    // Null: this is no half, or that is no split_observer.
     [[nodiscard]] const SplitWay* way_to(GroupId set) const {
         const auto found = std::ranges::lower_bound(ways, set, {}, &SplitWay::set);
         return found != ways.end() && found->set == set ? &*found : nullptr;
     }
-    // This set is a witness, and that one is the parent.
+    // This set is an observer, and that one is the parent.
     [[nodiscard]] bool witnesses(GroupId set) const {
         return stage == SplitStage::kWitness && set == parent;
     }

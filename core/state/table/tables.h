@@ -43,7 +43,7 @@ enum class Table : char {
     kBlock = 'B',          // storage, last n
     kMarks = 'k',          // storage, last n
     kAttempts = 'h',       // storage, n
-    kLane = 'l',           // storage or queue id, lane, time, n
+    kDueList = 'l',        // storage or queue id, lane, time, n
     kKey = 'o',            // storage, hash of a key; with n: a message that is behind
     kSharedBody = 'C',     // body id
     kBodyUsers = 'c',      // body id

@@ -32,7 +32,7 @@ public:
     Keeper(const Parts& parts, const Options& options, Sources sources, Log log);
 
     [[nodiscard]] std::string metrics() const {
-        return metrics_of(shown, note.empty()) + lookout_.metrics();
+        return metrics_of(shown, note.empty()) + watcher_.metrics();
     }
 
     Book shown;
@@ -51,7 +51,7 @@ private:
 
     Parts parts_;
     Log log_;
-    Lookout lookout_;
+    NodeWatcher watcher_;
     io::Timer timer_;
     std::optional<Sight> sight_;
     Judge own_judge_;
@@ -71,7 +71,7 @@ private:
 Alarms::Keeper::Keeper(const Parts& parts, const Options& options, Sources sources, Log log)
     : parts_(parts),
       log_(std::move(log)),
-      lookout_(
+      watcher_(
           parts, options, std::move(sources),
           [this](const node::Vitals& vitals, Sight sight) { on_sight(vitals, std::move(sight)); }),
       timer_(parts.loop, [this] { look(); }),
@@ -117,7 +117,7 @@ void Alarms::Keeper::look() {
             }
         }
     }
-    lookout_.look(watched);
+    watcher_.look(watched);
     announce();  // this node may have become the one who does
 }
 

@@ -16,7 +16,7 @@ constexpr std::uint64_t kQueuesPerMs = 10;
 
 }  // namespace
 
-Lookout::Lookout(const Parts& parts, const Options& options, Sources sources, Seen seen)
+NodeWatcher::NodeWatcher(const Parts& parts, const Options& options, Sources sources, Seen seen)
     : parts_(parts),
       options_(options),
       sources_(std::move(sources)),
@@ -25,7 +25,7 @@ Lookout::Lookout(const Parts& parts, const Options& options, Sources sources, Se
     facts_.node = parts.questions.node_name();
 }
 
-void Lookout::look(const std::vector<std::string>& watched) {
+void NodeWatcher::look(const std::vector<std::string>& watched) {
     if (!std::exchange(asked_.gateway, true)) {
         ask_gateway();
     }
@@ -43,7 +43,7 @@ void Lookout::look(const std::vector<std::string>& watched) {
     }
 }
 
-void Lookout::ask_gateway() {
+void NodeWatcher::ask_gateway() {
     parts_.gateway.status(parts_.loop, [this](const net::ShardStatus& status) {
         asked_.gateway = false;
         const std::uint64_t all = status.sessions.connects_refused + status.refused_full +
@@ -57,7 +57,7 @@ void Lookout::ask_gateway() {
     });
 }
 
-void Lookout::ask_queues(const std::vector<std::string>& watched) {
+void NodeWatcher::ask_queues(const std::vector<std::string>& watched) {
     state::QueueSurvey wanted;
     wanted.from = {options_.backlog_age_ms, options_.queue_full_percent, 1, 1};
     // An alarm stays raised down to three quarters of its threshold.
@@ -85,7 +85,7 @@ void Lookout::ask_queues(const std::vector<std::string>& watched) {
         });
 }
 
-void Lookout::ask_growth() {
+void NodeWatcher::ask_growth() {
     parts_.node.stored_view(parts_.loop, [this](const node::ClusterView& view) {
         asked_.growth = false;
         GrowthFacts& known = facts_.growth;
@@ -96,7 +96,7 @@ void Lookout::ask_growth() {
     });
 }
 
-void Lookout::take(const node::Vitals& vitals) {
+void NodeWatcher::take(const node::Vitals& vitals) {
     asked_.core = false;
     const wal::WriterStatus& before = facts_.vitals.log;
     const std::uint64_t syncs = vitals.log.syncs - before.syncs;

@@ -13,11 +13,11 @@
 
 namespace causeway::alarms {
 
-class Lookout {
+class NodeWatcher {
 public:
     using Seen = std::function<void(const node::Vitals&, Sight)>;
 
-    Lookout(const Parts& parts, const Options& options, Sources sources, Seen seen);
+    NodeWatcher(const Parts& parts, const Options& options, Sources sources, Seen seen);
 
     // Effect: `seen` is called when the core loop has answered, with the newest of all else.
     // `watched` are the queues that have alarms.

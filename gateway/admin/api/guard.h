@@ -41,7 +41,7 @@ struct RefusedCounters {
     std::uint64_t foreign = 0;    // 403: a web page elsewhere, or another name of this machine
 };
 
-class Guard final : public Door {
+class Guard final : public Authorizer {
 public:
     // `log` may be null: nothing is recorded. All must outlive it, and no loop runs after its end.
     Guard(io::Loop& loop, AccessOptions options, const registry::Directory& directory,
@@ -50,7 +50,7 @@ public:
     Guard(const Guard&) = delete;
     Guard& operator=(const Guard&) = delete;
 
-    // Door.
+    // Authorizer.
     void admit(Call call, const Right& right, Handler go) override;
     void change(Call call, Handler go) override;
     sqs::Or<access::Principal> recognize_signed(

@@ -9,7 +9,7 @@ namespace causeway::backup {
 namespace {
 
 void give_order(state::Machine& set, CampusOrder order) {
-    order.number = {set.campus().last.steward, set.campus().last.count + 1};
+    order.number = {set.campus().last.coordinator, set.campus().last.count + 1};
     std::string command;
     encode(CommandHeader{}, order, command);
     std::string entry;

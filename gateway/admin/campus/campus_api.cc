@@ -20,7 +20,7 @@ using api::Json;
 
 constexpr MonoMs kCampusLookMs = 1'000;
 
-Json side_json(const Word& word) {
+Json side_json(const Heartbeat& word) {
     return {{"name", word.name},
             {"role", name_of(word.role)},
             {"generation", word.generation},
@@ -31,7 +31,7 @@ Json side_json(const Word& word) {
 }
 
 std::string summary_of(const Status& status) {
-    const Word& own = status.own;
+    const Heartbeat& own = status.own;
     switch (own.role) {
         case Role::kFirst:
             return absl::StrCat(own.name, " serves, and ", status.other_name,
@@ -52,7 +52,7 @@ std::string summary_of(const Status& status) {
 }
 
 Json campus_json(const Status& status) {
-    const Word& own = status.own;
+    const Heartbeat& own = status.own;
     const bool paired = own.role == Role::kFirst || own.role == Role::kSecond;
     const Cut& cut = own.role == Role::kFirst ? status.other.cut : own.cut;
     Json json{{"summary", summary_of(status)},
@@ -138,7 +138,7 @@ void CampusApi::look() {
 }
 
 std::string CampusApi::metrics() const {
-    const Word& own = status_.own;
+    const Heartbeat& own = status_.own;
     std::string text =
         "# HELP causeway_campus_role What this campus is to the other one\n"
         "# TYPE causeway_campus_role gauge\n";

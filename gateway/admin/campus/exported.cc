@@ -186,7 +186,7 @@ private:
             shadow::append_values(update->change, state);
             note("an app asked to update a shadow of ", asked.subject, "");
             lines_.back().update({{"shadow", asked.name}, {"state", api::parse_json(state)}});
-        } else if (const auto* call = std::get_if<shadow::Call>(&asked.action)) {
+        } else if (const auto* call = std::get_if<shadow::DeviceCommand>(&asked.action)) {
             note("an app called ", asked.subject, "");
             lines_.back().update({{"id", asked.name}, {"name", call->order.name}});
         } else if (std::holds_alternative<shadow::DeleteShadow>(asked.action)) {

@@ -53,7 +53,7 @@ private:
         io::HttpResponder responder;
         std::string peer;
         access::Principal who;
-        Wishes wishes;
+        Selection wishes;
         std::vector<Watch> watches{};
         Feed feed{};
         bool quiet = false;  // since the last round

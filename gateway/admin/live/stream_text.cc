@@ -33,7 +33,7 @@ bool can_be_tapped(const std::string& filter) {
            (!is_own_topic(filter) || filter.starts_with("$SYS"));
 }
 
-Result<Wishes> checked(Wishes wishes) {
+Result<Selection> checked(Selection wishes) {
     if (wishes.watches.size() > kWatchesMax ||
         !std::all_of(wishes.watches.begin(), wishes.watches.end(), can_be_watched)) {
         return fail(
@@ -56,8 +56,8 @@ Result<Wishes> checked(Wishes wishes) {
 
 }  // namespace
 
-Result<Wishes> wishes_of(const io::HttpRequest& request) {
-    Wishes wishes;
+Result<Selection> wishes_of(const io::HttpRequest& request) {
+    Selection wishes;
     wishes.messages_per_s_max = api::number_of(request, "rate", 200).value_or(0);
     std::string node;
     std::string page;
@@ -89,7 +89,7 @@ Result<Wishes> wishes_of(const io::HttpRequest& request) {
     return checked(std::move(wishes));
 }
 
-std::string forbidden(const Wishes& wishes, const access::Principal& who) {
+std::string forbidden(const Selection& wishes, const access::Principal& who) {
     if (!wishes.log.empty() && !access::may(who, {access::Need::kRead, {}})) {
         return "the role app may not read the log";
     }

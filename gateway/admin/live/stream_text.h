@@ -12,7 +12,7 @@
 
 namespace causeway::live {
 
-struct Wishes {
+struct Selection {
     std::vector<std::string> watches;  // targets of GET
     std::vector<std::string> filters;
     bool retained = false;
@@ -22,9 +22,9 @@ struct Wishes {
 };
 
 // The error says which parameter is wrong.
-[[nodiscard]] Result<Wishes> wishes_of(const io::HttpRequest& request);
+[[nodiscard]] Result<Selection> wishes_of(const io::HttpRequest& request);
 // Why the messages or the log are not for `who`; empty: they are. Watches meet the guard.
-[[nodiscard]] std::string forbidden(const Wishes& wishes, const access::Principal& who);
+[[nodiscard]] std::string forbidden(const Selection& wishes, const access::Principal& who);
 // Equal only for those who would get the same answer.
 [[nodiscard]] std::string sharing_key(const std::string& target, const access::Principal& who);
 // A GET with the credentials of `from`.

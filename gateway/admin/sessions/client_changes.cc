@@ -16,7 +16,7 @@ using Action = steer::Command::Action;
 
 void perform_at_home(const SharedRequest& request, const steer::Command& command,
                      const SetsLink::Done& then) {
-    SetsLink& sets = request->desk.sets;
+    SetsLink& sets = request->context.sets;
     sets.perform(slot_of(request->name), command, [request, then](const Steered& steered) {
         if (request->take(steered)) {
             then(steered);
@@ -41,7 +41,7 @@ void clear_slices(const SharedRequest& request, const steer::Command& command,
 }  // namespace
 
 void kick_client(const SharedRequest& request) {
-    request->desk.presence.kick(request->name, [request](const Json& said) {
+    request->context.presence.kick(request->name, [request](const Json& said) {
         request->body.update(said);
         request->answer();
     });
@@ -61,7 +61,7 @@ void ban_client(const SharedRequest& request) {
             400,
             "for_s must be a number of seconds from 1, and reason a text of at most 256 bytes");
     }
-    const ClientsApi::Parts& parts = request->desk.parts;
+    const ClientsApi::Parts& parts = request->context.parts;
     const std::uint64_t until_s = *for_s == 0 ? 0 : parts.node.clock().wall_ms() / 1000 + *for_s;
     const registry::BanDocument document{{auth::Ban::Kind::kClientId, request->name, until_s},
                                          reason.get<std::string>()};
@@ -97,7 +97,7 @@ void end_session(const SharedRequest& request) {
                 });
         };
         if (session.connected) {
-            request->desk.presence.kick(request->name, end);
+            request->context.presence.kick(request->name, end);
         } else {
             end({});
         }

@@ -12,7 +12,7 @@ using api::Json;
 
 // `connection` may be null.
 Json joined(const Request& request, Json row, std::string_view client_id, Json connection) {
-    row["set"] = request.desk.sets.home(client_id).value();
+    row["set"] = request.context.sets.home(client_id).value();
     if (connection.is_object()) {
         connection.erase("client_id");
         row["connection"] = std::move(connection);
@@ -52,7 +52,7 @@ void add_connections(const SharedRequest& request, std::vector<steer::SessionVie
     if (ids.empty()) {
         finish(Json::object());
     } else {
-        request->desk.presence.connections(std::move(ids), std::move(finish));
+        request->context.presence.connections(std::move(ids), std::move(finish));
     }
 }
 
@@ -87,7 +87,7 @@ void add_sessions(const SharedRequest& request, Json said) {
             request->answer();
         }
     };
-    request->desk.sets.read(query, std::move(finish));
+    request->context.sets.read(query, std::move(finish));
 }
 
 Presence::Done pass_on_to(const SharedRequest& request) {
@@ -118,10 +118,10 @@ void list_clients(const SharedRequest& request) {
     if (!connected && where->node.empty() && where->product.empty()) {
         where.reset();
     } else if (!page.backlog && !page.dropped) {
-        return request->desk.presence.connected(
+        return request->context.presence.connected(
             *where, [request](Json said) { add_sessions(request, std::move(said)); });
     }
-    request->desk.sets.read_page(page, [request, where](Reading& reading) {
+    request->context.sets.read_page(page, [request, where](Reading& reading) {
         if (request->take_some(reading)) {
             request->set_next(reading.parts.front().stopped_at);
             add_connections(request, std::move(reading.parts.front().sessions), where);
@@ -143,7 +143,7 @@ void show_client(const SharedRequest& request) {
             request->answer();
         };
         if (session.connected) {
-            request->desk.presence.connections({request->name}, std::move(finish));
+            request->context.presence.connections({request->name}, std::move(finish));
         } else {
             finish(Json::object());
         }
@@ -151,12 +151,12 @@ void show_client(const SharedRequest& request) {
 }
 
 void show_history(const SharedRequest& request) {
-    request->desk.presence.history(request->name, pass_on_to(request));
+    request->context.presence.history(request->name, pass_on_to(request));
 }
 
 void show_why(const SharedRequest& request) {
     const steer::Query query{.kind = steer::Query::Kind::kNamed, .names = {request->name}};
-    SetsLink& sets = request->desk.sets;
+    SetsLink& sets = request->context.sets;
     sets.read(query, [request](const Reading& reading) {
         SessionFacts facts;
         facts.known = !reading.parts.empty();
@@ -167,13 +167,13 @@ void show_why(const SharedRequest& request) {
             facts.inbox_messages = session.inbox_messages;
             facts.user = reading.parts.front().user;
         }
-        request->desk.presence.why(request->name, std::move(facts), pass_on_to(request));
+        request->context.presence.why(request->name, std::move(facts), pass_on_to(request));
     });
 }
 
 void list_refusals(const SharedRequest& request) {
-    request->desk.presence.refusals({request->query("prefix"), request->page.max},
-                                    pass_on_to(request));
+    request->context.presence.refusals({request->query("prefix"), request->page.max},
+                                       pass_on_to(request));
 }
 
 }  // namespace causeway::sessions

@@ -48,19 +48,19 @@ void ask_for_handle(const SharedRequest& request, Operation operation, const Unr
         for (const api::NodeSays& node : all) {
             const api::Json text = api::parse_json(node.text.value_or(""));
             if (text.is_string() &&
-                request->desk.handles.show(text.get<std::string>()) == *members.back()) {
+                request->context.handles.show(text.get<std::string>()) == *members.back()) {
                 resolve_handles(request, operation, members);
                 return;
             }
         }
         request->refuse(410, "no node knows this handle or cursor any more: list again");
     };
-    request->desk.parts.questions.ask_all(kHandleQuestion, *members.back(), take);
+    request->context.parts.questions.ask_all(kHandleQuestion, *members.back(), take);
 }
 
 void resolve_handles(const SharedRequest& request, Operation operation, Unresolved members) {
     for (; !members.empty(); members.pop_back()) {
-        auto text = request->desk.handles.text_of(*members.back());
+        auto text = request->context.handles.text_of(*members.back());
         if (!text && is_digest_handle(*members.back())) {
             return ask_for_handle(request, operation, members);
         }
@@ -96,12 +96,12 @@ void follow_route(const SharedRequest& request, const api::Call& call, Operation
     resolve_handles(request, operation, std::move(members));
 }
 
-void add_client_routes(Desk& desk) {
-    const auto use = [&desk](Operation operation) {
-        return [&desk, operation](api::Call& call) {
-            const ViewJson show{desk.handles, access::may_see_payloads(call.who)};
+void add_client_routes(Context& context) {
+    const auto use = [&context](Operation operation) {
+        return [&context, operation](api::Call& call) {
+            const ViewJson show{context.handles, access::may_see_payloads(call.who)};
             follow_route(std::make_shared<Request>(
-                             Request{desk, call.request, std::move(call.responder), show}),
+                             Request{context, call.request, std::move(call.responder), show}),
                          call, operation);
         };
     };
@@ -109,7 +109,7 @@ void add_client_routes(Desk& desk) {
     constexpr api::Right kSteer = api::changes(api::Area::kDevices);
     constexpr api::Right kClear = api::changes(api::Area::kPublish);
     // clang-format off
-    desk.parts.routes.add("clients.md", {
+    context.parts.routes.add("clients.md", {
         {"GET /v1/clients?prefix product node connected:true backlog:true dropped:true "
          "limit:1..1000 after", kReader, use(list_clients), "List clients", "{clients!:[{}] next}"},
         {"GET /v1/clients/{id}", kReader, use(show_client), "Show a client",
@@ -144,7 +144,7 @@ void add_client_routes(Desk& desk) {
         {"DELETE /v1/retained/{topic}", kClear, use(clear_retained), "Clear a retained message",
          "{cleared:int}"},
     });
-    desk.parts.routes.add("alarms.md", {
+    context.parts.routes.add("alarms.md", {
         {"GET /v1/losses?limit", kReader, use(list_losses), "List losses", "{losses!:[{}] count!:int}"},
         {"DELETE /v1/losses?count:0..9007199254740991", kSteer, use(clear_losses), "Clear losses",
          "{losses!:[{}] count!:int left!:int}"},
@@ -154,15 +154,15 @@ void add_client_routes(Desk& desk) {
 
 }  // namespace
 
-Desk::Desk(const ClientsApi::Parts& given)
+Context::Context(const ClientsApi::Parts& given)
     : parts(given), sets(given.sets), presence(given.loop, given.questions, given.gateway) {}
 
-ClientsApi::ClientsApi(const Parts& parts) : desk_(std::make_unique<Desk>(parts)) {
-    Desk& desk = *desk_;
-    add_client_routes(desk);
+ClientsApi::ClientsApi(const Parts& parts) : context_(std::make_unique<Context>(parts)) {
+    Context& context = *context_;
+    add_client_routes(context);
     parts.questions.add(kHandleQuestion,
-                        [&desk](std::string_view asked, api::Questions::Reply reply) {
-                            const api::Json text = desk.handles.text_of(asked).value_or("");
+                        [&context](std::string_view asked, api::Questions::Reply reply) {
+                            const api::Json text = context.handles.text_of(asked).value_or("");
                             reply(api::compact_json(text));
                         });
 }

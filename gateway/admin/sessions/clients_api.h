@@ -27,7 +27,7 @@ class RuleSet;
 
 namespace causeway::sessions {
 
-struct Desk;
+struct Context;
 
 class ClientsApi {
 public:
@@ -47,7 +47,7 @@ public:
     ~ClientsApi();
 
 private:
-    std::unique_ptr<Desk> desk_;
+    std::unique_ptr<Context> context_;
 };
 
 }  // namespace causeway::sessions

@@ -71,7 +71,7 @@ void clear_what_was_read(const SharedRequest& request, const Reading& reading) {
             }
         };
         ++all->unanswered;
-        request->desk.sets.perform(
+        request->context.sets.perform(
             set, {.action = steer::Command::Action::kClearLosses, .upto = losses.count()}, done);
     }
     all->one_less();
@@ -79,7 +79,7 @@ void clear_what_was_read(const SharedRequest& request, const Reading& reading) {
 
 void read_all_losses(const SharedRequest& request, const SetsLink::Read& take) {
     request->body["losses"] = api::Json::array();
-    request->desk.sets.read_all({.kind = steer::Query::Kind::kLosses}, take);
+    request->context.sets.read_all({.kind = steer::Query::Kind::kLosses}, take);
 }
 
 }  // namespace

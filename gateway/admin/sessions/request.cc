@@ -53,7 +53,7 @@ bool Request::take(const Steered& steered) {
 
 void Request::set_next(std::string_view stopped_at) {
     if (!stopped_at.empty()) {
-        body["next"] = to_base64url(desk.handles.show(stopped_at));
+        body["next"] = to_base64url(context.handles.show(stopped_at));
     }
 }
 
@@ -70,7 +70,7 @@ void find_session(const SharedRequest& request, bool whole,
     const steer::Query query =
         whole ? steer::Query{.kind = Kind::kSession, .text = request->name, .max = kInboxShown}
               : steer::Query{.kind = Kind::kNamed, .names = {request->name}};
-    SetsLink& sets = request->desk.sets;
+    SetsLink& sets = request->context.sets;
     sets.read(query, [request, take](const Reading& reading) {
         if (!request->take_all(reading)) {
             return;

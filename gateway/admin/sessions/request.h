@@ -17,8 +17,8 @@
 namespace causeway::sessions {
 
 // What all requests work with.
-struct Desk {
-    explicit Desk(const ClientsApi::Parts& given);
+struct Context {
+    explicit Context(const ClientsApi::Parts& given);
 
     ClientsApi::Parts parts;
     SetsLink sets;
@@ -27,7 +27,7 @@ struct Desk {
 };
 
 struct Request {
-    Desk& desk;
+    Context& context;
     io::HttpRequest http;
     io::HttpResponder responder;
     ViewJson show;

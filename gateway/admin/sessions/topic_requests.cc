@@ -36,7 +36,7 @@ void read_retained_page(const SharedRequest& request, const SetsLink::Read& take
     }
     request->page.kind = steer::Query::Kind::kRetained;
     request->page.text = request->filter;
-    request->desk.sets.read_page(request->page, [request, take](Reading& reading) {
+    request->context.sets.read_page(request->page, [request, take](Reading& reading) {
         request->set_next(reading.parts.front().stopped_at);
         take(reading);
     });
@@ -47,7 +47,7 @@ void find_retained(const SharedRequest& request, steer::Query::Kind kind,
     if (!valid_topic_name(request->name)) {
         return request->refuse(400, "a topic has no + or #; give a filter as ?filter=");
     }
-    SetsLink& sets = request->desk.sets;
+    SetsLink& sets = request->context.sets;
     const steer::Query query{kind, request->name};
     sets.read(query, [request, take](const Reading& reading) {
         if (!request->take_all(reading)) {
@@ -66,7 +66,7 @@ void forget_topics(const SharedRequest& request, const std::vector<std::string>&
                    const std::shared_ptr<std::size_t>& left) {
     std::map<GroupId, steer::Command> commands;
     for (const std::string& topic : topics) {
-        steer::Command& command = commands[request->desk.sets.home(topic)];
+        steer::Command& command = commands[request->context.sets.home(topic)];
         command.action = steer::Command::Action::kForgetRetained;
         command.names.push_back(topic);
     }
@@ -78,7 +78,7 @@ void forget_topics(const SharedRequest& request, const std::vector<std::string>&
                 request->answer();
             }
         };
-        request->desk.sets.perform(slot_of(command.names.front()), command, done);
+        request->context.sets.perform(slot_of(command.names.front()), command, done);
     }
 }
 
@@ -100,11 +100,11 @@ void list_subscribers(const SharedRequest& request) {
     if (!valid_topic_name(request->page.text)) {
         return request->refuse(400, "topic: must be a topic as it is published, without + or #");
     }
-    request->desk.sets.read_page(request->page, [request](const Reading& reading) {
+    request->context.sets.read_page(request->page, [request](const Reading& reading) {
         if (request->take_some(reading)) {
             request->body["subscribers"] = request->show.subscribers(reading.parts.front());
             request->body["rules"] =
-                rules_that_read(request->desk.parts.active_rules().get(), request->page.text);
+                rules_that_read(request->context.parts.active_rules().get(), request->page.text);
             request->set_next(reading.parts.front().stopped_at);
             request->answer();
         }
@@ -116,7 +116,7 @@ void list_retained(const SharedRequest& request) {
         Json& all = request->body["retained"] = Json::array();
         for (const steer::MessageView& message : reading.parts.front().retained) {
             all.push_back(request->show.message(message));
-            all.back()["handle"] = request->desk.handles.show(message.topic);
+            all.back()["handle"] = request->context.handles.show(message.topic);
         }
         if (request->take_some(reading)) {
             request->answer();

@@ -66,7 +66,7 @@ std::unique_ptr<alarms::Alarms> open_alarms(const alarms::Parts& parts,
         return server ? server->stream_watch().look(in_charge) : alarms::StreamsState{};
     };
     sources.campus = [&status = of.campus.status()] {
-        const campus::Word& own = status.own;
+        const campus::Heartbeat& own = status.own;
         const bool paired = own.role == campus::Role::kFirst || own.role == campus::Role::kSecond;
         return alarms::CampusState{
             status.other_name, paired ? own.progress.lag_ms : 0,

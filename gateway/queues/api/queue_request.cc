@@ -24,7 +24,7 @@ bool has_queue_right(const access::Principal& who, std::string_view queue,
 }
 
 QueueRequest::QueueRequest(const QueuesApi& of, Call& from, QueueOperation asked)
-    : Request(of.door, std::move(from)),
+    : Request(of.authorizer, std::move(from)),
       api(of),
       client(of.client),
       operation(asked),

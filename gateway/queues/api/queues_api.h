@@ -1,5 +1,5 @@
 // The routes of queues (docs/queue-api.md), fan-out topics (docs/topics.md) and SQS (docs/sqs.md).
-// Rights stand in the definitions, so these ask the Door only who is there. One loop.
+// Rights stand in the definitions, so these ask the Authorizer only who is there. One loop.
 #pragma once
 
 #include <functional>
@@ -17,7 +17,7 @@ struct QueuesApi {
     io::Loop& loop;
     queues::Client& client;
     const Submitter& submitter;
-    Door& door;
+    Authorizer& authorizer;
     std::function<std::shared_ptr<const rules::RuleSet>()> active_rules;  // null: none
     Marking& marking;
 };

@@ -38,7 +38,7 @@ void admit_sqs(const SqsCallPtr& call, const queues::Definition& queue) {
     } else if (there && right != queues::kMayManage) {
         perform_sqs(call, queue);
     } else {
-        call->api.door.change(
+        call->api.authorizer.change(
             {call->api.loop, call->summary(), std::move(call->responder), call->peer, call->who},
             [call, queue](Call& recorded) {
                 call->responder = std::move(recorded.responder);
@@ -68,7 +68,7 @@ void answer_sqs(const QueuesApi& api, Call& from) {
     const auto call = std::make_shared<SqsCall>(
         SqsCall{api, std::move(from.responder), from.peer, sqs::form_of(view)});
     const auto signature = sqs::signature_of(view);
-    auto who = api.door.recognize_signed(http, signature, from.peer);
+    auto who = api.authorizer.recognize_signed(http, signature, from.peer);
     auto request = who ? sqs::request_of(view) : tl::unexpected(who.error());
     if (!request) {
         call->answer(tl::unexpected(request.error()));
@@ -77,8 +77,9 @@ void answer_sqs(const QueuesApi& api, Call& from) {
     call->who = std::move(*who);
     call->context = trace_context_of(http);
     call->request = std::move(*request);
-    call->site.endpoint =
-        api.door.tls() || view.header("X-Forwarded-Proto") == "https" ? "https://" : "http://";
+    call->site.endpoint = api.authorizer.tls() || view.header("X-Forwarded-Proto") == "https"
+                              ? "https://"
+                              : "http://";
     call->site.endpoint += view.header("Host").substr(0, 260);  // a name of DNS and a port
     call->site.endpoint += sqs::is_own_path(http.path) ? sqs::kPath : std::string_view();
     if (signature->has_value()) {
@@ -141,7 +142,7 @@ bool SqsCall::lacks(std::uint8_t right, std::string_view name, const queues::Doc
 }
 
 void SqsCall::forbid(const std::string& why) {
-    api.door.note_forbidden(summary(), who, peer, why);
+    api.authorizer.note_forbidden(summary(), who, peer, why);
     answer(sqs::refuse(sqs::kAccessDenied, why));
 }
 

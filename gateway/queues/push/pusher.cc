@@ -98,7 +98,7 @@ void Pusher::take_new_sets() {
     }
 }
 
-Lookout& Pusher::lookout_of(GroupId set) {
+QueueWatcher& Pusher::lookout_of(GroupId set) {
     take_new_sets();
     return lookouts_.at(set);
 }

@@ -58,7 +58,7 @@ private:
 
     // Effect: every set has a lookout.
     void take_new_sets();
-    Lookout& lookout_of(GroupId set);
+    QueueWatcher& lookout_of(GroupId set);
     void on_changed(const std::vector<std::string>& keys);
     void on_seen(GroupId set, const mq::QueueView& part);
     void define(const mq::QueueView& part, bool checks, const std::optional<queues::Endpoint>& to);
@@ -78,7 +78,7 @@ private:
     trace::Recorder* recorder_;
     trace::Notes steps_;
     Status status_;
-    std::map<GroupId, Lookout> lookouts_;
+    std::map<GroupId, QueueWatcher> lookouts_;
     std::map<std::string, std::uint64_t> revisions_;  // of the queues that have errands
     std::map<std::string, ErrandPtr> errands_;        // by the name that wakes them
     std::array<Pool, kPools> pools_;

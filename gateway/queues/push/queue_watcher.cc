@@ -12,12 +12,12 @@ constexpr std::size_t kLooksAtOnce = 32;
 
 }  // namespace
 
-Lookout::Lookout(queues::Calls& calls, GroupId set, Seen seen)
+QueueWatcher::QueueWatcher(queues::Calls& calls, GroupId set, Seen seen)
     : calls_(calls), set_(set), seen_(std::move(seen)) {
     list_soon();
 }
 
-void Lookout::look_at(const std::string& queue) {
+void QueueWatcher::look_at(const std::string& queue) {
     if (wanted_.size() >= mq::kBatchMax) {
         list_soon();
         return;
@@ -28,7 +28,7 @@ void Lookout::look_at(const std::string& queue) {
     }
 }
 
-void Lookout::look() {
+void QueueWatcher::look() {
     looking_ = !wanted_.empty();
     for (; !wanted_.empty() && reads_ < kLooksAtOnce; ++reads_) {
         const auto next = wanted_.upper_bound(last_);
@@ -50,9 +50,9 @@ void Lookout::look() {
     }
 }
 
-void Lookout::list_soon() { list_in(kListSoonMs); }
+void QueueWatcher::list_soon() { list_in(kListSoonMs); }
 
-void Lookout::list_in(MonoMs delay_ms) {
+void QueueWatcher::list_in(MonoMs delay_ms) {
     if (next_list_.first != 0 && next_list_.first <= calls_.sets.now() + delay_ms) {
         return;
     }
@@ -67,7 +67,7 @@ void Lookout::list_in(MonoMs delay_ms) {
     });
 }
 
-void Lookout::list(const std::string& after) {
+void QueueWatcher::list(const std::string& after) {
     mq::Query query;
     query.kind = mq::Query::Kind::kCalledQueues;
     query.after = after;
@@ -85,7 +85,7 @@ void Lookout::list(const std::string& after) {
     });
 }
 
-void Lookout::on_page(const std::string& after, const mq::View& page) {
+void QueueWatcher::on_page(const std::string& after, const mq::View& page) {
     const std::string& last = page.queues.empty() ? after : page.queues.back().name;
     std::set<std::string> gone(called_.upper_bound(after),
                                page.more ? called_.upper_bound(last) : called_.end());
@@ -98,7 +98,7 @@ void Lookout::on_page(const std::string& after, const mq::View& page) {
     }
 }
 
-void Lookout::report(const mq::QueueView& part) {
+void QueueWatcher::report(const mq::QueueView& part) {
     if (part.settings.called) {
         called_.insert(part.name);
     } else if (called_.erase(part.name) == 0) {
@@ -107,7 +107,7 @@ void Lookout::report(const mq::QueueView& part) {
     seen_(set_, part);
 }
 
-void Lookout::report_gone(const std::string& queue) {
+void QueueWatcher::report_gone(const std::string& queue) {
     mq::QueueView nothing;
     nothing.name = queue;
     report(nothing);

@@ -12,15 +12,15 @@
 
 namespace causeway::push {
 
-class Lookout {
+class QueueWatcher {
 public:
     // Also once for a queue that was deleted or has lost its endpoints, without Settings::called.
     using Seen = std::function<void(GroupId set, const mq::QueueView& part)>;
 
     // It must live while `calls` has events.
-    Lookout(queues::Calls& calls, GroupId set, Seen seen);
-    Lookout(const Lookout&) = delete;
-    Lookout& operator=(const Lookout&) = delete;
+    QueueWatcher(queues::Calls& calls, GroupId set, Seen seen);
+    QueueWatcher(const QueueWatcher&) = delete;
+    QueueWatcher& operator=(const QueueWatcher&) = delete;
 
     void look_at(const std::string& queue);
     void list_soon();

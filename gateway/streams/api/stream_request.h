@@ -35,7 +35,7 @@ public:
     using Located = absl::AnyInvocable<void(const std::vector<streaming::Offset>& offsets)>;
 
     StreamRequest(StreamsApi& of, Call from)
-        : Request(of.door, std::move(from)), api(of), client(of.client) {}
+        : Request(of.authorizer, std::move(from)), api(of), client(of.client) {}
 
     // The one that "partition" names, or else all of `stream`.
     std::vector<std::uint32_t> chosen_partitions(JsonFields& fields) const;

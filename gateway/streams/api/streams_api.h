@@ -16,7 +16,7 @@ namespace causeway::api {
 // It and its parts must live while the client has requests under way.
 struct StreamsApi {
     partitions::Client& client;
-    Door& door;
+    Authorizer& authorizer;
     std::function<std::shared_ptr<const rules::RuleSet>()> active_rules;  // null: none
     std::function<std::uint32_t()> level;                                 // that is in force
 

@@ -22,7 +22,7 @@ struct Client {
 
     SetClient& sets;
     Calls calls{sets};
-    News news;
+    Notifications news;
     Catalog catalog{calls};
     Fetches fetches{calls, news};
     Groups groups{calls, news};

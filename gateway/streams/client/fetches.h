@@ -25,7 +25,7 @@ public:
     using Found =
         absl::AnyInvocable<void(Fault fault, streaming::Offset offset, std::int64_t timestamp)>;
 
-    Fetches(Calls& calls, News& news) : calls_(calls), news_(news) {}
+    Fetches(Calls& calls, Notifications& news) : calls_(calls), news_(news) {}
 
     // Effect: answers when there are `bytes_min` bytes, when a partition is kNotFound or
     // kOutOfRange, or after `wait_ms`. A set that has no leader or lags behind the others gives
@@ -72,7 +72,7 @@ private:
     void seek_from(Slot slot, streaming::Fetch::From from, std::uint64_t timestamp, Found found);
 
     Calls& calls_;
-    News& news_;
+    Notifications& news_;
     std::uint64_t last_ = 0;
     std::map<std::uint64_t, Poll> polls_;
     std::map<GroupId, Line> lines_;

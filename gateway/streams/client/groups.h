@@ -27,7 +27,7 @@ public:
     using Described = absl::AnyInvocable<void(Fault fault, const group::Description& group)>;
     using Listed = absl::AnyInvocable<void(GroupList list)>;
 
-    Groups(Calls& calls, News& news) : calls_(calls), news_(news) {}
+    Groups(Calls& calls, Notifications& news) : calls_(calls), news_(news) {}
 
     // Effect: the set of the group performs it. A Join or Sync waits for the other members, and
     // keeps its own member alive meanwhile. A set without a leader is waited for up to
@@ -58,7 +58,7 @@ private:
                    SetClient::Tell<GroupList> tell);
 
     Calls& calls_;
-    News& news_;
+    Notifications& news_;
     std::uint64_t last_ = 0;
     std::map<std::uint64_t, Request> requests_;
 };

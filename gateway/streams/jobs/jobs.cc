@@ -35,14 +35,14 @@ void read_jobs(partitions::Calls& calls, GroupId set, const cursor::Query& query
                                        });
 }
 
-Lookout::Lookout(partitions::Calls& calls, Cares cares, Seen seen)
+JobWatcher::JobWatcher(partitions::Calls& calls, Cares cares, Seen seen)
     : calls_(calls), cares_(std::move(cares)), seen_(std::move(seen)) {
     for (const GroupId set : calls_.sets.all()) {
         on_changed(set, {});
     }
 }
 
-void Lookout::on_changed(GroupId set, const std::vector<std::string>& keys) {
+void JobWatcher::on_changed(GroupId set, const std::vector<std::string>& keys) {
     const auto of_stream = [](const auto& key) {
         return key.starts_with(streaming::kStreamChanged);
     };
@@ -52,7 +52,7 @@ void Lookout::on_changed(GroupId set, const std::vector<std::string>& keys) {
     }
 }
 
-void Lookout::look(GroupId set) {
+void JobWatcher::look(GroupId set) {
     if (!cares_(set)) {
         looking_.erase(set);
         seen_(set, {});

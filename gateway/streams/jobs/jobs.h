@@ -23,16 +23,16 @@ void read_jobs(partitions::Calls& calls, GroupId set, const cursor::Query& query
                absl::AnyInvocable<void(Fault fault, std::vector<cursor::Job> jobs)> seen);
 
 // Reads the running jobs of a set whenever they may have changed.
-class Lookout {
+class JobWatcher {
 public:
     using Cares = std::function<bool(GroupId set)>;
     // A set for which nobody cares is not read, and has no jobs.
     using Seen = std::function<void(GroupId set, std::vector<cursor::Job> jobs)>;
 
     // Effect: it looks at all sets soon. It must live while `calls` has events.
-    Lookout(partitions::Calls& calls, Cares cares, Seen seen);
-    Lookout(const Lookout&) = delete;
-    Lookout& operator=(const Lookout&) = delete;
+    JobWatcher(partitions::Calls& calls, Cares cares, Seen seen);
+    JobWatcher(const JobWatcher&) = delete;
+    JobWatcher& operator=(const JobWatcher&) = delete;
 
     // For Records::watch().
     void on_changed(GroupId set, const std::vector<std::string>& keys);

@@ -14,11 +14,11 @@ Keeper::Keeper(partitions::Client& client, Options options)
     : client_(client),
       options_(std::move(options)),
       feeds_{kFeedsAtOnce},
-      lookout_(client.calls, options_.leads, std::bind_front(&Keeper::take, this)) {
+      watcher_(client.calls, options_.leads, std::bind_front(&Keeper::take, this)) {
     // The parent's tasks know cursors that have moved, so they are made anew.
     client.sets.submitter.watch_splits([this](GroupId parent, GroupId /*child*/) {
         take(parent, {});
-        lookout_.on_changed(parent, {});
+        watcher_.on_changed(parent, {});
     });
 }
 
@@ -39,7 +39,7 @@ void Keeper::on_changed(GroupId set, const std::vector<std::string>& keys) {
             task->wake_in(kRetryMs);
         }
     }
-    lookout_.on_changed(set, keys);
+    watcher_.on_changed(set, keys);
 }
 
 void Keeper::take(GroupId set, std::vector<cursor::Job> jobs) {

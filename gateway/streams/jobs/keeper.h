@@ -34,7 +34,7 @@ private:
     Turns feeds_;
     Turns compactions_;
     std::map<GroupId, Tasks> tasks_;
-    Lookout lookout_;
+    JobWatcher watcher_;
 };
 
 }  // namespace causeway::upkeep

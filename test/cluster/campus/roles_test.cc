@@ -18,7 +18,7 @@ Cut cut_at(std::uint64_t index) {
 }
 
 // What `from` says to `to`.
-Word word_of(const control::Campus& from, const control::Campus& to) {
+Heartbeat word_of(const control::Campus& from, const control::Campus& to) {
     return {.name = to.other,
             .role = from.role,
             .cause = from.cause,
@@ -86,8 +86,8 @@ TEST_F(Roles, ASwitchIsCalledOffOnlyOnceTheSecondHasRenouncedIt) {
     east.cut = cut_at(8);
     tell(west, east);
     EXPECT_EQ(east.role, Role::kSealed);
-    Word back = word_of(east, west);
-    back.wish = Word::Wish::kBack;
+    Heartbeat back = word_of(east, west);
+    back.wish = Heartbeat::Wish::kBack;
     react(back, kNewEra, west);
     tell(west, east);
     EXPECT_EQ(east.role, Role::kPromoting);
@@ -107,7 +107,7 @@ TEST_F(Roles, NeitherAStrangerNorACampusThatWasLetGoSealsAnother) {
 TEST_F(Roles, ACopyIsNotOverwrittenByACampusOfAnotherHistory) {
     control::Model model;
     model.campus = west;
-    Word first = word_of(east, west);
+    Heartbeat first = word_of(east, west);
     EXPECT_EQ(against_following(model, first), "");
     first.era = kNewEra;
     EXPECT_THAT(against_following(model, first), HasSubstr("restored"));
@@ -138,7 +138,7 @@ TEST_F(Roles, ACampusHasOneSecondAndOnlyWhileItServes) {
 
 TEST_F(Roles, ACampusSealsItsSetsBeforeItFollows) {
     const control::Model model;
-    Word first = word_of(east, west);
+    Heartbeat first = word_of(east, west);
     first.sets.founded = control::founding_sets(model);
     control::Campus alone;
     ASSERT_TRUE(begin_following(first, model, kNewEra, alone));

@@ -89,7 +89,7 @@ void add_learner(GroupReport& report, std::uint64_t id, bool caught_up) {
 }
 
 // Otherwise the learner is removed again, and that brings the first plan back.
-TEST(Steward, BeginningAWeightedMoveDoesNotUndoItsPlan) {
+TEST(Coordinator, BeginningAWeightedMoveDoesNotUndoItsPlan) {
     Cluster cluster(7, 8);
     std::uint32_t group = 0;
     for (const std::uint32_t weight : {1, 1, 4, 5, 8, 1, 5, 1, 5}) {
@@ -106,13 +106,13 @@ TEST(Steward, BeginningAWeightedMoveDoesNotUndoItsPlan) {
     }
 }
 
-TEST(Steward, NothingIsDoneWhereAllIsWell) {
+TEST(Coordinator, NothingIsDoneWhereAllIsWell) {
     Cluster cluster(3, 4);
     EXPECT_THAT(steps(cluster.model, cluster.reports), IsEmpty());
     EXPECT_THAT(to_record(cluster.model, cluster.reports), IsEmpty());
 }
 
-TEST(Steward, TheLaterTermIsTheLeader) {
+TEST(Coordinator, TheLaterTermIsTheLeader) {
     Cluster cluster(3, 1);
     GroupReport old = cluster.reports[NodeId(2)].groups.front();
     old.leader = NodeId(3);
@@ -125,7 +125,7 @@ TEST(Steward, TheLaterTermIsTheLeader) {
     EXPECT_EQ(leading(cluster.reports, GroupId(7)), nullptr);
 }
 
-TEST(Steward, RecordsWhatIsSettledAndNewer) {
+TEST(Coordinator, RecordsWhatIsSettledAndNewer) {
     Cluster cluster(4, 1);
     GroupReport& report = cluster.led(1, 2, {1, 2, 3});
     report.voters = ids({2, 3, 4});
@@ -142,7 +142,7 @@ TEST(Steward, RecordsWhatIsSettledAndNewer) {
     EXPECT_THAT(to_record(cluster.model, cluster.reports), IsEmpty()) << "an older report";
 }
 
-TEST(Steward, ANewNodeGetsNoMoreThanTwoCopiesAtATime) {
+TEST(Coordinator, ANewNodeGetsNoMoreThanTwoCopiesAtATime) {
     Cluster cluster(4, 11);
     const auto first = steps(cluster.model, cluster.reports);
     ASSERT_THAT(first, SizeIs(2));
@@ -163,7 +163,7 @@ TEST(Steward, ANewNodeGetsNoMoreThanTwoCopiesAtATime) {
     EXPECT_THAT(steps(cluster.model, cluster.reports), IsEmpty()) << "both are catching up";
 }
 
-TEST(Steward, NothingHappensToAGroupWithoutALeaderThatReports) {
+TEST(Coordinator, NothingHappensToAGroupWithoutALeaderThatReports) {
     Cluster cluster(4, 1);
     cluster.dead(2);  // leads set 1
     for (const Order& order : steps(cluster.model, cluster.reports)) {
@@ -171,7 +171,7 @@ TEST(Steward, NothingHappensToAGroupWithoutALeaderThatReports) {
     }
 }
 
-TEST(Steward, AnOrderSurvivesItsBytes) {
+TEST(Coordinator, AnOrderSurvivesItsBytes) {
     const Order order{NodeId(3), Term(7), Index(99), {GroupId(2), StepKind::kPromote, NodeId(9)}};
     EXPECT_EQ(decode_order(encode(order)), order);
     std::string bytes = encode(order);

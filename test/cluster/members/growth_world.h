@@ -1,5 +1,5 @@
-// The real control state and stewards over a model of the sets. Orders and commands may be lost,
-// late or doubled, and the control group's leader may lose its memory in any round.
+// The real control state and coordinators over a model of the sets. Orders and commands may be
+// lost, late or doubled, and the control group's leader may lose its memory in any round.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -58,12 +58,12 @@ public:
     }
     [[nodiscard]] GrowthProgress progress() const { return growth_of(model(), reports()); }
 
-    void new_leader() { steward_ = SplitSteward(options); }
+    void new_leader() { coordinator_ = SplitCoordinator(options); }
 
     void round() {
         now += round_ms;
         const Reports heard = reports();
-        const SplitSteward::Actions actions = steward_.next(model(), heard, now);
+        const SplitCoordinator::Actions actions = coordinator_.next(model(), heard, now);
         for (const control::Command& command : actions.commands) {
             send([this, command] { apply(command); });
         }
@@ -119,7 +119,7 @@ public:
     }
 
     Random random;
-    SplitSteward::Options options;
+    SplitCoordinator::Options options;
     MonoMs now = 0;
     MonoMs round_ms = 250;
     std::map<NodeId, NodeReport> nodes;
@@ -236,7 +236,7 @@ private:
         }
     }
 
-    SplitSteward steward_{options};
+    SplitCoordinator coordinator_{options};
     Balance balance_{30'000};
     std::vector<std::function<void()>> mail_;
 };

@@ -43,9 +43,9 @@ public:
         return status;
     }
     // Enough orders for a small table to get there.
-    Position advance(Position cut, std::uint64_t steward = 1) {
+    Position advance(Position cut, std::uint64_t coordinator = 1) {
         for (int i = 0; i < 3; ++i) {
-            give({.number = {steward, ++orders_}, .cut = cut});
+            give({.number = {coordinator, ++orders_}, .cut = cut});
         }
         return status.performed;
     }

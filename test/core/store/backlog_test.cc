@@ -60,7 +60,7 @@ protected:
         return state::key_of(state::Table::kBlock, queue, 10 * block);
     }
     static std::string lane_key(std::uint64_t queue, std::uint64_t block) {
-        std::string key = state::key_of(state::Table::kLane, queue, 1);
+        std::string key = state::key_of(state::Table::kDueList, queue, 1);
         ByteWriter(key).key_u64(0);
         ByteWriter(key).key_u64(10 * block);
         return key;

@@ -14,7 +14,7 @@ namespace causeway::api::routes_test {
 
 using access::Need;
 
-struct OpenDoor final : Door {
+struct OpenDoor final : Authorizer {
     void admit(Call call, const Right& right, Handler go) override {
         asked = right;
         go(call);
@@ -59,7 +59,7 @@ protected:
         request.body = body;
         io::HttpResponse answer;
         auto to = io::HttpResponder::local([&](io::HttpResponse got) { answer = std::move(got); });
-        routes.serve(door, {loop, std::move(request), std::move(to)});
+        routes.serve(authorizer, {loop, std::move(request), std::move(to)});
         return answer;
     }
     std::pair<int, std::string> allowed(const std::string& method, const std::string& path) {
@@ -68,11 +68,11 @@ protected:
     }
     Need need(const std::string& method, const std::string& path) {
         ask(method, path);
-        return door.asked.need;
+        return authorizer.asked.need;
     }
 
     io::Loop loop;
-    OpenDoor door;
+    OpenDoor authorizer;
     Routes routes;
 };
 
@@ -97,7 +97,7 @@ TEST_F(RoutesTest, APathSaysItsMethods) {
 TEST_F(RoutesTest, WhatHasNoRouteNeedsTheRightOfItsNeighboursOrAnAdmin) {
     EXPECT_EQ(need("GET", "/v1/things/a/b"), Need::kRead);
     EXPECT_EQ(need("DELETE", "/v1/things/a"), Need::kOperate);
-    EXPECT_TRUE(door.asked.change);
+    EXPECT_TRUE(authorizer.asked.change);
     EXPECT_EQ(need("POST", "/livez"), Need::kNothing);
     EXPECT_EQ(need("POST", "/v1/others"), Need::kAdmin);
     for (const char* path : {"/livez/x", "/v1", "/v1/thingsx", "//v1/things", "/v1/%74hings/a"}) {

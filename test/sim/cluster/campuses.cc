@@ -50,7 +50,7 @@ Campuses::Campuses(World& world, Fleet& fleet, Workload workload) : world_(world
     }
     link_.on_answer = [this](std::size_t from, const campus::Request& request,
                              const std::string& answer) {
-        campus::Word word;
+        campus::Heartbeat word;
         if (request.step == Step::kWord && decode(answer, word) && word.role == Role::kFirst &&
             !word.cut.sets.empty()) {
             check_.cut(from, word.cut);
@@ -116,8 +116,8 @@ CampusTotals Campuses::totals() const {
 // cut.
 bool Campuses::cannot_follow() const {
     const control::Model& first = serving().truth();
-    campus::Word word{.sets = {control::founding_sets(first)},
-                      .has_own_rules = first.active_rules == 0};
+    campus::Heartbeat word{.sets = {control::founding_sets(first)},
+                           .has_own_rules = first.active_rules == 0};
     for (const GroupId set : first.slots.sets()) {
         word.cut.sets.push_back({set, {}, control::first_slot_of(first.slots, set)});
     }
@@ -214,8 +214,8 @@ void Campuses::begin_switch(std::size_t side) {
                 power_failure(1, world_.delay(100 * kMs, 3 * kSecond));
             } else if (fault < 5) {
                 Faults& faults = sides_.at(world_.random.below(2))->faults;
-                SimNode* steward = faults.leader(control::kControlGroup);
-                faults.strike(steward != nullptr ? *steward : faults.any_node());
+                SimNode* coordinator = faults.leader(control::kControlGroup);
+                faults.strike(coordinator != nullptr ? *coordinator : faults.any_node());
             }
         });
     });
@@ -284,17 +284,18 @@ void Campuses::power_failure(std::size_t side, TimeUs span) {
     }
 }
 
-// A set that the steward's node leads elects another leader, and that node hears of it late.
+// A set that the coordinator's node leads elects another leader, and that node hears of it late.
 void Campuses::depose_unawares() {
     constexpr TimeUs kUnaware = 900 * kMs;
     SimCluster& cluster = serving();
-    const SimNode* steward = cluster.faults.leader(control::kControlGroup);
+    const SimNode* coordinator = cluster.faults.leader(control::kControlGroup);
     const GroupId set = world_.any_of(cluster.around.sets());
     const NodeId heir = cluster.faults.any_node().id();
-    if (steward == nullptr || steward != cluster.faults.leader(set) || steward->id() == heir) {
+    if (coordinator == nullptr || coordinator != cluster.faults.leader(set) ||
+        coordinator->id() == heir) {
         return;
     }
-    const NodeId old = steward->id();
+    const NodeId old = coordinator->id();
     cluster.network.deafen(old, set, kUnaware);
     cluster.network.slow(heir, old, kUnaware);
     world_.after(kUnaware, [&cluster, heir, old] { cluster.network.slow(heir, old, 0); });

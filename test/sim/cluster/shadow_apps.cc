@@ -168,7 +168,7 @@ void ShadowApps::ask(const std::string& device, const ShadowNotes::Drawn& drawn,
 
 void ShadowApps::call(const Called& called) {
     notes_.history.commands[called.name].is_watched = true;
-    request(called.name.first, called.name.second, shadow::Call{called.order, {}},
+    request(called.name.first, called.name.second, shadow::DeviceCommand{called.order, {}},
             [this, asked_at = world_.now()](const shadow::Answer& answer) {
                 if (answer.status < 300) {
                     notes_.hear_command(answer.json, asked_at);

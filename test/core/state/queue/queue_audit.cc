@@ -72,9 +72,9 @@ private:
         expected_.insert(key);
         return row;
     }
-    void expect_in(std::uint64_t owner, Lane lane, SetMs at, std::uint64_t n) {
+    void expect_in(std::uint64_t owner, DueList lane, SetMs at, std::uint64_t n) {
         expected_.insert(
-            with(with(key_of(Table::kLane, owner, static_cast<std::uint64_t>(lane)), at), n));
+            with(with(key_of(Table::kDueList, owner, static_cast<std::uint64_t>(lane)), at), n));
     }
     void need_timer(SetMs at) { due_ = earlier(due_, at); }
 
@@ -142,7 +142,7 @@ private:
             } else if (mark.standing == Standing::kKept) {
                 ++counted_.kept;
                 counted_.kept_bytes += messages[i].bytes();
-                expect_in(part_.storage, Lane::kKept, sent_at, last_);
+                expect_in(part_.storage, DueList::kKept, sent_at, last_);
             } else {
                 continue;
             }
@@ -153,7 +153,7 @@ private:
         }
         need(needed, "a block of which all is gone");
         if (due != 0) {
-            expect_in(part_.storage, Lane::kDue, due, last_);
+            expect_in(part_.storage, DueList::kDue, due, last_);
             need_timer(due);
         }
     }
@@ -163,7 +163,7 @@ private:
         counted_.bytes += stored.bytes();
         counted_.leased += mark.standing == Standing::kLeased ? 1 : 0;
         counted_.delayed += mark.standing == Standing::kDelayed ? 1 : 0;
-        expect_in(part_.storage, Lane::kLive, sent_at, last_);
+        expect_in(part_.storage, DueList::kLive, sent_at, last_);
         if (part_.settings().retention_s != 0) {
             need_timer(sent_at + ms_of(part_.settings().retention_s));
         }
@@ -175,12 +175,12 @@ private:
             need(std::exchange(lines_[hash64(stored.message.key)].ahead, n) == 0, "two are ahead");
         }
         if (mark.standing == Standing::kReady && mark.ahead) {
-            expect_in(part_.storage, Lane::kAhead, 0, last_);
+            expect_in(part_.storage, DueList::kAhead, 0, last_);
         } else if (mark.standing == Standing::kReady) {
             const std::string consumer = mark.reserved ? mark.consumer : "";
-            expect_in(part_.storage, ready_lane(consumer, {}), 0, last_);
+            expect_in(part_.storage, ready_list(consumer, {}), 0, last_);
             for (ByteReader tags(stored.message.tags); !tags.at_end();) {
-                expect_in(part_.storage, ready_lane(consumer, tags.string()), 0, last_);
+                expect_in(part_.storage, ready_list(consumer, tags.string()), 0, last_);
             }
         }
         if (mark.standing == Standing::kBehind) {
@@ -238,9 +238,9 @@ private:
         need(expect<std::uint64_t>(key_of(Table::kTransactionId, part_.id, one.id)) == n,
              "the id of a transaction");
         expected_.insert(key_of(Table::kPrepared, part_.id, n));
-        expect_in(part_.id, Lane::kPrepared, one.prepared_at, n);
+        expect_in(part_.id, DueList::kPrepared, one.prepared_at, n);
         if (one.check_at != 0) {
-            expect_in(part_.id, Lane::kChecks, one.check_at, n);
+            expect_in(part_.id, DueList::kChecks, one.check_at, n);
         }
         if (part_.settings().transaction_timeout_s != 0) {
             need_timer(one.prepared_at + ms_of(part_.settings().transaction_timeout_s));
@@ -294,7 +294,7 @@ private:
             });
         };
         for (const Table table :
-             {Table::kBlock, Table::kMarks, Table::kAttempts, Table::kLane, Table::kKey,
+             {Table::kBlock, Table::kMarks, Table::kAttempts, Table::kDueList, Table::kKey,
               Table::kTransaction, Table::kPrepared, Table::kTransactionId}) {
             compare(table, true);
         }
