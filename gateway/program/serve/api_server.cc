@@ -1,6 +1,5 @@
 #include "gateway/program/serve/api_server.h"
 
-#include <chrono>
 #include <string>
 #include <utility>
 
@@ -10,6 +9,7 @@
 #include "gateway/access/tokens/token.h"
 #include "gateway/admin/api/rule_notes.h"
 #include "gateway/admin/api/secrets.h"
+#include "gateway/http/system.h"
 #include "gateway/program/serve/data_folder.h"
 #include "gateway/program/serve/program.h"
 
@@ -17,12 +17,6 @@ namespace causeway::root {
 namespace {
 
 constexpr std::uint64_t kRefreshMs = 2'000;
-
-std::int64_t now_s() {
-    return std::chrono::duration_cast<std::chrono::seconds>(
-               std::chrono::system_clock::now().time_since_epoch())
-        .count();
-}
 
 }  // namespace
 
@@ -125,7 +119,7 @@ std::string ApiServer::public_url() const {
 }
 
 void ApiServer::refresh_tls(bool always) {
-    ApiTls::Fresh fresh = tls_.refresh(now_s(), always);
+    ApiTls::Fresh fresh = tls_.refresh(static_cast<std::int64_t>(api::now_s()), always);
     if (fresh.api || fresh.registration) {
         api_->set_tls(std::move(fresh.api), std::move(fresh.registration));
     }

@@ -82,9 +82,7 @@ void AuthSetup::keep(const std::string& file) {
     if (kept_ == nullptr || file.empty()) {
         return;
     }
-    if (auto kept = kept_->keep({file}); !kept) {
-        spdlog::warn("no copy for the next start: {}", kept.error().message);
-    }
+    warn_unless_kept(kept_->keep({file}));
 }
 
 std::vector<Standing> AuthSetup::standings() const {

@@ -1,6 +1,5 @@
 #include "gateway/program/serve/bootstrap.h"
 
-#include <algorithm>
 #include <utility>
 
 #include <spdlog/spdlog.h>

@@ -40,12 +40,10 @@ bool close_to_others(const fs::path& path, fs::perms taken = kOthers) {
 std::string close_folder(const fs::path& folder) {
     std::string open;
     (void)close_to_others(folder);  // a volume can belong to somebody else; the files are ours
-    std::error_code error;
-    for (fs::directory_iterator at(folder, error); !error && at != fs::directory_iterator();
-         at.increment(error)) {
+    for (const fs::path& file : files_in(folder)) {
         std::error_code ignored;
-        if (fs::is_regular_file(at->symlink_status(ignored)) && !close_to_others(at->path())) {
-            open = at->path();
+        if (fs::is_regular_file(fs::symlink_status(file, ignored)) && !close_to_others(file)) {
+            open = file;
         }
     }
     return open;
@@ -72,6 +70,16 @@ bool is_ours(const fs::path& folder) {
 }
 
 }  // namespace
+
+std::vector<fs::path> files_in(const fs::path& folder) {
+    std::vector<fs::path> files;
+    std::error_code error;
+    for (auto at = fs::directory_iterator(folder, error); !error && at != fs::directory_iterator();
+         at.increment(error)) {
+        files.push_back(at->path());
+    }
+    return files;
+}
 
 Result<std::string> open_data_folder(const std::string& folder) {
     if (auto made = wal::make_directory(folder); !made) {

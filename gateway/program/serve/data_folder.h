@@ -2,7 +2,9 @@
 // clear. At the start, main thread.
 #pragma once
 
+#include <filesystem>
 #include <string>
+#include <vector>
 
 #include "core/base/result.h"
 
@@ -18,5 +20,8 @@ Result<std::string> open_data_folder(const std::string& folder);
 // Effect: the file has all of `text`, and its owner alone may read it; or it is as before. Error:
 // one line that names it.
 Result<> write_private(const std::string& path, const std::string& text);
+
+// What is right in the folder, as far as it can be read.
+[[nodiscard]] std::vector<std::filesystem::path> files_in(const std::filesystem::path& folder);
 
 }  // namespace causeway::root

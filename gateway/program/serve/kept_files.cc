@@ -12,7 +12,9 @@
 #include <system_error>
 
 #include <nlohmann/json.hpp>
+#include <spdlog/spdlog.h>
 
+#include "core/base/digits.h"
 #include "core/base/hash.h"
 #include "gateway/program/serve/data_folder.h"
 
@@ -31,9 +33,7 @@ std::string name_of(std::string_view kind, const std::vector<std::string>& paths
     for (const std::string& path : paths) {
         hash = hash64(path, hash);
     }
-    char text[17];
-    std::snprintf(text, sizeof(text), "%016llx", static_cast<unsigned long long>(hash));
-    return std::string(kind) + text;
+    return std::string(kind) + hex_of(hash);
 }
 
 std::optional<std::string> read(const std::string& path) {
@@ -201,17 +201,18 @@ std::optional<std::vector<rules::SourceFile>> KeptFiles::rules_of(const std::str
 }
 
 void KeptFiles::forget_others() {
-    std::error_code error;
-    std::vector<fs::path> others;
-    for (auto at = fs::directory_iterator(folder_, error); !error && at != fs::directory_iterator();
-         at.increment(error)) {
-        const std::string name = at->path().filename();
+    for (const fs::path& file : files_in(folder_)) {
+        const std::string name = file.filename();
         if (!used_.contains(name) && (name.starts_with(kRules) || name.starts_with(kFiles))) {
-            others.push_back(at->path());
+            std::error_code ignored;
+            fs::remove(file, ignored);
         }
     }
-    for (const fs::path& other : others) {
-        fs::remove(other, error);
+}
+
+void warn_unless_kept(const Result<>& kept) {
+    if (!kept) {
+        spdlog::warn("no copy for the next start: {}", kept.error().message);
     }
 }
 

@@ -73,4 +73,7 @@ private:
     std::set<std::string> used_;  // names in it
 };
 
+// Effect: the log says why a copy was not made.
+void warn_unless_kept(const Result<>& kept);
+
 }  // namespace causeway::root

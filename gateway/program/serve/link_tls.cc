@@ -54,9 +54,7 @@ Result<> LinkTls::open(const certs::PeerTlsConfig& config, node::NodeOptions& op
 
 void LinkTls::keep() {
     ends_s_ = certs::first_end_s({&config_.certificate, 1});
-    if (auto kept = kept_->keep_named(files_of(config_)); !kept) {
-        spdlog::warn("no copy for the next start: {}", kept.error().message);
-    }
+    warn_unless_kept(kept_->keep_named(files_of(config_)));
 }
 
 // No reason not to start: a node without others serves all the same.

@@ -79,8 +79,8 @@ Result<> ListenersTls::open_psks(Listener& listener) {
         listener.psk_fault = psks.error().message;
         listener.psk_stamp.clear();  // tried again
         psks = std::move(old);
-    } else if (auto kept = kept_->keep({listener.psk_file}); !kept) {
-        spdlog::warn("no copy for the next start: {}", kept.error().message);
+    } else {
+        warn_unless_kept(kept_->keep({listener.psk_file}));
     }
     listener.psks = std::move(*psks);
     return {};
@@ -129,9 +129,7 @@ bool ListenersTls::refresh_psks(Listener& listener, bool always) {
     }
     listener.psks = std::move(*psks);
     listener.psk_stamp = stamp;
-    if (auto kept = kept_->keep({listener.psk_file}); !kept) {
-        spdlog::warn("no copy for the next start: {}", kept.error().message);
-    }
+    warn_unless_kept(kept_->keep({listener.psk_file}));
     return true;
 }
 

@@ -13,21 +13,12 @@
 #include <vector>
 
 #include "gateway/program/config/bindings.h"
+#include "gateway/program/serve/data_folder.h"
 
 namespace causeway::root {
 namespace {
 
 namespace fs = std::filesystem;
-
-std::vector<fs::path> files_in(const fs::path& folder) {
-    std::vector<fs::path> files;
-    std::error_code error;
-    for (auto at = fs::directory_iterator(folder, error); !error && at != fs::directory_iterator();
-         at.increment(error)) {
-        files.push_back(at->path());
-    }
-    return files;
-}
 
 // errno of what keeps this process from using it; 0: nothing, or it is not there.
 int why_closed(const fs::path& path, int use) {

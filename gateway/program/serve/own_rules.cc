@@ -54,9 +54,7 @@ Result<OwnRules::Set> OwnRules::read() {
     }
     emptied_ = sources->empty() && (emptied_ || !paths_.empty());
     note_paths(*sources);
-    if (auto kept = kept_.keep_rules(dir_, *sources); !kept) {
-        spdlog::warn("no copy for the next start: {}", kept.error().message);
-    }
+    warn_unless_kept(kept_.keep_rules(dir_, *sources));
     return std::move(*set);
 }
 

@@ -1,7 +1,6 @@
 #include "gateway/program/serve/rebalance.h"
 
 #include <algorithm>
-#include <functional>
 #include <utility>
 
 #include <absl/strings/numbers.h>

@@ -1,6 +1,5 @@
 #include "gateway/program/serve/serve_check.h"
 
-#include <chrono>
 #include <filesystem>
 #include <iostream>
 #include <memory>
@@ -14,6 +13,7 @@
 #include "certs/peer_tls.h"
 #include "core/base/one_line.h"
 #include "core/io/loop.h"
+#include "gateway/http/system.h"
 #include "gateway/program/config/rules_directory.h"
 #include "gateway/program/serve/api_tls.h"
 #include "gateway/program/serve/auth_setup.h"
@@ -33,9 +33,7 @@ public:
     explicit Check(const Config& config) : config_(config) {}
 
     int run() {
-        for (const std::string& line : config_.warnings) {
-            warn("configuration", line);
-        }
+        warn("configuration", config_.warnings);
         warn("configuration", without_permissions(config_.listeners));
         check_machine();
         check_rules();
@@ -182,9 +180,7 @@ private:
 
     const Config& config_;
     KeptFiles none_{"", false};
-    const std::int64_t now_s_ = std::chrono::duration_cast<std::chrono::seconds>(
-                                    std::chrono::system_clock::now().time_since_epoch())
-                                    .count();
+    const std::int64_t now_s_ = static_cast<std::int64_t>(api::now_s());
     int refused_ = 0;
 };
 

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <spdlog/spdlog.h>
-
 #include "certs/watch.h"
 
 namespace causeway::root {
@@ -88,9 +86,7 @@ Result<ServedTls> ServedTls::open(const certs::ServerTlsConfig& config,
 
 void ServedTls::keep() {
     ends_s_ = certs::first_end_s(certificates_of(config_));
-    if (auto kept = kept_->keep_named(files_of(config_)); !kept) {
-        spdlog::warn("no copy for the next start: {}", kept.error().message);
-    }
+    warn_unless_kept(kept_->keep_named(files_of(config_)));
 }
 
 ServedTls::Change ServedTls::refresh(std::int64_t now_s, bool always) {

@@ -20,6 +20,7 @@
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/display.h"
+#include "gateway/program/cli/shared/subcommands.h"
 
 namespace causeway::root {
 namespace {
@@ -382,29 +383,31 @@ void add_campus_commands(CLI::App& app, int& exit_code) {
     campus->require_subcommand(1);
     campus->footer(
         "Each command asks the campus of --api. docs/disasters.md says which to use when.");
-    const auto add = [&](const char* name, const char* help, auto run) {
-        CLI::App* command = campus->add_subcommand(name, help);
-        add_api(command, arguments->api, arguments->json);
-        command->callback([arguments, run, &exit_code] { exit_code = run(*arguments); });
-        return command;
-    };
+    const Subcommands<CampusArguments> verbs{campus, arguments, &exit_code};
     const auto may_return = [&](CLI::App* command) {
         command->add_flag("--no-wait", arguments->no_wait, "Return once it is decided");
         return command;
     };
-    add("status", "Show both campuses, and the lag", show_campus);
-    add("check", "Say whether a promotion would work now, and change nothing", check_campus);
-    may_return(add("follow", "Make this campus a copy of the other one", follow_campus))
+    verbs.add_client("status", "Show both campuses, and the lag", show_campus);
+    verbs.add_client("check", "Say whether a promotion would work now, and change nothing",
+                     check_campus);
+    may_return(
+        verbs.add_client("follow", "Make this campus a copy of the other one", follow_campus))
         ->add_flag("--discard", arguments->discard, "Give up the data that this campus holds");
-    may_return(add("switch", "Let the second campus serve, and lose nothing", switch_campus));
-    may_return(add("promote", "Let this campus serve from its last copy", promote_campus))
+    may_return(
+        verbs.add_client("switch", "Let the second campus serve, and lose nothing", switch_campus));
+    may_return(
+        verbs.add_client("promote", "Let this campus serve from its last copy", promote_campus))
         ->add_flag("--other-is-down", arguments->other_is_down,
                    "Your word that the other campus does not serve");
-    add("leave", "Keep no more log for a second campus that is gone", leave_campus);
-    add("export", "Save what this campus acknowledged and the promoted one lacks", export_campus)
+    verbs.add_client("leave", "Keep no more log for a second campus that is gone", leave_campus);
+    verbs
+        .add_client("export", "Save what this campus acknowledged and the promoted one lacks",
+                    export_campus)
         ->add_option("FILE", arguments->file, "It must not exist yet")
         ->required();
-    CLI::App* replay = add("replay", "Send an export to the campus that serves", replay_export);
+    CLI::App* replay =
+        verbs.add_client("replay", "Send an export to the campus that serves", replay_export);
     replay->add_option("FILE", arguments->file, "Made by `causeway campus export`")
         ->required()
         ->check(CLI::ExistingFile);

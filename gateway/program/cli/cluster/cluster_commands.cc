@@ -13,10 +13,12 @@
 #include <nlohmann/json.hpp>
 
 #include "gateway/program/cli/cluster/upgrade_plan.h"
+#include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/api_url.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/display.h"
 #include "gateway/program/cli/shared/http_client.h"
+#include "gateway/program/cli/shared/subcommands.h"
 #include "gateway/program/cli/shared/table.h"
 #include "gateway/program/config/config_paths.h"
 #include "gateway/program/serve/joining.h"
@@ -40,15 +42,13 @@ struct ClusterArguments {
     bool json = false;
 };
 
-// The JSON of a good answer; otherwise says why on stderr and gives null.
-Json ask(const std::string& url, const Json* body) {
-    const auto text =
-        good(request(url, body == nullptr ? std::nullopt : std::optional(body->dump())));
-    return text ? Json::parse(*text) : Json();
+Json view_of(const ClusterArguments& arguments) {
+    return ask_api("GET", arguments.api + "/v1/cluster");
 }
 
-Json view_of(const ClusterArguments& arguments) {
-    return ask(arguments.api + "/v1/cluster", nullptr);
+// False: stderr says why it was not taken.
+bool post_change(const ClusterArguments& arguments, const char* verb, const Json& body) {
+    return !ask_api("POST", arguments.api + "/v1/cluster/" + verb, body.dump()).is_null();
 }
 
 const Json* find_node(const Json& view, const std::string& name) {
@@ -219,8 +219,7 @@ bool wait(const ClusterArguments& arguments, std::uint32_t seconds,
 }
 
 int transfer(const ClusterArguments& arguments) {
-    const Json body{{"set", arguments.set}, {"node", arguments.node}};
-    if (ask(arguments.api + "/v1/cluster/transfer", &body).is_null()) {
+    if (!post_change(arguments, "transfer", {{"set", arguments.set}, {"node", arguments.node}})) {
         return 2;
     }
     std::string why =
@@ -248,8 +247,7 @@ int transfer(const ClusterArguments& arguments) {
 
 // Effect: the node is to hold nothing. 0: and holds nothing now.
 int empty_node(const ClusterArguments& arguments) {
-    const Json body{{"node", arguments.node}, {"draining", true}};
-    if (ask(arguments.api + "/v1/cluster/drain", &body).is_null()) {
+    if (!post_change(arguments, "drain", {{"node", arguments.node}, {"draining", true}})) {
         return 2;
     }
     std::string told;
@@ -274,7 +272,7 @@ int empty_node(const ClusterArguments& arguments) {
 int drain(const ClusterArguments& arguments) {
     if (arguments.undo) {
         const Json body{{"node", arguments.node}, {"draining", false}};
-        const bool done = !ask(arguments.api + "/v1/cluster/drain", &body).is_null();
+        const bool done = post_change(arguments, "drain", body);
         std::cout << (done ? arguments.node + " may hold replicas again\n" : "");
         return done ? 0 : 2;
     }
@@ -289,8 +287,7 @@ int remove(const ClusterArguments& arguments) {
     if (const int code = empty_node(arguments); code != 0) {
         return code;
     }
-    const Json body{{"node", arguments.node}};
-    if (ask(arguments.api + "/v1/cluster/remove", &body).is_null()) {
+    if (!post_change(arguments, "remove", {{"node", arguments.node}})) {
         return 2;
     }
     std::cout << arguments.node << " is no member any more; its data directory is of no use\n";
@@ -298,8 +295,8 @@ int remove(const ClusterArguments& arguments) {
 }
 
 int move_address(const ClusterArguments& arguments) {
-    const Json body{{"node", arguments.node}, {"address", arguments.address}};
-    if (ask(arguments.api + "/v1/cluster/move-address", &body).is_null()) {
+    if (!post_change(arguments, "move-address",
+                     {{"node", arguments.node}, {"address", arguments.address}})) {
         return 2;
     }
     std::cout << "the other nodes look for " << arguments.node << " at " << arguments.address
@@ -342,8 +339,7 @@ int repair(const ClusterArguments& arguments) {
 int join(const ClusterArguments& arguments) {
     const auto config = load_config({arguments.config, "", ""});
     if (!config) {
-        std::cerr << config.error().message << "\n";
-        return 2;
+        return print_error(config.error());
     }
     for (const std::string& line : config->warnings) {
         std::cerr << line << "\n";
@@ -357,8 +353,7 @@ int join(const ClusterArguments& arguments) {
     }
     const auto options = join_options(*config);
     if (!options) {
-        std::cerr << options.error().message << "\n";
-        return 2;
+        return print_error(options.error());
     }
     io::Loop loop;
     const auto id = node::join(loop, *options);
@@ -372,21 +367,20 @@ int join(const ClusterArguments& arguments) {
     return 0;
 }
 
-void add_any_node(CLI::App* command, ClusterArguments& arguments) {
-    add_api_option(*command, arguments.api, "The HTTP API of any node");
+CLI::App* add_for_any_node(const Subcommands<ClusterArguments>& verbs, const char* name,
+                           const char* help, int (*run)(const ClusterArguments&)) {
+    CLI::App* command = verbs.add(name, help, run);
+    add_api_option(*command, verbs.arguments->api, "The HTTP API of any node");
+    return command;
 }
 
-void add_node_command(CLI::App* cluster, const std::shared_ptr<ClusterArguments>& arguments,
-                      int& exit_code, const char* name, const char* help,
-                      int (*run)(const ClusterArguments&)) {
-    CLI::App* command = cluster->add_subcommand(name, help);
-    add_any_node(command, *arguments);
-    command->add_option("NODE", arguments->node, "Name or number of the node")->required();
-    command->add_option("--wait", arguments->wait_s, "Seconds to wait until it is done [600]");
-    if (run == drain) {
-        command->add_flag("--undo", arguments->undo, "It may hold replicas again");
-    }
-    command->callback([arguments, &exit_code, run] { exit_code = run(*arguments); });
+CLI::App* add_node_command(const Subcommands<ClusterArguments>& verbs, const char* name,
+                           const char* help, int (*run)(const ClusterArguments&)) {
+    CLI::App* command = add_for_any_node(verbs, name, help, run);
+    command->add_option("NODE", verbs.arguments->node, "Name or number of the node")->required();
+    command->add_option("--wait", verbs.arguments->wait_s,
+                        "Seconds to wait until it is done [600]");
+    return command;
 }
 
 }  // namespace
@@ -405,34 +399,28 @@ void add_cluster_commands(CLI::App& app, int& exit_code) {
         "  causeway cluster move-address n3 10.0.1.3:7000\n"
         "Exit code: 0 done (status: all is well), 1 not done in time or refused (status: something "
         "is not well), 2 the request failed.");
+    const Subcommands<ClusterArguments> verbs{cluster, arguments, &exit_code};
     CLI::App* showing =
-        cluster->add_subcommand("status", "Nodes, sets, leaders, what is under way");
-    add_any_node(showing, *arguments);
+        add_for_any_node(verbs, "status", "Nodes, sets, leaders, what is under way", status);
     showing->add_flag("--json", arguments->json, "Print JSON");
-    showing->callback([arguments, &exit_code] { exit_code = status(*arguments); });
-    CLI::App* moving = cluster->add_subcommand("transfer", "Hand the leadership of a set over");
-    add_any_node(moving, *arguments);
+    CLI::App* moving =
+        add_for_any_node(verbs, "transfer", "Hand the leadership of a set over", transfer);
     moving->add_option("SET", arguments->set, "Number of the set; 0: the control group")
         ->required();
     moving->add_option("NODE", arguments->node, "Name or number of a node with a replica")
         ->required();
-    moving->callback([arguments, &exit_code] { exit_code = transfer(*arguments); });
-    CLI::App* readdressing =
-        cluster->add_subcommand("move-address", "Say where a node is that the others do not find");
-    add_any_node(readdressing, *arguments);
+    CLI::App* readdressing = add_for_any_node(
+        verbs, "move-address", "Say where a node is that the others do not find", move_address);
     readdressing->add_option("NODE", arguments->node, "Name or number of the node")->required();
     readdressing->add_option("ADDRESS", arguments->address, "ADDRESS:PORT for the other nodes")
         ->required();
-    readdressing->callback([arguments, &exit_code] { exit_code = move_address(*arguments); });
-    CLI::App* joining = cluster->add_subcommand("join", "Make this machine's node a member");
+    CLI::App* joining = verbs.add("join", "Make this machine's node a member", join);
     joining->add_option("--config", arguments->config, "The configuration it will serve with")
         ->required(!has_config_variables());
-    joining->callback([arguments, &exit_code] { exit_code = join(*arguments); });
-    add_node_command(cluster, arguments, exit_code, "drain",
-                     "Move everything a node holds to others", drain);
-    add_node_command(cluster, arguments, exit_code, "remove",
-                     "Drain a node and take it out of the cluster", remove);
-    add_node_command(cluster, arguments, exit_code, "repair",
+    add_node_command(verbs, "drain", "Move everything a node holds to others", drain)
+        ->add_flag("--undo", arguments->undo, "It may hold replicas again");
+    add_node_command(verbs, "remove", "Drain a node and take it out of the cluster", remove);
+    add_node_command(verbs, "repair",
                      "Give up a dead node's replicas, so that it can join again, empty", repair);
     add_growth_commands(*cluster, exit_code);
     add_rebalance_command(*cluster, exit_code);

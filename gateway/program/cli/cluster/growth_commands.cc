@@ -5,7 +5,6 @@
 #include <memory>
 #include <optional>
 #include <thread>
-#include <utility>
 
 #include <absl/strings/str_cat.h>
 #include <CLI/CLI.hpp>

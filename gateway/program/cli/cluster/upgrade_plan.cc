@@ -1,7 +1,6 @@
 #include "gateway/program/cli/cluster/upgrade_plan.h"
 
 #include <algorithm>
-#include <cstring>
 #include <map>
 #include <tuple>
 

@@ -158,8 +158,7 @@ int hash_passwords(const std::string& path) {
     }
     auto text = io::read_text(path, kPasswordsBytesMax);
     if (!text) {
-        std::cerr << text.error().message << "\n";
-        return 2;
+        return print_error(text.error());
     }
     std::istringstream in(std::move(*text));
     return hash_lines(in, std::cout) ? 0 : 2;

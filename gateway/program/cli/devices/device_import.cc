@@ -266,8 +266,7 @@ std::string import_options(const ImportArguments& arguments) {
 int import_devices(const ImportArguments& arguments) {
     auto in = open_devices(arguments.file);
     if (!in) {
-        std::cerr << in.error().message << "\n";
-        return 2;
+        return print_error(in.error());
     }
     return Import(arguments, *in).run();
 }

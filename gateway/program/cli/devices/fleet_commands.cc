@@ -1,6 +1,5 @@
 // The command lines of `causeway shadow`, `causeway job` and the commands to a device. fleet_call.h
 // does what they say.
-#include <memory>
 
 #include <CLI/CLI.hpp>
 
@@ -64,26 +63,21 @@ struct Family {
     int* exit_code = nullptr;
 
     Verb add(const std::string& verb, const std::string& help, int (*run)(const Call&)) const {
-        auto call = std::make_shared<Call>();
-        call->kind = app->get_name();
-        call->verb = verb;
-        CLI::App* command = app->add_subcommand(verb, help);
-        add_api(command, call->api, call->json);
-        if (call->kind != "job") {
-            command->add_option("DEVICE", call->name, "PRODUCT/DEVICE")
+        const Verb added = queue_cli::add_verb(*app, app->get_name(), verb, help, run, *exit_code);
+        if (added.call->kind != "job") {
+            added.app->add_option("DEVICE", added.call->name, "PRODUCT/DEVICE")
                 ->required()
                 ->check([](const std::string& key) -> std::string {
                     return auth::parse_device_key(key) ? "" : "a device is named PRODUCT/DEVICE";
                 });
         } else if (verb != "list") {
-            command->add_option("JOB", call->name, "Name of the job")
+            added.app->add_option("JOB", added.call->name, "Name of the job")
                 ->required()
                 ->check([](const std::string& name) -> std::string {
                     return auth::is_name(name) ? "" : "must be 1 to 64 of A-Z a-z 0-9 _ . : -";
                 });
         }
-        command->callback([call, run, code = exit_code] { *code = run(*call); });
-        return {command, call.get()};
+        return added;
     }
 };
 

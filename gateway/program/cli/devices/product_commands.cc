@@ -52,8 +52,7 @@ Result<Json> read_product(const std::string& path) {
 int store(ProductArguments& arguments, bool over) {
     auto read = read_product(arguments.file);
     if (!read) {
-        std::cerr << read.error().message << "\n";
-        return 2;
+        return print_error(read.error());
     }
     Json& product = *read;
     if (arguments.name.empty() && product.contains("name") && product["name"].is_string()) {
@@ -77,12 +76,8 @@ int store(ProductArguments& arguments, bool over) {
 
 int list(const ProductArguments& arguments) {
     const Json answer = ask_api("GET", arguments.url());
-    if (answer.is_null()) {
-        return 2;
-    }
-    if (arguments.json) {
-        std::cout << answer.dump(2) << "\n";
-        return 0;
+    if (answer.is_null() || arguments.json) {
+        return print_answer(answer);
     }
     std::vector<TableRow> rows{{"PRODUCT", "ENABLED", "REGISTERS", "SCHEMES"}};
     for (const Json& product : answer["products"]) {

@@ -10,6 +10,7 @@
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/standard_output.h"
+#include "gateway/program/cli/shared/subcommands.h"
 #include "gateway/program/cli/shared/table.h"
 
 namespace causeway::root {
@@ -87,12 +88,8 @@ int create(const TokenArguments& arguments) {
 
 int list_tokens(const TokenArguments& arguments) {
     const Json answer = ask_api("GET", arguments.api + "/v1/tokens");
-    if (answer.is_null()) {
-        return 2;
-    }
-    if (arguments.json) {
-        std::cout << answer.dump(2) << "\n";
-        return 0;
+    if (answer.is_null() || arguments.json) {
+        return print_answer(answer);
     }
     std::vector<TableRow> rows{{"ID", "ROLE", "EXPIRES", "DESCRIPTION (AREAS)"}};
     for (const Json& token : answer["tokens"]) {
@@ -110,6 +107,11 @@ int list_tokens(const TokenArguments& arguments) {
     }
     print_list(rows, {"%-13 %-10 %-28 %"});
     return 0;
+}
+
+int revoke_token(const TokenArguments& arguments) {
+    return print_answer(
+        ask_api("DELETE", arguments.api + "/v1/tokens/" + escape_url(arguments.id)));
 }
 
 // A pipe gets JSON also without --json.
@@ -151,9 +153,8 @@ void add_bans(CLI::App& app, int& exit_code) {
         "  causeway ban add address 192.0.2.7 --for 3600 --reason scanning\n"
         "  causeway ban remove device pump/p7\n"
         "Exit code: 0 done, 2 the request failed.");
-    CLI::App* listing = ban->add_subcommand("list", "Every ban");
-    add_api(listing, arguments->api, arguments->json);
-    listing->callback([arguments, &exit_code] { exit_code = list_bans(*arguments); });
+    const Subcommands<BanArguments> verbs{ban, arguments, &exit_code};
+    verbs.add_client("list", "Every ban", list_bans);
     for (const auto& [name, method, help] : {std::tuple("add", "POST", "Ban, or change a ban"),
                                              std::tuple("remove", "DELETE", "Let in again")}) {
         CLI::App* changing = ban->add_subcommand(name, help);
@@ -185,8 +186,8 @@ void add_token_commands(CLI::App& app, int& exit_code) {
         "  causeway token create operator --area rules --area queues\n"
         "  causeway token revoke 0a1b2c3d4e5f\n"
         "A token is shown once, when it is made. Exit code: 0 done, 2 the request failed.");
-    CLI::App* creating = token->add_subcommand("create", "Make a token; it is shown once");
-    add_api(creating, arguments->api, arguments->json);
+    const Subcommands<TokenArguments> verbs{token, arguments, &exit_code};
+    CLI::App* creating = verbs.add_client("create", "Make a token; it is shown once", create);
     creating->add_option("ROLE", arguments->role, "read-only, app, operator or admin")
         ->required()
         ->check(CLI::IsMember({"read-only", "app", "operator", "admin"}));
@@ -217,17 +218,9 @@ void add_token_commands(CLI::App& app, int& exit_code) {
             {"rules", "products", "devices", "bans", "queues", "streams", "publish", "cluster"}));
     creating->add_flag("--sqs", arguments->sqs,
                        "Also make keys for clients of SQS, and print all as NAME=VALUE lines");
-    creating->callback([arguments, &exit_code] { exit_code = create(*arguments); });
-    CLI::App* listing = token->add_subcommand("list", "Every token, without what it is");
-    add_api(listing, arguments->api, arguments->json);
-    listing->callback([arguments, &exit_code] { exit_code = list_tokens(*arguments); });
-    CLI::App* revoking = token->add_subcommand("revoke", "Take a token back, now");
-    add_api(revoking, arguments->api, arguments->json);
+    verbs.add_client("list", "Every token, without what it is", list_tokens);
+    CLI::App* revoking = verbs.add_client("revoke", "Take a token back, now", revoke_token);
     revoking->add_option("ID", arguments->id, "As list shows it")->required();
-    revoking->callback([arguments, &exit_code] {
-        exit_code = print_answer(
-            ask_api("DELETE", arguments->api + "/v1/tokens/" + escape_url(arguments->id)));
-    });
     add_bans(app, exit_code);
 }
 

@@ -1,5 +1,4 @@
 // The command lines of `causeway queue` and `causeway topic`. queue_call.h does what they say.
-#include <memory>
 
 #include <CLI/CLI.hpp>
 
@@ -40,22 +39,17 @@ struct Family {
     int* exit_code;
 
     Verb add(const std::string& verb, const std::string& help, int (*run)(const Call&)) const {
-        auto call = std::make_shared<Call>();
-        call->kind = app->get_name();
-        call->verb = verb;
-        CLI::App* command = app->add_subcommand(verb, help);
-        add_api(command, call->api, call->json);
+        const Verb added = add_verb(*app, app->get_name(), verb, help, run, *exit_code);
         if (verb != "list") {
-            command
-                ->add_option(call->kind == "queue" ? "QUEUE" : "TOPIC", call->name,
-                             "Name of the " + call->kind)
+            added.app
+                ->add_option(added.call->kind == "queue" ? "QUEUE" : "TOPIC", added.call->name,
+                             "Name of the " + added.call->kind)
                 ->required()
                 ->check([](const std::string& name) -> std::string {
                     return is_queue_name(name) ? "" : "must be 1 to 128 of A-Z a-z 0-9 - _ .";
                 });
         }
-        command->callback([call, run, code = exit_code] { *code = run(*call); });
-        return {command, call.get()};
+        return added;
     }
 };
 

@@ -66,6 +66,18 @@ void print_topic(const Json& topic) {
     print_section("Subscriptions", rows);
 }
 
+// What is lost with a queue, topic or stream.
+std::string content_of(const std::string& kind, const Json& found) {
+    if (kind == "topic") {
+        return counted(found.at("subscriptions").size(), "subscription") +
+               " and what waits for their endpoints";
+    }
+    const Json& counts = found.at("counts");
+    return kind == "stream" ? counted(counts.at("retained"), "record")
+                            : counted(counts.at("messages"), "message") + " and " +
+                                  counted(counts.at("transactions"), "open transaction");
+}
+
 }  // namespace
 
 // With revision 0 it cannot replace what somebody else has made.
@@ -152,12 +164,7 @@ int erase(const Call& call) {
             return 2;
         }
         warn_of_missing_sets(found);
-        const std::string content =
-            call.kind == "topic"
-                ? counted(found.at("subscriptions").size(), "subscription") +
-                      " and what waits for their endpoints"
-                : counted(found.at("counts").at("messages"), "message") + " and " +
-                      counted(found.at("counts").at("transactions"), "open transaction");
+        const std::string content = content_of(call.kind, found);
         if (const int refused = call.confirm("delete " + what + " with " + content); refused != 0) {
             return refused;
         }

@@ -139,22 +139,6 @@ int truncate_stream(const Call& call) {
                         "truncated stream " + call.name);
 }
 
-int erase_stream(const Call& call) {
-    const std::string what = "stream " + call.name;
-    if (!call.yes) {
-        const Json found = call.ask("GET", "");
-        if (found.is_null()) {
-            return 2;
-        }
-        queue_cli::warn_of_missing_sets(found);
-        const std::string records = counted(found.at("counts").at("retained"), "record");
-        if (const int refused = call.confirm("delete " + what + " with " + records); refused != 0) {
-            return refused;
-        }
-    }
-    return call.report(call.ask("DELETE", ""), "deleted " + what);
-}
-
 int list_groups(const Call& call) {
     return show(call, [](const Json& answer) {
         print_table(answer.at("groups"), {"name", "state", "members", "lag"});

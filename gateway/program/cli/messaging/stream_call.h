@@ -14,7 +14,6 @@ int list_streams(const Call& call);
 int change_stream(const Call& call);
 int show_stream(const Call& call);
 int truncate_stream(const Call& call);
-int erase_stream(const Call& call);
 int list_groups(const Call& call);
 int show_group(const Call& call);
 int reset_group(const Call& call);

@@ -1,5 +1,4 @@
 // The command lines of `causeway stream` and `causeway group`. stream_call.h does what they say.
-#include <memory>
 
 #include <CLI/CLI.hpp>
 
@@ -45,20 +44,16 @@ struct Family {
 
     Verb add(const std::string& verb, const std::string& help, int (*run)(const Call&)) const {
         const bool streams = app->get_name() == "stream";
-        auto call = std::make_shared<Call>();
-        call->kind = streams ? "stream" : "consumer-group";
-        call->verb = verb;
-        CLI::App* command = app->add_subcommand(verb, help);
-        add_api(command, call->api, call->json);
+        const Verb added = queue_cli::add_verb(*app, streams ? "stream" : "consumer-group", verb,
+                                               help, run, *exit_code);
         if (verb != "list") {
-            command
-                ->add_option(streams ? "STREAM" : "GROUP", call->name,
+            added.app
+                ->add_option(streams ? "STREAM" : "GROUP", added.call->name,
                              "Name of the " + app->get_name())
                 ->required()
                 ->check(streams ? check_stream_name : check_group_name);
         }
-        command->callback([call, run, code = exit_code] { *code = run(*call); });
-        return {command, call.get()};
+        return added;
     }
 };
 
@@ -116,7 +111,7 @@ void add_stream_verbs(const Family& stream) {
     cutting.option("--partition", "partition", kNumber, "Only in this one");
     cutting.option("--before", "before", kNumber, "Only those before this offset");
     cutting.asks();
-    stream.add("delete", "Delete a stream with its records", erase_stream).asks();
+    stream.add("delete", "Delete a stream with its records", queue_cli::erase).asks();
 }
 
 void add_group_verbs(const Family& group) {

@@ -12,6 +12,7 @@
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/display.h"
+#include "gateway/program/cli/shared/subcommands.h"
 
 namespace causeway::root {
 namespace {
@@ -146,25 +147,21 @@ void add_rules_backfill_commands(CLI::App& rules, int& exit_code) {
     family->require_subcommand(1);
     family->footer(
         "Example:\n  causeway rules backfill start hot --stream plant --since 24h --wait");
-    const auto add = [&](const char* name, const char* what, auto run) {
-        CLI::App* command = family->add_subcommand(name, what);
-        add_api(command, arguments->api, arguments->json);
-        command->callback([arguments, run, &exit_code] { exit_code = run(*arguments); });
-        return command;
-    };
+    const Subcommands<BackfillArguments> verbs{family, arguments, &exit_code};
     const auto by_id = [](const char* method, const char* tail) {
         return [method, tail](const BackfillArguments& given) {
             return tell_backfill(given,
                                  ask_api(method, given.url() + "/" + escape_url(given.id) + tail));
         };
     };
-    CLI::App* start = add("start", "Begin one, which the hub then sees through", start_backfill);
+    CLI::App* start =
+        verbs.add_client("start", "Begin one, which the hub then sees through", start_backfill);
     add_backfill_range(*start, *arguments);
-    add("list", "Those that run, and the last that have ended", list_backfills);
-    CLI::App* show = add("show", "How far one has come", by_id("GET", ""));
+    verbs.add_client("list", "Those that run, and the last that have ended", list_backfills);
+    CLI::App* show = verbs.add_client("show", "How far one has come", by_id("GET", ""));
     CLI::App* resume =
-        add("resume", "Go on with a rule that has changed", by_id("POST", "/resume"));
-    CLI::App* cancel = add("cancel", "End one where it is", by_id("DELETE", ""));
+        verbs.add_client("resume", "Go on with a rule that has changed", by_id("POST", "/resume"));
+    CLI::App* cancel = verbs.add_client("cancel", "End one where it is", by_id("DELETE", ""));
     for (CLI::App* command : {show, resume, cancel}) {
         command->add_option("ID", arguments->id, "The backfill's id")->required();
     }

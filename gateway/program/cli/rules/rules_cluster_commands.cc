@@ -47,29 +47,25 @@ struct RulesClusterArguments {
     CanaryOptions canary;
 };
 
-// 1: decided and refused, 2: not known.
-int failure(const HttpAnswer& answer) {
-    return answer.status == 409 || answer.status == 422 ? 1 : 2;
+// The error is the exit code, and stderr says why. 1: decided and refused, 2: not known.
+tl::expected<Json, int> json_or_failure(const HttpAnswer& answer) {
+    if (const auto text = good(answer)) {
+        return Json::parse(*text);
+    }
+    return tl::unexpected(answer.status == 409 || answer.status == 422 ? 1 : 2);
 }
 
-std::optional<Json> get(const std::string& url, int& exit_code) {
-    const auto answer = request(url, std::nullopt);
-    const auto text = good(answer);
-    if (!text) {
-        exit_code = failure(answer);
-        return std::nullopt;
-    }
-    return Json::parse(*text);
+tl::expected<Json, int> get(const std::string& url) {
+    return json_or_failure(request(url, std::nullopt));
 }
 
 // Waits until every node that answers evaluates the version.
 int wait_for(const RulesClusterArguments& arguments, std::uint64_t version) {
     const auto end = std::chrono::steady_clock::now() + kSwitchMax;
     while (true) {
-        int exit_code = 0;
-        const auto rules = get(arguments.api + "/v1/rules", exit_code);
+        const auto rules = get(arguments.api + "/v1/rules");
         if (!rules) {
-            return exit_code;
+            return rules.error();
         }
         std::string behind;
         for (const Json& node : (*rules)["nodes"]) {
@@ -94,12 +90,11 @@ int wait_for(const RulesClusterArguments& arguments, std::uint64_t version) {
 
 int send(const RulesClusterArguments& arguments, const std::string& path, const Json& body,
          bool put) {
-    const auto answer = request(arguments.api + path, body.dump(), put);
-    const auto text = good(answer);
-    if (!text) {
-        return failure(answer);
+    const auto answer = json_or_failure(request(arguments.api + path, body.dump(), put));
+    if (!answer) {
+        return answer.error();
     }
-    const Json done = Json::parse(*text);
+    const Json& done = *answer;
     return done.contains("canary") ? follow_canary(arguments.api, done["canary"]["version"])
                                    : wait_for(arguments, done["active"].get<std::uint64_t>());
 }
@@ -107,10 +102,9 @@ int send(const RulesClusterArguments& arguments, const std::string& path, const 
 // A folder without rule files: the wrong one, or one whose disk is away. The exit code, 0 if no
 // rule ends by it.
 int take_none(const RulesClusterArguments& arguments) {
-    int exit_code = 0;
-    const auto rules = get(arguments.api + "/v1/rules", exit_code);
+    const auto rules = get(arguments.api + "/v1/rules");
     if (!rules) {
-        return exit_code;
+        return rules.error();
     }
     const Json set = rules->value("evaluated", Json());
     if (set.is_null() || set["rules"].empty()) {
@@ -126,8 +120,7 @@ bool is_text(const rules::SourceFile& source) { return valid_utf8(source.text); 
 int apply(const RulesClusterArguments& arguments) {
     const auto sources = read_rules(arguments.dir);
     if (!sources) {
-        std::cerr << sources.error().message << "\n";
-        return 2;
+        return print_error(sources.error());
     }
     if (const int refused = sources->empty() ? take_none(arguments) : 0; refused != 0) {
         return refused;
@@ -182,10 +175,9 @@ int activate(const RulesClusterArguments& arguments) {
 
 // The newest version below the active one, unless it was a canary that did not make it.
 int rollback(const RulesClusterArguments& arguments) {
-    int exit_code = 0;
-    const auto rules = get(arguments.api + "/v1/rules", exit_code);
+    const auto rules = get(arguments.api + "/v1/rules");
     if (!rules) {
-        return exit_code;
+        return rules.error();
     }
     RulesClusterArguments to = arguments;
     for (const Json& version : (*rules)["versions"]) {
@@ -202,10 +194,9 @@ int rollback(const RulesClusterArguments& arguments) {
 }
 
 int versions(const RulesClusterArguments& arguments) {
-    int exit_code = 0;
-    const auto rules = get(arguments.api + "/v1/rules", exit_code);
+    const auto rules = get(arguments.api + "/v1/rules");
     if (!rules) {
-        return exit_code;
+        return rules.error();
     }
     if (arguments.json) {
         std::cout << (*rules)["versions"].dump(2) << "\n";
@@ -233,11 +224,10 @@ int pull_rules(const RulesClusterArguments& arguments) {
         std::cerr << arguments.dir << " is not empty; name a new folder\n";
         return 2;
     }
-    int exit_code = 1;
-    const auto rules = get(arguments.api + "/v1/rules", exit_code);
+    const auto rules = get(arguments.api + "/v1/rules");
     const Json files = rules ? files_of_version(*rules, arguments.version) : Json();
     if (files.is_null()) {
-        return exit_code;
+        return rules ? 1 : rules.error();
     }
     if (fs::create_directories(arguments.dir)) {
         fs::permissions(arguments.dir, fs::perms::owner_all);  // a sink may hold a secret
@@ -363,11 +353,10 @@ std::string evaluated_text(const Json& node) {
 }
 
 int status(const RulesClusterArguments& arguments) {
-    int exit_code = 0;
-    auto rules = get(arguments.api + "/v1/rules", exit_code);
-    const auto metrics = rules ? get(arguments.api + "/v1/rules/metrics", exit_code) : rules;
+    auto rules = get(arguments.api + "/v1/rules");
+    const auto metrics = rules ? get(arguments.api + "/v1/rules/metrics") : rules;
     if (!metrics) {
-        return exit_code;
+        return metrics.error();
     }
     Json counted = Json::array();
     for (const Json& rule : (*metrics)["rules"]) {

@@ -7,6 +7,7 @@
 #include "gateway/program/cli/rules/rules_canary.h"
 #include "gateway/program/cli/rules/rules_offline.h"
 #include "gateway/program/cli/shared/commands.h"
+#include "gateway/program/cli/shared/subcommands.h"
 #include "gateway/program/cli/shared/terminal.h"
 #include "rules/engine/check.h"
 #include "rules/engine/memory/durations.h"
@@ -81,68 +82,68 @@ int test(const RulesArguments& arguments) {
     return report.failed == 0 ? 0 : 1;
 }
 
-}  // namespace
+using RulesVerbs = Subcommands<RulesArguments>;
 
-namespace {
+// Of a subcommand that reads rule files.
+CLI::App* add_reader(const RulesVerbs& verbs, const char* name, const char* help,
+                     int (*run)(const RulesArguments&)) {
+    CLI::App* command = verbs.add(name, help, run);
+    command->add_option("DIR", verbs.arguments->dir, "Directory of rule files, or one file")
+        ->required();
+    return command;
+}
 
-using Shared = std::shared_ptr<RulesArguments>;
-
-constexpr const char* kDirHelp = "Directory of rule files, or one file";
-
-void add_devices_option(CLI::App& command, const Shared& arguments) {
-    command.add_option("--devices", arguments->devices,
+void add_devices_option(CLI::App& command, const RulesVerbs& verbs) {
+    command.add_option("--devices", verbs.arguments->devices,
                        "A list as for `device import`, which stands in for the registry");
 }
 
-void add_check(CLI::App& command, const Shared& arguments, int& exit_code) {
-    CLI::App* checking =
-        command.add_subcommand("check", "Names, types, loops: what a hub would refuse, and hints");
-    checking->add_option("DIR", arguments->dir, kDirHelp)->required();
-    checking->add_flag("--json", arguments->json, "Print a JSON report");
+void add_check(const RulesVerbs& verbs) {
+    CLI::App* checking = add_reader(
+        verbs, "check", "Names, types, loops: what a hub would refuse, and hints", check);
+    checking->add_flag("--json", verbs.arguments->json, "Print a JSON report");
     checking->footer("Exit code: 0 the set is good, 1 it is refused, 2 it cannot be read.");
-    checking->callback([arguments, &exit_code] { exit_code = check(*arguments); });
 }
 
-void add_test(CLI::App& command, const Shared& arguments, int& exit_code) {
-    CLI::App* testing = command.add_subcommand("test", "Run the tests in the rule files");
-    testing->add_option("DIR", arguments->dir, kDirHelp)->required();
-    testing->add_option("--junit", arguments->junit, "Also write a JUnit report to this file");
-    testing->add_flag("--json", arguments->json, "Print a JSON report");
-    add_devices_option(*testing, arguments);
+void add_test(const RulesVerbs& verbs) {
+    CLI::App* testing = add_reader(verbs, "test", "Run the tests in the rule files", test);
+    testing->add_option("--junit", verbs.arguments->junit,
+                        "Also write a JUnit report to this file");
+    testing->add_flag("--json", verbs.arguments->json, "Print a JSON report");
+    add_devices_option(*testing, verbs);
     testing->footer(
         "Exit code: 0 all passed, 1 a test failed or the set is refused, 2 it cannot be read.");
-    testing->callback([arguments, &exit_code] { exit_code = test(*arguments); });
 }
 
-void add_explain(CLI::App& command, const Shared& arguments, int& exit_code) {
-    CLI::App* explaining = command.add_subcommand(
-        "explain", "Why rules fire for a message or do not, with the value of each expression");
-    explaining->add_option("DIR", arguments->dir, kDirHelp)->required();
+void add_explain(const RulesVerbs& verbs) {
+    CLI::App* explaining = add_reader(
+        verbs, "explain",
+        "Why rules fire for a message or do not, with the value of each expression", explain_rules);
     explaining
-        ->add_option("--message", arguments->message,
+        ->add_option("--message", verbs.arguments->message,
                      "A message as JSON, or a file that holds one (keys: topic, payload, …)")
         ->required();
-    explaining->add_flag("--all", arguments->all, "Also rules that the topic does not reach");
-    explaining->add_flag("--json", arguments->json, "Print JSON");
-    add_devices_option(*explaining, arguments);
+    explaining->add_flag("--all", verbs.arguments->all, "Also rules that the topic does not reach");
+    explaining->add_flag("--json", verbs.arguments->json, "Print JSON");
+    add_devices_option(*explaining, verbs);
     explaining->footer(
         "Exit code: 0 a rule fired, 1 none fired or the set is refused, 2 something cannot be "
         "read.");
-    explaining->callback([arguments, &exit_code] { exit_code = explain_rules(*arguments); });
 }
 
-void add_run(CLI::App& command, const Shared& arguments, int& exit_code) {
-    CLI::App* running = command.add_subcommand(
-        "run", "Give the messages of a capture to the rules and print what they make");
-    running->add_option("DIR", arguments->dir, kDirHelp)->required();
-    running->add_option("--input", arguments->input, "JSON Lines, one message a line; - for stdin")
+void add_run(const RulesVerbs& verbs) {
+    CLI::App* running = add_reader(
+        verbs, "run", "Give the messages of a capture to the rules and print what they make",
+        run_rules);
+    running
+        ->add_option("--input", verbs.arguments->input,
+                     "JSON Lines, one message a line; - for stdin")
         ->required();
-    add_devices_option(*running, arguments);
-    add_then_option(*running, arguments->then_ms);
+    add_devices_option(*running, verbs);
+    add_then_option(*running, verbs.arguments->then_ms);
     running->footer(
         "Prints one JSON object a line; sums go to standard error.\n"
         "Exit code: 0 done, 1 something failed or the set is refused, 2 something cannot be read.");
-    running->callback([arguments, &exit_code] { exit_code = run_rules(*arguments); });
 }
 
 }  // namespace
@@ -162,7 +163,6 @@ void add_then_option(CLI::App& command, std::uint64_t& then_ms) {
 }
 
 void add_rules_commands(CLI::App& app, int& exit_code) {
-    auto arguments = std::make_shared<RulesArguments>();
     CLI::App* command = app.add_subcommand(
         "rules", "Check, test, explain, replay and convert rule files; give them to a cluster");
     command->require_subcommand(1);
@@ -176,10 +176,11 @@ void add_rules_commands(CLI::App& app, int& exit_code) {
         "  causeway rules diff rules-old rules-new --input messages.jsonl\n"
         "  causeway rules diff rules-new --stream plant --since 24h\n"
         "  causeway rules apply docs/examples/rules --api http://10.0.0.1:8080");
-    add_check(*command, arguments, exit_code);
-    add_test(*command, arguments, exit_code);
-    add_explain(*command, arguments, exit_code);
-    add_run(*command, arguments, exit_code);
+    const RulesVerbs verbs{command, std::make_shared<RulesArguments>(), &exit_code};
+    add_check(verbs);
+    add_test(verbs);
+    add_explain(verbs);
+    add_run(verbs);
     add_rules_diff_command(*command, exit_code);
     add_rules_convert_command(*command, exit_code);
     add_rules_replay_command(*command, exit_code);

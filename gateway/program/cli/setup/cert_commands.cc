@@ -2,11 +2,13 @@
 #include <ctime>
 #include <iostream>
 
+#include <absl/time/time.h>
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
 #include "certs/issue.h"
 #include "core/io/text_file.h"
+#include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/table.h"
 
@@ -14,7 +16,6 @@ namespace causeway::root {
 namespace {
 
 constexpr int kExitNo = 1;
-constexpr int kExitUsage = 2;
 constexpr std::int64_t kDayS = 86'400;
 constexpr std::size_t kRequestBytesMax = std::size_t{1} << 20;
 
@@ -40,14 +41,9 @@ struct CertArguments {
 };
 using Arguments = std::shared_ptr<CertArguments>;
 
-int refuse(const Error& error) {
-    std::cerr << error.message << "\n";
-    return kExitUsage;
-}
-
 int show(const Result<certs::IssuedFiles>& issued, bool json) {
     if (!issued) {
-        return refuse(issued.error());
+        return print_error(issued.error());
     }
     if (json) {
         std::cout << nlohmann::json{{"certificate", issued->certificate},
@@ -85,12 +81,8 @@ certs::CaOptions ca_options(const CertArguments& arguments) {
 }
 
 std::string date_of(std::int64_t seconds) {
-    const auto time = static_cast<std::time_t>(seconds);
-    std::tm parts{};
-    char text[32] = {};
-    ::gmtime_r(&time, &parts);
-    std::strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &parts);
-    return text;
+    return absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::FromUnixSeconds(seconds),
+                            absl::UTCTimeZone());
 }
 
 const char* word_of(certs::Standing standing) {
@@ -124,7 +116,7 @@ int list(const CertArguments& arguments) {
     const std::int64_t now = ::time(nullptr);
     const auto listed = listed_of(arguments, now);
     if (!listed) {
-        return refuse(listed.error());
+        return print_error(listed.error());
     }
     const bool asked = arguments.expires_within >= 0;
     bool due = false;
@@ -158,7 +150,7 @@ int list(const CertArguments& arguments) {
 int revoke(const CertArguments& arguments) {
     const auto revoked = certs::revoke(arguments.dir, arguments.target, arguments.revocation);
     if (!revoked) {
-        return refuse(revoked.error());
+        return print_error(revoked.error());
     }
     if (arguments.json) {
         std::cout
@@ -176,19 +168,19 @@ int revoke(const CertArguments& arguments) {
 int sign_request(const CertArguments& arguments) {
     const auto request = io::read_text(arguments.file, kRequestBytesMax);
     if (!request) {
-        return refuse(request.error());
+        return print_error(request.error());
     }
     const auto certificate =
         certs::sign_csr(arguments.dir, *request, arguments.device, issue_options(arguments));
     if (!certificate) {
-        return refuse(certificate.error());
+        return print_error(certificate.error());
     }
     if (arguments.out.empty()) {
         std::cout << *certificate;
         return 0;
     }
     const auto written = certs::write_certificate(arguments.out, *certificate, arguments.force);
-    return written ? 0 : refuse(written.error());
+    return written ? 0 : print_error(written.error());
 }
 
 // --- the subcommands -----------------------------------------------------------------------------
@@ -201,18 +193,21 @@ CLI::App* add_command(CLI::App* cert, const Arguments& arguments, const char* na
     return command;
 }
 
-void add_issue_options(CLI::App* command, const Arguments& arguments) {
+// Of a subcommand that makes a key and its certificate.
+CLI::App* add_issuing(CLI::App* cert, const Arguments& arguments, const char* name,
+                      const char* what) {
+    CLI::App* command = add_command(cert, arguments, name, what);
     command->add_option("--days", arguments->days, "Days the certificate is valid")
         ->check(CLI::Range(1, 36500));
     command
         ->add_option("--key", arguments->key, "Kind of key: ec (P-256), ed25519, rsa (2048) [ec]")
         ->check(CLI::IsMember({"ec", "ed25519", "rsa"}));
     command->add_flag("--force", arguments->force, "Replace what is there");
+    return command;
 }
 
 void add_authorities(CLI::App* cert, const Arguments& arguments, int& exit_code) {
-    CLI::App* init = add_command(cert, arguments, "init", "Make a CA: ca.crt and ca.key");
-    add_issue_options(init, arguments);
+    CLI::App* init = add_issuing(cert, arguments, "init", "Make a CA: ca.crt and ca.key");
     init->add_option("--name", arguments->ca_name, "The CA's name");
     init->add_option("--path-length", arguments->path_length,
                      "How many intermediate CAs may follow each other below it [1]")
@@ -222,9 +217,8 @@ void add_authorities(CLI::App* cert, const Arguments& arguments, int& exit_code)
     });
 
     CLI::App* intermediate =
-        add_command(cert, arguments, "init-intermediate",
+        add_issuing(cert, arguments, "init-intermediate",
                     "Make a CA that another one signs: ca.crt, ca.key and chain.crt");
-    add_issue_options(intermediate, arguments);
     intermediate->add_option("--parent", arguments->parent, "Folder of the CA that signs it")
         ->required();
     intermediate->add_option("--name", arguments->ca_name, "The CA's name")->required();
@@ -237,8 +231,7 @@ void add_authorities(CLI::App* cert, const Arguments& arguments, int& exit_code)
 
 void add_issue(CLI::App* cert, const Arguments& arguments, int& exit_code) {
     CLI::App* server =
-        add_command(cert, arguments, "issue-server", "Make server.crt and server.key");
-    add_issue_options(server, arguments);
+        add_issuing(cert, arguments, "issue-server", "Make server.crt and server.key");
     server->add_option("--name", arguments->names, "DNS name or IP address; may be repeated")
         ->required();
     server->callback([arguments, &exit_code] {
@@ -248,9 +241,8 @@ void add_issue(CLI::App* cert, const Arguments& arguments, int& exit_code) {
     });
 
     CLI::App* node =
-        add_command(cert, arguments, "issue-node",
+        add_issuing(cert, arguments, "issue-node",
                     "Make nodes/NAME.crt and nodes/NAME.key, for a node towards other nodes");
-    add_issue_options(node, arguments);
     node->add_option("--name", arguments->name,
                      "The node's name, or 'hub-*' for all that begin so; the CN is node:NAME")
         ->required();
@@ -265,8 +257,7 @@ void add_issue(CLI::App* cert, const Arguments& arguments, int& exit_code) {
     });
 
     CLI::App* device =
-        add_command(cert, arguments, "issue-device", "Make devices/ID.crt and devices/ID.key");
-    add_issue_options(device, arguments);
+        add_issuing(cert, arguments, "issue-device", "Make devices/ID.crt and devices/ID.key");
     device->add_option("--id", arguments->device, "The device's identity, the certificate's CN")
         ->required();
     device->callback([arguments, &exit_code] {
@@ -275,9 +266,8 @@ void add_issue(CLI::App* cert, const Arguments& arguments, int& exit_code) {
                  arguments->json);
     });
 
-    CLI::App* person = add_command(cert, arguments, "issue-operator",
+    CLI::App* person = add_issuing(cert, arguments, "issue-operator",
                                    "Make operators/NAME.crt and operators/NAME.key");
-    add_issue_options(person, arguments);
     person
         ->add_option("--name", arguments->name,
                      "The operator's name; the certificate's CN is operator:NAME")
@@ -346,7 +336,7 @@ void add_revoke(CLI::App* cert, const Arguments& arguments, int& exit_code) {
         ->check(CLI::Range(1, 3650));
     crl->callback([arguments, &exit_code] {
         const auto written = certs::write_crl(arguments->dir, arguments->revocation.crl_days);
-        exit_code = written ? 0 : refuse(written.error());
+        exit_code = written ? 0 : print_error(written.error());
         if (written) {
             std::cout << *written << "\n";
         }

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include <absl/strings/str_join.h>
 #include <CLI/CLI.hpp>
 
 #include "gateway/program/cli/setup/completion_names.h"
@@ -48,14 +49,6 @@ void collect(const CLI::App& app, const std::string& path, std::vector<Words>& o
     }
 }
 
-std::string joined(const std::vector<std::string>& words) {
-    std::string out;
-    for (const std::string& word : words) {
-        out += (out.empty() ? "" : " ") + word;
-    }
-    return out;
-}
-
 std::string quoted_command(const Words& one) {
     return one.path.empty() ? "causeway" : "'causeway " + one.path + "'";
 }
@@ -85,7 +78,7 @@ std::string bash_script(const std::vector<Words>& all) {
         "    case \"$path\" in\n";
     for (const Words& one : all) {
         out += "        \"" + std::string(one.path.empty() ? "" : " ") + one.path + "\") words=\"" +
-               joined(one.words) + "\" ;;\n";
+               absl::StrJoin(one.words, " ") + "\" ;;\n";
     }
     out +=
         "    esac\n"
@@ -103,7 +96,7 @@ std::string zsh_script(const std::vector<Words>& all) {
         "    local at=causeway word\n"
         "    local -A after=(\n";
     for (const Words& one : all) {
-        out += "        " + quoted_command(one) + " '" + joined(one.words) + "'\n";
+        out += "        " + quoted_command(one) + " '" + absl::StrJoin(one.words, " ") + "'\n";
     }
     return out +
            "    )\n"

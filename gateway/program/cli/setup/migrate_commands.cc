@@ -102,8 +102,7 @@ int finish_migration(const migrate::Migration& made, const MigrateArguments& arg
     const auto written = failed ? fail("Nothing was written. Mend the errors, and run this again.")
                                 : write_migration(made, arguments);
     if (!written) {
-        std::cerr << written.error().message << "\n";
-        return 2;
+        return print_error(written.error());
     }
     const auto in_folder = [&](const std::string& name) {
         return (std::filesystem::path(arguments.out) / name).string();

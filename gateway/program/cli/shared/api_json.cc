@@ -16,6 +16,11 @@ int print_answer(const nlohmann::json& answer) {
     return 0;
 }
 
+int print_error(const Error& error) {
+    std::cerr << error.message << "\n";
+    return 2;
+}
+
 void add_api(CLI::App* command, std::string& api, bool& json) {
     add_api_option(*command, api);
     command->add_flag("--json", json, "Print JSON");

@@ -27,6 +27,9 @@ inline nlohmann::json ask_api(const std::string& method, const std::string& url,
 // To stdout; the exit code, 2 for null.
 int print_answer(const nlohmann::json& answer);
 
+// To stderr; the exit code, 2.
+int print_error(const Error& error);
+
 // The options every client of the API has.
 void add_api(CLI::App* command, std::string& api, bool& json);
 

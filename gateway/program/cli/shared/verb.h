@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include <CLI/CLI.hpp>
@@ -96,5 +97,18 @@ struct Verb {
     }
     void asks() const { app->add_flag("-y,--yes", call->yes, "Do not ask"); }
 };
+
+// Effect: a subcommand with the options of add_api(), which gives `run` a Call of its own.
+template <typename Run>
+Verb add_verb(CLI::App& parent, const std::string& kind, const std::string& verb,
+              const std::string& help, Run run, int& exit_code) {
+    auto call = std::make_shared<Call>();
+    call->kind = kind;
+    call->verb = verb;
+    CLI::App* command = parent.add_subcommand(verb, help);
+    add_api(command, call->api, call->json);
+    command->callback([call, run, &exit_code] { exit_code = run(*call); });
+    return {command, call.get()};
+}
 
 }  // namespace causeway::root::queue_cli

@@ -8,6 +8,7 @@
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/display.h"
+#include "gateway/program/cli/shared/subcommands.h"
 #include "gateway/program/cli/shared/table.h"
 
 namespace causeway::root {
@@ -153,20 +154,15 @@ void add_alarm_commands(CLI::App& app, int& exit_code) {
         "  causeway alarm losses\n"
         "  causeway alarm clear\n"
         "Exit code: 0 done, 1 `list` shows alarms or losses are left, 2 the hub cannot be asked.");
-    CLI::App* listing =
-        alarm->add_subcommand("list", "The alarms of the cluster, with cause, effect and remedy");
-    add_api(listing, arguments->api, arguments->json);
+    const Subcommands<AlarmArguments> verbs{alarm, arguments, &exit_code};
+    CLI::App* listing = verbs.add_client(
+        "list", "The alarms of the cluster, with cause, effect and remedy", list_alarms);
     listing->add_flag("--cleared", arguments->cleared, "The last that are over, newest first");
-    listing->callback([arguments, &exit_code] { exit_code = list_alarms(*arguments); });
-    CLI::App* losses =
-        alarm->add_subcommand("losses", "Which acknowledged messages were lost, when and why");
-    add_api(losses, arguments->api, arguments->json);
-    losses->callback([arguments, &exit_code] { exit_code = list_losses(*arguments); });
+    verbs.add_client("losses", "Which acknowledged messages were lost, when and why", list_losses);
     CLI::App* clear =
-        alarm->add_subcommand("clear", "Show the losses once more, and clear their alarm");
+        verbs.add("clear", "Show the losses once more, and clear their alarm", clear_losses);
     clear->add_option("id", arguments->id, "messages_lost, the only alarm that is cleared by hand");
     add_api(clear, arguments->api, arguments->json);
-    clear->callback([arguments, &exit_code] { exit_code = clear_losses(*arguments); });
 }
 
 }  // namespace causeway::root

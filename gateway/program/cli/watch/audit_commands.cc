@@ -14,6 +14,7 @@
 #include "gateway/program/cli/shared/api_url.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/display.h"
+#include "gateway/program/cli/shared/subcommands.h"
 #include "gateway/program/cli/shared/table.h"
 
 namespace causeway::root {
@@ -135,8 +136,7 @@ void add_audit_search_options(CLI::App& command, AuditArguments& arguments) {
 int check(const AuditArguments& arguments) {
     const auto found = audit::verify(arguments.directory);
     if (!found) {
-        std::cerr << found.error().message << "\n";
-        return 2;
+        return print_error(found.error());
     }
     if (arguments.json) {
         std::cout << Json{{"files", found->files},    {"records", found->records},
@@ -166,21 +166,19 @@ void add_audit_commands(CLI::App& app, int& exit_code) {
         "  causeway audit verify data/audit\n"
         "Each node has a log of its own, and search reads them all.\n"
         "Exit code: 0 done, 1 no record matches or the log is not whole, 2 it cannot be read.");
+    const Subcommands<AuditArguments> verbs{audit, arguments, &exit_code};
     CLI::App* searching =
-        audit->add_subcommand("search", "Who changed what on any node, newest first");
+        verbs.add("search", "Who changed what on any node, newest first", search_audit);
     add_audit_search_options(*searching, *arguments);
-    searching->callback([arguments, &exit_code] { exit_code = search_audit(*arguments); });
-    CLI::App* listing = audit->add_subcommand("list", "The newest records of a node");
+    CLI::App* listing = verbs.add("list", "The newest records of a node", list);
     add_api_option(*listing, arguments->api);
     listing->add_option("--from", arguments->from, "From this record on");
     listing->add_option("--max", arguments->max, "At most so many")->check(CLI::Range(1, 1'000));
     listing->add_flag("--json", arguments->json, "Print JSON, a record a line");
-    listing->callback([arguments, &exit_code] { exit_code = list(*arguments); });
-    CLI::App* verifying = audit->add_subcommand(
-        "verify", "Whether every record follows the one before it, from the files");
+    CLI::App* verifying = verbs.add(
+        "verify", "Whether every record follows the one before it, from the files", check);
     verifying->add_option("DIRECTORY", arguments->directory, "The folder audit of a node's data");
     verifying->add_flag("--json", arguments->json, "Print JSON");
-    verifying->callback([arguments, &exit_code] { exit_code = check(*arguments); });
 }
 
 }  // namespace causeway::root

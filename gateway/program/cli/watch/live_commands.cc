@@ -13,6 +13,7 @@
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/display.h"
 #include "gateway/program/cli/shared/event_stream.h"
+#include "gateway/program/cli/shared/subcommands.h"
 #include "gateway/program/cli/watch/screen.h"
 #include "gateway/program/cli/watch/top_text.h"
 
@@ -207,19 +208,15 @@ int run_publish(const LiveArguments& arguments) {
 
 void add_live_commands(CLI::App& app, int& exit_code) {
     auto arguments = std::make_shared<LiveArguments>();
-    const auto add = [&](const char* name, const char* what, int (*run)(const LiveArguments&)) {
-        CLI::App* command = app.add_subcommand(name, what);
-        add_api(command, arguments->api, arguments->json);
-        command->callback([arguments, run, &exit_code] { exit_code = run(*arguments); });
-        return command;
-    };
-    CLI::App* top = add("top", "Health, rates, nodes and sets of the cluster, live", run_top);
+    const Subcommands<LiveArguments> verbs{&app, arguments, &exit_code};
+    CLI::App* top =
+        verbs.add_client("top", "Health, rates, nodes and sets of the cluster, live", run_top);
     top->add_flag("--once", arguments->once, "Print it once, as without a terminal");
     top->footer(
         "Examples:\n  causeway top\n  causeway top --once\n"
         "Exit code when it is printed once: 0 healthy, 1 not healthy, 2 no answer.");
 
-    CLI::App* log = add("log", "The newest lines of the logs of all nodes", run_log);
+    CLI::App* log = verbs.add_client("log", "The newest lines of the logs of all nodes", run_log);
     log->add_flag("-f,--follow", arguments->follow, "Go on with new lines");
     log->add_option("--level", arguments->level, "Only from this level on")
         ->check(CLI::IsMember({"debug", "info", "warn", "warning", "error"}));
@@ -228,8 +225,8 @@ void add_live_commands(CLI::App& app, int& exit_code) {
         ->check(CLI::Range(0, 1'000));
     log->footer("Examples:\n  causeway log --follow --level warning");
 
-    CLI::App* subscribe =
-        add("subscribe", "Show the messages of MQTT topics as they come", run_subscribe);
+    CLI::App* subscribe = verbs.add_client(
+        "subscribe", "Show the messages of MQTT topics as they come", run_subscribe);
     subscribe->add_option("FILTER", arguments->filters, "Topic filters")->required();
     subscribe->add_flag("--retained", arguments->retain, "Begin with the retained messages");
     subscribe->add_option("--count", arguments->count, "End after so many messages");
@@ -240,7 +237,7 @@ void add_live_commands(CLI::App& app, int& exit_code) {
         "It is for looking: what it misses is told on standard error, and not sent again.");
 
     CLI::App* publish =
-        add("publish", "Publish one message to an MQTT topic, at QoS 1", run_publish);
+        verbs.add_client("publish", "Publish one message to an MQTT topic, at QoS 1", run_publish);
     publish->add_option("TOPIC", arguments->topic, "The topic")->required();
     publish->add_option("PAYLOAD", arguments->payload, "The payload, or - for standard input")
         ->required();

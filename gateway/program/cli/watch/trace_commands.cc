@@ -14,6 +14,7 @@
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/display.h"
 #include "gateway/program/cli/shared/standard_output.h"
+#include "gateway/program/cli/shared/subcommands.h"
 #include "gateway/program/cli/watch/trace_tree.h"
 
 namespace causeway::root {
@@ -217,18 +218,14 @@ void add_trace_commands(CLI::App& app, int& exit_code) {
         "  causeway trace start --topic 'plant/7/#' --one-in 100 --for 1h\n"
         "  causeway trace show --client dev7 --limit 1\n"
         "Exit code: 0 done, 1 no message was found, 2 it failed.");
-    const auto add = [&](const char* name, const char* what, int (*run)(const TraceArguments&)) {
-        CLI::App* command = trace->add_subcommand(name, what);
-        add_api(command, arguments->api, arguments->json);
-        command->callback([arguments, &exit_code, run] { exit_code = run(*arguments); });
-        return command;
-    };
-    CLI::App* starting = add("start", "Trace messages from now on, on all nodes", start_trace);
-    add("stop", "End a trace before its time", stop_trace)
+    const Subcommands<TraceArguments> verbs{trace, arguments, &exit_code};
+    CLI::App* starting =
+        verbs.add_client("start", "Trace messages from now on, on all nodes", start_trace);
+    verbs.add_client("stop", "End a trace before its time", stop_trace)
         ->add_option("ID", arguments->id, "The trace")
         ->required();
-    add("list", "The traces that run, or have ended within an hour", list_traces);
-    CLI::App* showing = add("show", "Print the way of traced messages", show_trace);
+    verbs.add_client("list", "The traces that run, or have ended within an hour", list_traces);
+    CLI::App* showing = verbs.add_client("show", "Print the way of traced messages", show_trace);
     for (CLI::App* command : {starting, showing}) {
         command->add_option("--client", arguments->client, "Only what this client id publishes");
         command->add_option("--topic", arguments->topic, "Only topics that this filter matches");
