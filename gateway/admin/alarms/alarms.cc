@@ -14,6 +14,7 @@
 #include "gateway/admin/alarms/judge.h"
 #include "gateway/admin/alarms/node_watcher.h"
 #include "gateway/admin/api/questions.h"
+#include "gateway/http/error.h"
 #include "gateway/http/json_body.h"
 #include "gateway/http/routes.h"
 
@@ -93,11 +94,8 @@ Alarms::Keeper::Keeper(const Parts& parts, const Options& options, Sources sourc
 }
 
 void Alarms::Keeper::answer(io::HttpResponder responder) const {
-    io::HttpResponse response;
-    response.content_type = "application/json";
-    response.body =
-        listing_of(shown, note, note.empty() ? clearing_ : own_judge_.clearing()) + "\n";
-    responder.respond(std::move(response));
+    responder.respond(api::json_answer(
+        listing_of(shown, note, note.empty() ? clearing_ : own_judge_.clearing())));
 }
 
 Round Alarms::Keeper::new_round() const {

@@ -1,7 +1,6 @@
 #include "gateway/admin/api/audit_api.h"
 
 #include <memory>
-#include <optional>
 #include <string_view>
 #include <utility>
 

@@ -4,7 +4,6 @@
 
 #include "core/base/digits.h"
 #include "core/crypto/crypto.h"
-#include "gateway/admin/api/secrets.h"
 #include "gateway/admin/backup/manifest.h"
 #include "gateway/http/json_body.h"
 

@@ -38,6 +38,14 @@ std::string shared_state(const rules::RuleSet& active, const rules::RuleSet& tri
 
 }  // namespace
 
+std::vector<rules::SourceFile> sources_of(const std::vector<control::RuleFile>& files) {
+    std::vector<rules::SourceFile> sources;
+    for (const control::RuleFile& file : files) {
+        sources.push_back(rules::SourceFile{file.name, file.text});
+    }
+    return sources;
+}
+
 Canary canary_in(const control::Documents& documents) {
     const auto found = documents.find({kCanaryKind, kCanaryName});
     Canary canary;

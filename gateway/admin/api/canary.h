@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,6 +36,9 @@ struct Canary {
 [[nodiscard]] Json json_of(const Canary& canary);
 // It is refused if the document has changed since it was read.
 [[nodiscard]] control::PutDocument put_of(const Canary& canary);
+
+[[nodiscard]] std::vector<rules::SourceFile> sources_of(
+    const std::vector<control::RuleFile>& files);
 
 // From the member "canary" of a request.
 [[nodiscard]] Result<Canary> wished_canary(const Json& wishes);

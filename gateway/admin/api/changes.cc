@@ -4,6 +4,11 @@
 
 namespace causeway::api {
 
+std::string text_under(const Json& json, const char* key) {
+    const auto found = json.find(key);
+    return found != json.end() && found->is_string() ? found->get<std::string>() : "";
+}
+
 std::optional<std::uint64_t> expected_of(const io::HttpRequest& request, const Json& body) {
     const auto read = number(body, "revision", 0, kAnyRevision, kAnyRevision);
     return read ? number_of(request, "revision", *read) : std::nullopt;

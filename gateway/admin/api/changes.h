@@ -19,6 +19,9 @@ struct NamedCredentials {
     bool certificates = false;
 };
 
+// The text under `key`; empty: none.
+[[nodiscard]] std::string text_under(const Json& json, const char* key);
+
 // The revision that a PUT is to replace: ?revision=, else the one in its body, where GET has put
 // it; kAnyRevision: neither says one. nullopt: it is no number.
 [[nodiscard]] std::optional<std::uint64_t> expected_of(const io::HttpRequest& request,

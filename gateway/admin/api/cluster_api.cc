@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <charconv>
-#include <memory>
 #include <utility>
 #include <vector>
 
 #include "cluster/members/address.h"
 #include "cluster/members/problems.h"
 #include "cluster/members/upgrade.h"
+#include "gateway/admin/api/documents_api.h"
 #include "gateway/admin/api/growth_api.h"
 #include "gateway/http/json_body.h"
 
@@ -241,12 +241,16 @@ Json upgrade_json(const node::Upgrade& upgrade) {
 }
 
 // `notes`: for the audit log.
-io::HttpResponse response_of(const node::Answer& answer,
-                             std::vector<std::pair<std::string, std::string>> notes) {
-    io::HttpResponse response = answer.ok ? ok(Json{{"done", answer.message}})
-                                          : error(answer.known ? kConflict : 503, answer.message);
-    response.notes = std::move(notes);
-    return response;
+auto pass_on_answer(io::HttpResponder responder,
+                    std::vector<std::pair<std::string, std::string>> notes) {
+    return
+        [to = std::move(responder), kept = std::move(notes)](const node::Answer& answer) mutable {
+            io::HttpResponse response = answer.ok
+                                            ? ok(Json{{"done", answer.message}})
+                                            : error(answer.known ? kConflict : 503, answer.message);
+            response.notes = std::move(kept);
+            to.respond(std::move(response));
+        };
 }
 
 std::string noted(const node::ClusterView& view, NodeId id) {
@@ -268,20 +272,21 @@ std::string text_of(const Json& json, const char* key) {
 ClusterApi::ClusterApi(io::Loop& loop, node::Node& node, Routes& routes)
     : loop_(loop), node_(node) {
     constexpr Right kSteer = changes(Area::kCluster);
+    const auto use = [this](auto method) { return with_body(std::bind_front(method, this)); };
     // clang-format off
     routes.add("api.md", {
         {"GET /v1/cluster", kReader, by(this, &ClusterApi::show), "Show the cluster",
          "{cluster! healthy!:bool level!:int nodes!:[{id!:int name!}] sets!:[{set!:int}] "
          "survives!:{nodes!:int zones!:[{zone! survives!:bool lost_sets!:[int]}]}}"},
-        {"POST /v1/cluster/transfer", kSteer, by(this, &ClusterApi::transfer), "Move a leadership",
+        {"POST /v1/cluster/transfer", kSteer, use(&ClusterApi::transfer), "Move a leadership",
          "{done!}", "{set!:int node!:any}"},
-        {"POST /v1/cluster/drain", kSteer, by(this, &ClusterApi::drain), "Drain a node", "{done!}",
+        {"POST /v1/cluster/drain", kSteer, use(&ClusterApi::drain), "Drain a node", "{done!}",
          "{node!:any draining:bool}"},
-        {"POST /v1/cluster/remove", kSteer, by(this, &ClusterApi::remove), "Remove a node",
+        {"POST /v1/cluster/remove", kSteer, use(&ClusterApi::remove), "Remove a node",
          "{done!}", "{node!:any}"},
-        {"POST /v1/cluster/move-address", kSteer, by(this, &ClusterApi::move_address),
+        {"POST /v1/cluster/move-address", kSteer, use(&ClusterApi::move_address),
          "Move a node's address", "{done!}", "{node!:any address!}"},
-        {"POST /v1/cluster/finish-upgrade", kSteer, by(this, &ClusterApi::finish_upgrade),
+        {"POST /v1/cluster/finish-upgrade", kSteer, use(&ClusterApi::finish_upgrade),
          "Finish an upgrade", "{done!}", "{}"},
     });
     // clang-format on
@@ -316,72 +321,52 @@ void ClusterApi::show(io::HttpResponder responder) {
     });
 }
 
-void ClusterApi::transfer(Call& call) {
-    const auto body = parse_body(call);
-    if (!body) {
-        call.responder.respond(body.error());
-        return;
-    }
-    const auto set = number(*body, "set", 0, control::kSetIdMax, control::kSetIdMax + 1);
-    const std::string name = text_of(*body, "node");
+template <typename Then>
+void ClusterApi::with_node(Call& call, const std::string& name, Then then) {
+    node_.view(loop_, [name, then, responder = std::move(call.responder)](
+                          const node::ClusterView& view) mutable {
+        if (const NodeId id = find(view, name)) {
+            then(view, id, std::move(responder));
+        } else {
+            responder.respond(error(404, "no such node"));
+        }
+    });
+}
+
+void ClusterApi::transfer(Call& call, const Json& body) {
+    const auto set = number(body, "set", 0, control::kSetIdMax, control::kSetIdMax + 1);
+    const std::string name = text_of(body, "node");
     if (!set || *set > control::kSetIdMax || name.empty()) {
         call.responder.respond(error(400, "set is a number, node a name or a number"));
         return;
     }
-    node_.view(loop_, [this, set = GroupId(static_cast<std::uint32_t>(*set)), name,
-                       responder =
-                           std::move(call.responder)](const node::ClusterView& view) mutable {
-        const NodeId to = find(view, name);
-        if (!to) {
-            responder.respond(error(404, "no such node"));
-            return;
-        }
-        node_.transfer(loop_, set, to,
-                       [what = group_text(set), member = noted(view, to),
-                        responder = std::move(responder)](const node::Answer& answer) mutable {
-                           responder.respond(response_of(answer, {{"set", what}, {"to", member}}));
-                       });
+    const GroupId group(static_cast<std::uint32_t>(*set));
+    with_node(call, name, [this, group](const auto& view, NodeId to, io::HttpResponder responder) {
+        node_.transfer(loop_, group, to,
+                       pass_on_answer(std::move(responder),
+                                      {{"set", group_text(group)}, {"to", noted(view, to)}}));
     });
 }
 
-void ClusterApi::drain(Call& call) {
-    const auto body = parse_body(call);
-    if (!body) {
-        call.responder.respond(body.error());
-        return;
-    }
-    const std::string name = text_of(*body, "node");
-    const Json draining = body->value("draining", Json(true));
+void ClusterApi::drain(Call& call, const Json& body) {
+    const std::string name = text_of(body, "node");
+    const Json draining = body.value("draining", Json(true));
     if (name.empty() || !draining.is_boolean()) {
         call.responder.respond(error(400, "node is a name or a number, draining true or false"));
         return;
     }
-    node_.view(
-        loop_, [this, name, draining = draining.get<bool>(),
-                responder = std::move(call.responder)](const node::ClusterView& view) mutable {
-            const NodeId id = find(view, name);
-            if (!id) {
-                responder.respond(error(404, "no such node"));
-                return;
-            }
-            node_.propose(
-                loop_, control::DrainNode{id, draining},
-                [member = noted(view, id), draining,
-                 responder = std::move(responder)](const node::Answer& answer) mutable {
-                    responder.respond(response_of(
-                        answer, {{"node", member}, {"draining", draining ? "true" : "false"}}));
-                });
-        });
+    const bool drains = draining.get<bool>();
+    with_node(call, name, [this, drains](const auto& view, NodeId id, io::HttpResponder responder) {
+        node_.propose(
+            loop_, control::DrainNode{id, drains},
+            pass_on_answer(std::move(responder),
+                           {{"node", noted(view, id)}, {"draining", drains ? "true" : "false"}}));
+    });
 }
 
-void ClusterApi::move_address(Call& call) {
-    const auto body = parse_body(call);
-    if (!body) {
-        call.responder.respond(body.error());
-        return;
-    }
-    const std::string name = text_of(*body, "node");
-    const std::string address = text_of(*body, "address");
+void ClusterApi::move_address(Call& call, const Json& body) {
+    const std::string name = text_of(body, "node");
+    const std::string address = text_of(body, "address");
     if (name.empty() || node::split_address(address).second == 0) {
         call.responder.respond(
             error(400,
@@ -389,35 +374,24 @@ void ClusterApi::move_address(Call& call) {
                   "nodes can reach it, for example 10.0.0.3:7000"));
         return;
     }
-    node_.view(loop_, [this, name, address, responder = std::move(call.responder)](
-                          const node::ClusterView& view) mutable {
-        const NodeId id = find(view, name);
-        if (!id) {
-            responder.respond(error(404, "no such node"));
-            return;
-        }
-        // One that does not answer may have moved, too.
-        for (const auto& [other, node] : view.model.nodes) {
-            if (other != id && node.address == address && view.reports.contains(other)) {
-                responder.respond(error(kConflict, node.name + " is at this address"));
-                return;
-            }
-        }
-        node_.propose(
-            loop_, control::UpdateNode{id, address},
-            [member = noted(view, id), address, before = view.model.nodes.at(id).address,
-             responder = std::move(responder)](const node::Answer& answer) mutable {
-                responder.respond(response_of(
-                    answer, {{"node", member}, {"address", address}, {"before", before}}));
-            });
-    });
+    with_node(call, name,
+              [this, address](const auto& view, NodeId id, io::HttpResponder responder) {
+                  // One that does not answer may have moved, too.
+                  for (const auto& [other, node] : view.model.nodes) {
+                      if (other != id && node.address == address && view.reports.contains(other)) {
+                          responder.respond(error(kConflict, node.name + " is at this address"));
+                          return;
+                      }
+                  }
+                  const std::string& before = view.model.nodes.at(id).address;
+                  node_.propose(loop_, control::UpdateNode{id, address},
+                                pass_on_answer(std::move(responder), {{"node", noted(view, id)},
+                                                                      {"address", address},
+                                                                      {"before", before}}));
+              });
 }
 
-void ClusterApi::finish_upgrade(Call& call) {
-    if (const auto body = parse_body(call); !body) {
-        call.responder.respond(body.error());
-        return;
-    }
+void ClusterApi::finish_upgrade(Call& call, const Json& /*body*/) {
     node_.view(loop_, [this, responder =
                                  std::move(call.responder)](const node::ClusterView& view) mutable {
         const node::Upgrade upgrade = node::upgrade_of(view.model, view.reports);
@@ -430,34 +404,18 @@ void ClusterApi::finish_upgrade(Call& call) {
         } else if (upgrade.stage != node::UpgradeStage::kReady) {
             responder.respond(ok(Json{{"done", "it is decided already"}}));
         } else {
-            node_.propose(loop_, control::RaiseLevel{upgrade.target, false},
-                          [level = std::to_string(upgrade.target),
-                           responder = std::move(responder)](const node::Answer& answer) mutable {
-                              responder.respond(response_of(answer, {{"level", level}}));
-                          });
+            node_.propose(
+                loop_, control::RaiseLevel{upgrade.target, false},
+                pass_on_answer(std::move(responder), {{"level", std::to_string(upgrade.target)}}));
         }
     });
 }
 
-void ClusterApi::remove(Call& call) {
-    const auto body = parse_body(call);
-    if (!body) {
-        call.responder.respond(body.error());
-        return;
-    }
-    const std::string name = text_of(*body, "node");
-    node_.view(loop_, [this, name, responder = std::move(call.responder)](
-                          const node::ClusterView& view) mutable {
-        const NodeId id = find(view, name);
-        if (!id) {
-            responder.respond(error(404, "no such node"));
-            return;
-        }
+void ClusterApi::remove(Call& call, const Json& body) {
+    const std::string name = text_of(body, "node");
+    with_node(call, name, [this](const auto& view, NodeId id, io::HttpResponder responder) {
         node_.propose(loop_, control::RemoveNode{id},
-                      [member = noted(view, id),
-                       responder = std::move(responder)](const node::Answer& answer) mutable {
-                          responder.respond(response_of(answer, {{"node", member}}));
-                      });
+                      pass_on_answer(std::move(responder), {{"node", noted(view, id)}}));
     });
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "cluster/node/node.h"
+#include "gateway/http/json_body.h"
 #include "gateway/http/routes.h"
 
 namespace causeway::api {
@@ -15,11 +16,15 @@ public:
 
 private:
     void show(io::HttpResponder responder);
-    void transfer(Call& call);
-    void drain(Call& call);
-    void remove(Call& call);
-    void move_address(Call& call);
-    void finish_upgrade(Call& call);
+    void transfer(Call& call, const Json& body);
+    void drain(Call& call, const Json& body);
+    void remove(Call& call, const Json& body);
+    void move_address(Call& call, const Json& body);
+    void finish_upgrade(Call& call, const Json& body);
+    // Effect: calls `then(view, id, responder)` with the node of this name or number, or answers
+    // 404.
+    template <typename Then>
+    void with_node(Call& call, const std::string& name, Then then);
 
     io::Loop& loop_;
     node::Node& node_;

@@ -8,7 +8,6 @@
 #include "core/crypto/crypto.h"
 #include "core/message/level.h"
 #include "gateway/access/identity/slow_workers.h"
-#include "gateway/admin/api/secrets.h"
 
 namespace causeway::api {
 namespace {

@@ -1,6 +1,5 @@
 #include "gateway/admin/api/devices_api.h"
 
-#include <algorithm>
 #include <utility>
 
 #include <absl/strings/str_join.h>
@@ -80,16 +79,18 @@ Json device_json(const Record& record) {
     return json;
 }
 
-io::HttpResponse unavailable() {
-    io::HttpResponse busy = error(503, "the device's set has no leader: try again");
+io::HttpResponse retry_in_a_second(std::string_view why) {
+    io::HttpResponse busy = error(503, why);
     busy.headers.emplace_back("Retry-After", "1");
     return busy;
 }
 
+io::HttpResponse unavailable() {
+    return retry_in_a_second("the device's set has no leader: try again");
+}
+
 io::HttpResponse hashing_is_busy() {
-    io::HttpResponse busy = error(503, "nothing was done: too many passwords wait to be hashed");
-    busy.headers.emplace_back("Retry-After", "1");
-    return busy;
+    return retry_in_a_second("nothing was done: too many passwords wait to be hashed");
 }
 
 io::HttpResponse refusal_of(const RecordClient::Outcome& outcome) {

@@ -11,8 +11,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
-#include <vector>
 
 #include <absl/functional/any_invocable.h>
 
@@ -99,6 +97,8 @@ private:
 
 // 503, to be tried again.
 io::HttpResponse unavailable();
+// 503 with Retry-After.
+io::HttpResponse retry_in_a_second(std::string_view why);
 // 503: too many passwords wait to be hashed.
 io::HttpResponse hashing_is_busy();
 // The status and text for what became of a change.

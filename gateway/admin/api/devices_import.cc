@@ -75,9 +75,7 @@ void DevicesApi::import(const io::HttpRequest& request, io::HttpResponder respon
         return;
     }
     if (imports_.size() >= kImportsMax) {
-        io::HttpResponse busy = error(503, "32 imports are under way: try again");
-        busy.headers.emplace_back("Retry-After", "1");
-        responder.respond(std::move(busy));
+        responder.respond(retry_in_a_second("32 imports are under way: try again"));
         return;
     }
     auto made = std::make_shared<Import>(std::move(responder), request.body);

@@ -17,6 +17,7 @@
 
 #include "core/base/digits.h"
 #include "gateway/access/auth/device.h"
+#include "gateway/admin/api/devices_api.h"
 #include "gateway/admin/api/questions.h"
 
 namespace causeway::api {
@@ -86,10 +87,7 @@ bool device_has_words(const Record& record, const std::vector<std::string>& word
 
 // A page without a part of the devices would look complete to who reads on behind it.
 io::HttpResponse no_devices_of(GroupId set) {
-    io::HttpResponse busy =
-        error(503, "set " + std::to_string(set.value()) + " does not answer: try again");
-    busy.headers.emplace_back("Retry-After", "1");
-    return busy;
+    return retry_in_a_second("set " + std::to_string(set.value()) + " does not answer: try again");
 }
 
 class DeviceListing : public std::enable_shared_from_this<DeviceListing> {

@@ -84,6 +84,26 @@ Handler with_documents(const registry::Directory& directory, Handler handler) {
     };
 }
 
+Handler with_body(std::function<void(Call&, const Json&)> handler) {
+    return [handle = std::move(handler)](Call& call) {
+        if (const auto body = parse_body(call)) {
+            handle(call, *body);
+        } else {
+            call.responder.respond(body.error());
+        }
+    };
+}
+
+absl::AnyInvocable<void(node::Answer)> respond_if_agreed(io::HttpResponder responder,
+                                                         io::HttpResponse done) {
+    return [to = std::move(responder), good = std::move(done)](const node::Answer& answer) mutable {
+        io::HttpResponse response =
+            answer.ok ? good : error(answer.known ? 409 : 503, answer.message);
+        response.notes = std::move(good.notes);
+        to.respond(std::move(response));
+    };
+}
+
 struct DocumentsApi::Replacement {
     std::string name;
     Json product;  // as it was said
@@ -101,6 +121,8 @@ DocumentsApi::DocumentsApi(io::Loop& loop, node::Node& node, const registry::Dir
       }) {
     add_products(routes);
     const auto use = [this](auto method) { return with_documents(directory_, by(this, method)); };
+    const Handler make =
+        with_documents(directory_, with_body(std::bind_front(&DocumentsApi::make_token, this)));
     // clang-format off
     routes.define("Ban", "{kind!:address|device|product|client_id value! until_s:int reason ...}");
     routes.add("api.md", {
@@ -111,7 +133,7 @@ DocumentsApi::DocumentsApi(io::Loop& loop, node::Node& node, const registry::Dir
          "Ban", "Ban"},
         {"GET /v1/tokens?limit", {}, use(&DocumentsApi::list_tokens), "List tokens",
          "{tokens!:[{id! role! expired!:bool}]}"},
-        {"POST /v1/tokens", {.change = true}, use(&DocumentsApi::make_token), "Make a token",
+        {"POST /v1/tokens", {.change = true}, make, "Make a token",
          "{id! token! access_key_id secret_access_key}",
          "{role!:read-only|app|operator|admin description expires_in_s:1..316224000 queues:[text] "
          "topics:[text] subscribe:[text] read_streams:[text] write_streams:[text] groups:[text] "
@@ -235,7 +257,7 @@ void DocumentsApi::replace(const std::shared_ptr<Replacement>& replacement) {
         replace_later(replacement);
         return;
     }
-    auto product = auth::parse_product(json.dump(-1, ' ', false, Json::error_handler_t::replace));
+    auto product = auth::parse_product(compact_json(json));
     if (!product || product->name != name) {
         replacement->responder.respond(
             error(400, product ? "name: is not the one in the path" : product.error().message));
@@ -424,19 +446,14 @@ void DocumentsApi::revoke_token(Call& call) {
         std::move(call.responder), std::move(answer));
 }
 
-void DocumentsApi::make_token(Call& call) {
+void DocumentsApi::make_token(Call& call, const Json& body) {
     constexpr std::uint64_t kExpiryMaxS = 10ULL * 366 * 86'400;
-    const auto body = parse_body(call);
-    if (!body) {
-        call.responder.respond(body.error());
-        return;
-    }
-    const auto expires_in = number(*body, "expires_in_s", 1, kExpiryMaxS, 0);
+    const auto expires_in = number(body, "expires_in_s", 1, kExpiryMaxS, 0);
     if (!expires_in) {
         call.responder.respond(error(400, "expires_in_s: seconds, at most ten years"));
         return;
     }
-    const Json for_sqs = body->value("sqs", Json(false));
+    const Json for_sqs = body.value("sqs", Json(false));
     if (!for_sqs.is_boolean()) {
         call.responder.respond(error(400, "sqs: true or false"));
         return;
@@ -445,7 +462,7 @@ void DocumentsApi::make_token(Call& call) {
         call.responder.respond(error(507, "there are 2048 tokens: revoke some"));
         return;
     }
-    Json json = *body;
+    Json json = body;
     json.erase("expires_in_s");
     constexpr std::size_t kIdHalf = access::kTokenIdBytes / 2;
     const std::string id = to_hex(crypto::random_bytes(kIdHalf));
@@ -460,7 +477,7 @@ void DocumentsApi::make_token(Call& call) {
     if (for_sqs == true) {
         json["sqs_secret"] = to_hex(crypto::random_bytes(access::kTokenSecretBytes));
     }
-    auto token = access::parse_token(json.dump(-1, ' ', false, Json::error_handler_t::replace));
+    auto token = access::parse_token(compact_json(json));
     if (!token) {
         call.responder.respond(
             error(400, token.error().message +

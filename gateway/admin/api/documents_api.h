@@ -12,6 +12,7 @@
 #include "gateway/access/auth/product.h"
 #include "gateway/admin/api/record_client.h"
 #include "gateway/admin/registry/directory.h"
+#include "gateway/http/json_body.h"
 #include "gateway/http/routes.h"
 
 namespace causeway::api {
@@ -21,6 +22,13 @@ io::HttpResponse refusal_of(const node::Answer& answer);
 
 // `handler`, but 503 until the control group has spoken.
 Handler with_documents(const registry::Directory& directory, Handler handler);
+
+// `handler` gets the body. One that parse_body() refuses is answered in its place.
+Handler with_body(std::function<void(Call& call, const Json& body)> handler);
+
+// For Node::propose(): responds with `done`, or else with 409 or 503 and the notes of `done`.
+absl::AnyInvocable<void(node::Answer)> respond_if_agreed(io::HttpResponder responder,
+                                                         io::HttpResponse done);
 
 class DocumentsApi {
 public:
@@ -53,7 +61,7 @@ private:
     void change_ban(const io::HttpRequest& request, io::HttpResponder responder);
     void list_tokens(io::HttpResponder responder);
     void revoke_token(Call& call);
-    void make_token(Call& call);
+    void make_token(Call& call, const Json& body);
     void store_token(const access::Token& token, io::HttpResponder responder,
                      io::HttpResponse answer);
     // `answer` is given if the control group does it.

@@ -4,11 +4,11 @@
 #include <functional>
 #include <optional>
 #include <utility>
-#include <vector>
 
 #include <absl/strings/str_cat.h>
 
 #include "core/message/level.h"
+#include "gateway/admin/api/documents_api.h"
 #include "gateway/http/json_body.h"
 
 namespace causeway::api {
@@ -165,13 +165,7 @@ void carry_out(io::Loop& loop, node::Node& node, GrowthVerdict verdict,
         return;
     }
     node.propose(loop, std::move(*verdict.command),
-                 [done = std::move(verdict.response),
-                  to = std::move(responder)](const node::Answer& answer) mutable {
-                     io::HttpResponse response =
-                         answer.ok ? done : error(answer.known ? 409 : 503, answer.message);
-                     response.notes = std::move(done.notes);
-                     to.respond(std::move(response));
-                 });
+                 respond_if_agreed(std::move(responder), std::move(verdict.response)));
 }
 
 void answer_by_view(node::Node& node, Call& call,
@@ -206,15 +200,10 @@ void get_growth_plan(node::Node& node, Call& call) {
     });
 }
 
-void post_growth(node::Node& node, Call& call) {
-    const auto body = parse_body(call);
-    if (!body) {
-        call.responder.respond(body.error());
-        return;
-    }
+void post_growth(node::Node& node, Call& call, const Json& body) {
     const auto wish =
-        growth_wish(number(*body, "sets", 0, UINT64_MAX, 0), body->contains("bytes_per_s"),
-                    number(*body, "bytes_per_s", 0, UINT64_MAX, 0));
+        growth_wish(number(body, "sets", 0, UINT64_MAX, 0), body.contains("bytes_per_s"),
+                    number(body, "bytes_per_s", 0, UINT64_MAX, 0));
     if (!wish) {
         call.responder.respond(error(400, wish.error().message));
         return;
@@ -222,21 +211,12 @@ void post_growth(node::Node& node, Call& call) {
     answer_by_view(node, call, std::bind_front(&grow_verdict, *wish));
 }
 
-void cancel_growth(node::Node& node, Call& call) {
-    if (const auto body = parse_body(call); !body) {
-        call.responder.respond(body.error());
-        return;
-    }
+void cancel_growth(node::Node& node, Call& call, const Json& /*body*/) {
     answer_by_view(node, call, cancel_verdict);
 }
 
-void post_replicas(node::Node& node, Call& call) {
-    const auto body = parse_body(call);
-    if (!body) {
-        call.responder.respond(body.error());
-        return;
-    }
-    const std::uint64_t replicas = number(*body, "replicas", 1, control::kVotersMax, 0).value_or(0);
+void post_replicas(node::Node& node, Call& call, const Json& body) {
+    const std::uint64_t replicas = number(body, "replicas", 1, control::kVotersMax, 0).value_or(0);
     if (replicas % 2 == 0) {
         call.responder.respond(error(
             400,
@@ -260,9 +240,7 @@ std::string growth_line(const node::GrowthProgress& progress) {
 
 void add_growth_routes(Routes& routes, node::Node& node) {
     constexpr Right kGrow = changes(Area::kCluster);
-    const auto with_node = [&node](void (*handle)(node::Node&, Call&)) {
-        return [&node, handle](Call& call) { handle(node, call); };
-    };
+    const auto with_node = [&node](auto handle) { return std::bind_front(handle, std::ref(node)); };
     // clang-format off
     routes.add("api.md", {
         {"GET /v1/cluster/grow", kReader, with_node(get_growth), "Show growth",
@@ -272,12 +250,12 @@ void add_growth_routes(Routes& routes, node::Node& node) {
          with_node(get_growth_plan), "Plan growth",
          "{sets!:int target!:int splits!:[{parent!:int child!:int slots!:int bytes!:int}] "
          "bytes!:int bytes_per_s!:int seconds!:int warnings!:[text]}"},
-        {"POST /v1/cluster/grow", kGrow, with_node(post_growth), "Split sets", "{done!}",
+        {"POST /v1/cluster/grow", kGrow, with_body(with_node(post_growth)), "Split sets", "{done!}",
          "{sets!:1..256 bytes_per_s:int}"},
-        {"POST /v1/cluster/grow/cancel", kGrow, with_node(cancel_growth), "Cancel growth",
-         "{done!}", "{}"},
-        {"POST /v1/cluster/replicas", kGrow, with_node(post_replicas), "Raise the replicas",
-         "{done!}", "{replicas!:1..7}"},
+        {"POST /v1/cluster/grow/cancel", kGrow, with_body(with_node(cancel_growth)),
+         "Cancel growth", "{done!}", "{}"},
+        {"POST /v1/cluster/replicas", kGrow, with_body(with_node(post_replicas)),
+         "Raise the replicas", "{done!}", "{replicas!:1..7}"},
     });
     // clang-format on
 }

@@ -1,6 +1,5 @@
 #include "gateway/admin/api/guard.h"
 
-#include <chrono>
 #include <utility>
 
 #include "core/crypto/crypto.h"

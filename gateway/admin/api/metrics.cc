@@ -1,6 +1,5 @@
 #include "gateway/admin/api/metrics.h"
 
-#include <initializer_list>
 #include <limits>
 #include <string_view>
 #include <utility>
@@ -42,10 +41,6 @@ ClientMetric series_of(const LatencyCounts& latency, std::vector<ClientMetric::L
 
 class Families {
 public:
-    void add(MetricType type, const char* name, const char* help, const char* label,
-             std::initializer_list<Sample> samples) {
-        add(type, name, help, label, std::vector<Sample>(samples));
-    }
     void add(MetricType type, const char* name, const char* help, const char* label,
              const std::vector<Sample>& samples) {
         MetricFamily family;

@@ -1,12 +1,11 @@
 #include "gateway/admin/api/node_part.h"
 
-#include <array>
-#include <cstdio>
 #include <utility>
 #include <vector>
 
 #include <absl/strings/str_cat.h>
 
+#include "core/base/digits.h"
 #include "gateway/http/fast_json.h"
 #include "gateway/http/json_body.h"
 
@@ -85,12 +84,7 @@ std::string rules_of(const EvaluatedRules& rules, std::string_view id) {
 }  // namespace
 
 std::string hash_text(const rules::RuleSet* set) {
-    std::array<char, 20> text{};
-    if (set != nullptr) {
-        std::snprintf(text.data(), text.size(), "%016llx",
-                      static_cast<unsigned long long>(set->version()));
-    }
-    return text.data();
+    return set == nullptr ? "" : hex_of(set->version());
 }
 
 void answer_part(io::Loop& loop, node::Node& node, const EvaluatedRules& rules,

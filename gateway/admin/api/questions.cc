@@ -1,7 +1,6 @@
 #include "gateway/admin/api/questions.h"
 
 #include <algorithm>
-#include <memory>
 
 #include "cluster/node/node.h"
 #include "core/base/gather.h"

@@ -5,6 +5,7 @@
 #include <absl/hash/hash.h>
 
 #include "core/io/address.h"
+#include "gateway/admin/api/changes.h"
 #include "gateway/admin/api/devices_api.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/api/user_level.h"
@@ -22,12 +23,6 @@ constexpr std::size_t kAddresses = 16'384;
 // One text for every reason but the clock's: who has no secret learns nothing.
 io::HttpResponse not_signed() {
     return error(401, "the signature is not that of a product that registers devices");
-}
-
-// "ProductId" and "DeviceName", as devices of others send them.
-std::string string_at(const Json& json, const char* key) {
-    const auto found = json.find(key);
-    return found != json.end() && found->is_string() ? found->get<std::string>() : "";
 }
 
 }  // namespace
@@ -100,8 +95,9 @@ void RegisterApi::handle(Call& call) {
     asked.nonce = request.header("X-TC-Nonce").value_or("");
     asked.signature = request.header("X-TC-Signature").value_or("");
     asked.body = request.body;
-    const auto product = directory_.catalogue()->product(string_at(json, "ProductId"));
-    const std::string name = string_at(json, "DeviceName");
+    // "ProductId" and "DeviceName", as devices of others send them.
+    const auto product = directory_.catalogue()->product(text_under(json, "ProductId"));
+    const std::string name = text_under(json, "DeviceName");
     if (!product || !product->enabled || !product->registration.enabled ||
         !access::signed_by(asked, *product, now_s())) {
         ++counters_.refused;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "gateway/admin/api/documents_api.h"
 #include "gateway/admin/api/rule_notes.h"
 #include "gateway/admin/api/rules_trial.h"
 #include "gateway/http/json_body.h"
@@ -30,14 +31,6 @@ std::optional<std::vector<control::RuleFile>> files_of(const Json& json) {
         files.push_back({file["name"].get<std::string>(), file["text"].get<std::string>()});
     }
     return files;
-}
-
-std::vector<rules::SourceFile> sources_of(const std::vector<control::RuleFile>& files) {
-    std::vector<rules::SourceFile> sources;
-    for (const control::RuleFile& file : files) {
-        sources.push_back(rules::SourceFile{file.name, file.text});
-    }
-    return sources;
 }
 
 // The set this node evaluates; null when it has none.
@@ -86,6 +79,7 @@ RulesApi::RulesApi(io::Loop& loop, node::Node& node, const EvaluatedRules& evalu
                    WholeLists& lists, Routes& routes)
     : loop_(loop), node_(node), evaluated_(evaluated), lists_(lists) {
     constexpr Right kTry{access::Need::kOperate, Area::kRules};
+    const auto use = [this](auto method) { return with_body(std::bind_front(method, this)); };
     const auto trial = [this](auto run) {
         return [this, run](Call& call) {
             call.responder.respond(run(call.request, evaluated_.active()));
@@ -101,11 +95,11 @@ RulesApi::RulesApi(io::Loop& loop, node::Node& node, const EvaluatedRules& evalu
     routes.add("api.md", {
         {"GET /v1/rules?limit", kReader, by(this, &RulesApi::list), "List versions of rules",
          "{active!:int versions!:[{}] nodes!:[{}]}"},
-        {"PUT /v1/rules", changes(Area::kRules), by(this, &RulesApi::put), "Put a version of rules",
+        {"PUT /v1/rules", changes(Area::kRules), use(&RulesApi::put), "Put a version of rules",
          "{active!:int}", "{files!:[File] comment base:int canary:{...}}"},
-        {"POST /v1/rules/activate", changes(Area::kRules), by(this, &RulesApi::activate),
+        {"POST /v1/rules/activate", changes(Area::kRules), use(&RulesApi::activate),
          "Activate a version of rules", "{active!:int}", "{version!:int}"},
-        {"POST /v1/rules/check", kTry, by(this, &RulesApi::check), "Check rule files",
+        {"POST /v1/rules/check", kTry, use(&RulesApi::check), "Check rule files",
          "{errors!:[{message!}]}", "{files!:[File]}"},
         {"POST /v1/rules/test", kTry, trial(test_rules), "Try a message", "{rules!:[{}]}", kTrial},
         {"POST /v1/rules/explain", kTry, trial(explain_rules), "Explain rules",
@@ -201,12 +195,8 @@ void RulesApi::add_own_files(bool admin, Json& evaluated) const {
 }
 
 std::vector<rules::SourceFile> RulesApi::in_force(const node::ClusterView& view) const {
-    for (const control::RuleVersion& one : view.model.rules) {
-        if (one.version == view.model.active_rules) {
-            return sources_of(one.files);
-        }
-    }
-    return evaluated_.own_files();
+    const control::RuleVersion* active = control::find_rules(view.model, view.model.active_rules);
+    return active == nullptr ? evaluated_.own_files() : sources_of(active->files);
 }
 
 std::optional<io::HttpResponse> RulesApi::refusal_of(
@@ -216,12 +206,10 @@ std::optional<io::HttpResponse> RulesApi::refusal_of(
     return compiled.set ? beyond_reach(*compiled.set, evaluated_.reach) : compiled.refusal;
 }
 
-void RulesApi::check(Call& call) {
-    const auto body = parse_body(call);
-    const auto files = body ? files_of(*body) : std::nullopt;
+void RulesApi::check(Call& call, const Json& body) {
+    const auto files = files_of(body);
     if (!files) {
-        call.responder.respond(body ? error(400, "files is an array of {name, text}")
-                                    : body.error());
+        call.responder.respond(error(400, "files is an array of {name, text}"));
         return;
     }
     if (auto refusal = too_large(*files, 0)) {
@@ -234,26 +222,21 @@ void RulesApi::check(Call& call) {
     });
 }
 
-void RulesApi::put(Call& call) {
-    const auto body = parse_body(call);
-    if (!body) {
-        call.responder.respond(body.error());
-        return;
-    }
-    auto files = files_of(*body);
-    const Json comment = body->value("comment", Json(""));
+void RulesApi::put(Call& call, const Json& body) {
+    auto files = files_of(body);
+    const Json comment = body.value("comment", Json(""));
     if (!files || !comment.is_string()) {
         call.responder.respond(error(400, "files is an array of {name, text}, comment a string"));
         return;
     }
-    const auto base = number(*body, "base", 0, kVersionMax, kVersionMax);
+    const auto base = number(body, "base", 0, kVersionMax, kVersionMax);
     if (!base) {
         call.responder.respond(error(400, "base is the number of the version that was edited"));
         return;
     }
     std::optional<Canary> canary;
-    if (body->contains("canary")) {
-        const auto wished = wished_canary((*body)["canary"]);
+    if (body.contains("canary")) {
+        const auto wished = wished_canary(body["canary"]);
         if (!wished) {
             return call.responder.respond(error(400, wished.error().message));
         }
@@ -324,40 +307,27 @@ void RulesApi::start_canary(const Canary& canary, RuleNotes notes, io::HttpRespo
     const Json told{{"active", canary.base}, {"canary", api::json_of(canary)}};
     notes.emplace_back("version", std::to_string(canary.version));
     notes.emplace_back("canary_percent", told["canary"]["percent"].dump());
-    node_.propose(loop_, put_of(canary),
-                  [told, notes = std::move(notes),
-                   responder = std::move(responder)](const node::Answer& answer) mutable {
-                      io::HttpResponse response =
-                          answer.ok ? ok(told) : error(answer.known ? 409 : 503, answer.message);
-                      response.notes = std::move(notes);
-                      responder.respond(std::move(response));
-                  });
+    io::HttpResponse done = ok(told);
+    done.notes = std::move(notes);
+    node_.propose(loop_, put_of(canary), respond_if_agreed(std::move(responder), std::move(done)));
 }
 
-void RulesApi::activate(Call& call) {
-    const auto body = parse_body(call);
-    if (!body) {
-        call.responder.respond(body.error());
-        return;
-    }
-    const auto version = number(*body, "version", 1, kVersionMax, 0);
+void RulesApi::activate(Call& call, const Json& body) {
+    const auto version = number(body, "version", 1, kVersionMax, 0);
     if (!version || *version == 0) {
         call.responder.respond(error(400, "version is a number from 1"));
         return;
     }
     node_.view(loop_, [this, version = *version, responder = std::move(call.responder)](
                           const node::ClusterView& view) mutable {
-        const auto& known = view.model.rules;
-        const auto rules = std::find_if(
-            known.begin(), known.end(),
-            [version](const control::RuleVersion& one) { return one.version == version; });
-        auto refusal = rules == known.end() ? std::nullopt : refusal_of(rules->files);
+        const control::RuleVersion* rules = control::find_rules(view.model, version);
+        auto refusal = rules == nullptr ? std::nullopt : refusal_of(rules->files);
         if (refusal) {
             responder.respond(std::move(*refusal));
         } else {
             // One that is unknown is told so.
             activate_version(version,
-                             rules == known.end()
+                             rules == nullptr
                                  ? RuleNotes()
                                  : rule_notes(in_force(view), sources_of(rules->files)),
                              std::move(responder));
@@ -369,15 +339,10 @@ void RulesApi::activate_version(std::uint64_t version,
                                 std::vector<std::pair<std::string, std::string>> notes,
                                 io::HttpResponder responder) {
     notes.emplace_back("version", std::to_string(version));
+    io::HttpResponse done = ok(Json{{"active", version}});
+    done.notes = std::move(notes);
     node_.propose(loop_, control::ActivateRules{version},
-                  [version, notes = std::move(notes),
-                   responder = std::move(responder)](const node::Answer& answer) mutable {
-                      io::HttpResponse response =
-                          answer.ok ? ok(Json{{"active", version}})
-                                    : error(answer.known ? 409 : 503, answer.message);
-                      response.notes = std::move(notes);
-                      responder.respond(std::move(response));
-                  });
+                  respond_if_agreed(std::move(responder), std::move(done)));
 }
 
 }  // namespace causeway::api

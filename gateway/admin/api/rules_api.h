@@ -5,7 +5,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -33,13 +32,13 @@ private:
     void add_own_files(bool admin, Json& evaluated) const;
     // The files of the active version, or else those of this node.
     [[nodiscard]] std::vector<rules::SourceFile> in_force(const node::ClusterView& view) const;
-    void check(Call& call);
-    void put(Call& call);
+    void check(Call& call, const Json& body);
+    void put(Call& call, const Json& body);
     // Effect: the files become the next version, which is activated or tried.
     void store(const node::ClusterView& view, control::PutRules command,
                std::optional<Canary> canary, io::HttpResponder responder);
     void start_canary(const Canary& canary, RuleNotes notes, io::HttpResponder responder);
-    void activate(Call& call);
+    void activate(Call& call, const Json& body);
     // Why this node would not take the files: a fault, or a sink that names what it may not.
     [[nodiscard]] std::optional<io::HttpResponse> refusal_of(
         const std::vector<control::RuleFile>& files) const;

@@ -10,6 +10,7 @@
 
 #include "cluster/control/model.h"
 #include "core/base/json_string.h"
+#include "gateway/http/error.h"
 #include "gateway/http/json_body.h"
 #include "rules/engine/capture.h"
 #include "rules/engine/check.h"
@@ -135,7 +136,7 @@ rules::Diagnostic place_in_sql(std::string_view sql, const rules::Diagnostic& fa
 }
 
 Compiled compile_sql(const std::string& sql) {
-    const std::string quoted = Json(sql).dump(-1, ' ', false, Json::error_handler_t::replace);
+    const std::string quoted = compact_json(Json(sql));
     const rules::SourceFile file{"sql", std::string(kSqlBefore) + quoted + "}"};
     auto set = rules::RuleSet::compile({&file, 1});
     if (set) {
@@ -257,13 +258,9 @@ io::HttpResponse test_rules(const io::HttpRequest& request,
         std::string& list = made[i < evaluation.outputs.size() ? 0 : 1];
         list += (list.empty() ? "" : ",") + lines[i];
     }
-    io::HttpResponse response;
-    response.status = fired ? 200 : 412;
-    response.body = fired ? "{\"outputs\":[" + made[0] + "],\"failures\":[" + made[1] + "]"
-                          : R"({"error":"no rule fires for this message")";
-    response.body +=
-        ",\"rules\":" + why.dump(-1, ' ', false, Json::error_handler_t::replace) + "}\n";
-    return response;
+    const std::string head = fired ? "{\"outputs\":[" + made[0] + "],\"failures\":[" + made[1] + "]"
+                                   : R"({"error":"no rule fires for this message")";
+    return json_answer(head + ",\"rules\":" + compact_json(why) + "}", fired ? 200 : 412);
 }
 
 io::HttpResponse explain_rules(const io::HttpRequest& request,
@@ -272,9 +269,7 @@ io::HttpResponse explain_rules(const io::HttpRequest& request,
     if (!trial) {
         return trial.error();
     }
-    io::HttpResponse response;
-    response.body = "{\"rules\":" + rules::to_json(explained(*trial)) + "}\n";
-    return response;
+    return json_answer("{\"rules\":" + rules::to_json(explained(*trial)) + "}");
 }
 
 io::HttpResponse replay_rules(const io::HttpRequest& request,
@@ -334,9 +329,7 @@ io::HttpResponse decode_payload(const io::HttpRequest& request,
     if (!json) {
         return error(422, json.error());
     }
-    io::HttpResponse response;
-    response.body = "{\"payload\":" + *json + "}\n";
-    return response;
+    return json_answer("{\"payload\":" + *json + "}");
 }
 
 std::optional<io::HttpResponse> beyond_reach(const rules::RuleSet& set,

@@ -8,6 +8,7 @@
 #include "core/base/digits.h"
 #include "core/crypto/crypto.h"
 #include "gateway/access/auth/password.h"
+#include "gateway/admin/api/changes.h"
 #include "gateway/http/json_body.h"
 
 namespace causeway::api {
@@ -23,17 +24,13 @@ std::optional<Rotation> rotation_of(const io::HttpRequest& request) {
     if (!body) {
         return std::nullopt;
     }
-    const auto text = [&body](const char* key) {
-        const auto given = body->find(key);
-        return given != body->end() && given->is_string() ? given->get<std::string>() : "";
-    };
     const auto grace_s = number(*body, "grace_s", 0, kGraceMaxS, kGraceS);
     const auto again = number(*body, "again", 1, std::numeric_limits<std::uint64_t>::max(), 0);
     if (!grace_s || !again) {
         return std::nullopt;
     }
-    Rotation how{*grace_s, *again, text("password"), text("clear_password"),
-                 text("generate") == "password"};
+    Rotation how{*grace_s, *again, text_under(*body, "password"),
+                 text_under(*body, "clear_password"), text_under(*body, "generate") == "password"};
     const std::size_t given =
         body->count("password") + body->count("clear_password") + body->count("generate");
     if (given != (how.of_password() ? 1U : 0U) ||

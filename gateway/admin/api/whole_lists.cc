@@ -7,6 +7,8 @@
 #include <tuple>
 #include <utility>
 
+#include "gateway/admin/api/changes.h"
+#include "gateway/http/error.h"
 #include "gateway/http/fast_json.h"
 
 namespace causeway::api {
@@ -25,12 +27,6 @@ Json array_of(const Part& part, const char* key) {
     Json json = part.text ? parse_json(*part.text) : Json();
     const bool there = json.is_object() && json.contains(key) && json[key].is_array();
     return there ? std::move(json[key]) : Json();
-}
-
-// The text under `key`; empty: none.
-std::string text_under(const Json& json, const char* key) {
-    const bool there = json.is_object() && json.contains(key) && json[key].is_string();
-    return there ? json[key].get<std::string>() : "";
 }
 
 // Numbers are added, wherever they are; what only `from` has is taken over.
@@ -206,9 +202,8 @@ void WholeLists::rules(const std::string& id, io::HttpResponder responder) {
     const std::string question = std::string(kRulesPart) + (id.empty() ? "" : " " + id);
     ask(question, [id, responder = std::move(responder)](const std::vector<Part>& parts) mutable {
         if (id.empty() && parts.size() == 1) {  // A node alone has nothing to add up.
-            io::HttpResponse response;
-            response.body = R"({"missing_nodes":[],)" + parts.front().text->substr(1) + "\n";
-            responder.respond(std::move(response));
+            responder.respond(
+                json_answer(R"({"missing_nodes":[],)" + parts.front().text->substr(1)));
             return;
         }
         Json whole = whole_rules(parts);

@@ -17,7 +17,6 @@
 #include <system_error>
 #include <thread>
 #include <utility>
-#include <variant>
 
 #include "core/base/shortage.h"
 #include "gateway/admin/audit/files.h"

@@ -9,6 +9,7 @@
 #include <absl/strings/str_split.h>
 
 #include "cluster/campus/roles.h"
+#include "gateway/admin/api/documents_api.h"
 #include "gateway/admin/api/time_text.h"
 #include "gateway/admin/campus/exported.h"
 #include "gateway/http/json_body.h"
@@ -91,7 +92,10 @@ io::HttpResponse campus_refusal(const Error& error) {
 CampusApi::CampusApi(io::Loop& loop, node::Node& node, api::Routes& routes, bool holds_sets)
     : loop_(loop), node_(node), timer_(loop, [this] { look(); }) {
     constexpr api::Right kSteer = api::changes(api::Area::kCluster);
-    const auto does = [this](Step step) { return std::bind_front(&CampusApi::change, this, step); };
+    const auto does = [this](Step step) {
+        return api::with_body(std::bind_front(&CampusApi::change, this, step));
+    };
+    const api::Handler exports = api::with_body(std::bind_front(&CampusApi::export_page, this));
     // clang-format off
     routes.add("campus.md", {
         {"GET /v1/campus", api::kReader, api::by(this, &CampusApi::show), "Show both campuses",
@@ -105,7 +109,7 @@ CampusApi::CampusApi(io::Loop& loop, node::Node& node, api::Routes& routes, bool
          "{done!}", "{other_is_down!:bool}"},
         {"POST /v1/campus/leave", kSteer, does(Step::kLeave), "Let the second campus go",
          "{done!}", "{}"},
-        {"POST /v1/campus/export", kSteer, api::by(this, &CampusApi::export_page),
+        {"POST /v1/campus/export", kSteer, exports,
          "Export what the other campus lacks", "{lines!:[{...}] gaps!:[text] next!:any}", "{after}"},
     });
     // clang-format on
@@ -167,14 +171,8 @@ void CampusApi::show(api::Call& call) {
                  });
 }
 
-void CampusApi::change(Step step, api::Call& call) {
-    const auto body = api::parse_body(call);
-    if (!body) {
-        call.responder.respond(body.error());
-        return;
-    }
-    const Json sure =
-        body->value(step == Step::kPromote ? "other_is_down" : "discard", Json(false));
+void CampusApi::change(Step step, api::Call& call, const Json& body) {
+    const Json sure = body.value(step == Step::kPromote ? "other_is_down" : "discard", Json(false));
     if (!sure.is_boolean() || (step == Step::kPromote && sure == false)) {
         call.responder.respond(api::error(
             400, step == Step::kPromote
@@ -193,13 +191,8 @@ void CampusApi::change(Step step, api::Call& call) {
         });
 }
 
-void CampusApi::export_page(api::Call& call) {
-    const auto body = api::parse_body(call);
-    if (!body) {
-        call.responder.respond(body.error());
-        return;
-    }
-    const Json after = body->value("after", Json("0:0"));
+void CampusApi::export_page(api::Call& call, const Json& body) {
+    const Json after = body.value("after", Json("0:0"));
     const std::vector<std::string> parts =
         absl::StrSplit(after.is_string() ? after.get<std::string>() : "", ':');
     std::uint32_t set = 0;

@@ -8,6 +8,7 @@
 #include "cluster/campus/words.h"
 #include "cluster/node/node.h"
 #include "core/io/timer.h"
+#include "gateway/http/json_body.h"
 #include "gateway/http/routes.h"
 
 namespace causeway::campus {
@@ -25,8 +26,8 @@ public:
 private:
     void look();
     void show(api::Call& call);
-    void change(Step step, api::Call& call);
-    void export_page(api::Call& call);
+    void change(Step step, api::Call& call, const api::Json& body);
+    void export_page(api::Call& call, const api::Json& body);
 
     io::Loop& loop_;
     node::Node& node_;

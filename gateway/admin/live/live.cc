@@ -1,6 +1,5 @@
 #include "gateway/admin/live/live.h"
 
-#include <functional>
 #include <utility>
 
 #include "core/base/gather.h"

@@ -1,6 +1,5 @@
 #include "gateway/admin/live/log_ring.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/base/one_line.h"

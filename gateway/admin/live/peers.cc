@@ -3,7 +3,6 @@
 #include "core/base/digits.h"
 #include "core/crypto/crypto.h"
 #include "gateway/access/tokens/sign_in.h"
-#include "gateway/admin/api/secrets.h"
 #include "gateway/admin/live/answers.h"
 
 namespace causeway::live {

@@ -1,6 +1,5 @@
 #include "gateway/admin/registry/loop_registry.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace causeway::registry {

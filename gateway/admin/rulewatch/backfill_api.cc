@@ -79,9 +79,7 @@ void JobRequest::read(GroupId only, const cursor::Query& query, Step then) {
                 self->jobs_.emplace_back(all.answered[i], std::move(job));
             }
         }
-        for (const GroupId set : all.missing) {
-            self->missing_.insert(set.value());
-        }
+        self->missing_.merge(api::missing_sets(all.missing));
         std::invoke(then, *self);
     });
 }
@@ -250,9 +248,7 @@ void JobRequest::survey() {
         for (const streaming::PartitionStatus& partition : all.partitions) {
             partitions_[partition.id.index] = partition;
         }
-        for (const GroupId set : all.missing) {
-            missing_.insert(set.value());
-        }
+        missing_.merge(api::missing_sets(all.missing));
         read({}, {stream_->id, true}, &JobRequest::answer_publishing);
     });
 }

@@ -78,11 +78,7 @@ void CanaryKeeper::load(const control::Model& model) {
         fault_ = "the version is no longer kept";
         return;
     }
-    std::vector<rules::SourceFile> sources;
-    for (const control::RuleFile& file : version->files) {
-        sources.push_back({file.name, file.text});
-    }
-    if (const auto set = rules::RuleSet::compile(sources)) {
+    if (const auto set = rules::RuleSet::compile(api::sources_of(version->files))) {
         uses_.try_canary(*set, canary_.share);
     } else {
         fault_ = rules::to_string(set.error().front());

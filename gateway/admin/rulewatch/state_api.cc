@@ -7,6 +7,7 @@
 #include "cluster/node/node.h"
 #include "core/base/digits.h"
 #include "core/message/level.h"
+#include "gateway/http/error.h"
 #include "gateway/http/json_body.h"
 #include "rules/engine/codecs/births.h"
 #include "rules/engine/failure_place.h"
@@ -119,9 +120,7 @@ io::HttpResponse state_response(StateReading& reading) {
     }
     whole["next"] = more && last != nullptr ? api::Json(cursor_of(*last)) : api::Json();
     // As text: a value may be a number beyond what this JSON holds.
-    io::HttpResponse response;
-    response.body = "{\"keys\":[" + keys + "]," + api::compact_json(whole).substr(1) + "\n";
-    return response;
+    return api::json_answer("{\"keys\":[" + keys + "]," + api::compact_json(whole).substr(1));
 }
 
 }  // namespace
@@ -176,9 +175,7 @@ void StateApi::list(api::Call& call) {
         for (keyed::View& view : gathered.parts) {
             all->add(view);
         }
-        for (const GroupId set : gathered.missing) {
-            all->missing.push_back(set.value());
-        }
+        all->missing = api::missing_sets(gathered.missing);
         all->responder.respond(state_response(*all));
     });
 }

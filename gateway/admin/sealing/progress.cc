@@ -1,6 +1,7 @@
 #include "gateway/admin/sealing/progress.h"
 
 #include <algorithm>
+#include <array>
 
 #include <nlohmann/json.hpp>
 
@@ -69,17 +70,9 @@ NodeReport report_of(const std::string& node, const std::optional<std::string>& 
 }
 
 std::string_view name_of(State state) {
-    switch (state) {
-        case State::kOff:
-            return "off";
-        case State::kWaiting:
-            return "waiting";
-        case State::kSealing:
-            return "sealing";
-        case State::kSealed:
-            return "sealed";
-    }
-    return "";
+    constexpr std::array kNames{"off", "waiting", "sealing", "sealed"};
+    static_assert(kNames.size() == static_cast<std::size_t>(State::kSealed) + 1);
+    return kNames.at(static_cast<std::size_t>(state));
 }
 
 State state_of(const keyring::Agreement& agreement, const std::string& wanted) {

@@ -1,8 +1,8 @@
 // Lists and clears the losses that the sets have recorded (docs/alarms.md).
 #include <algorithm>
-#include <memory>
 #include <utility>
 
+#include "core/base/gather.h"
 #include "gateway/admin/sessions/request.h"
 
 namespace causeway::sessions {
@@ -34,47 +34,40 @@ std::uint64_t count_losses(const Reading& reading) {
     return count;
 }
 
-struct LossClearing {
-    SharedRequest request;
-    std::uint64_t found = 0;
-    std::size_t unanswered = 1;  // One stands for the commands that are not sent yet.
-    Losses cleared{};
-
-    void one_less() {
-        if (--unanswered != 0) {
-            return;
-        }
-        request->body["count"] = cleared.count();
-        request->body["left"] = found - cleared.count();
-        io::HttpResponse response = api::ok(request->body);
-        response.notes.emplace_back("cleared", cleared.empty() ? "nothing" : cleared.summary());
-        request->responder.respond(std::move(response));
-    }
-};
+void tell_cleared(Request& request, std::uint64_t found, const Losses& cleared) {
+    request.body["count"] = cleared.count();
+    request.body["left"] = found - cleared.count();
+    io::HttpResponse response = api::ok(request.body);
+    response.notes.emplace_back("cleared", cleared.empty() ? "nothing" : cleared.summary());
+    request.responder.respond(std::move(response));
+}
 
 // A set clears its losses only if they still are what was read, so none goes unseen.
 void clear_what_was_read(const SharedRequest& request, const Reading& reading) {
-    const auto all = std::make_shared<LossClearing>(LossClearing{request, count_losses(reading)});
+    const auto all =
+        gather<Losses>(1, [request, found = count_losses(reading)](const Losses& cleared) {
+            tell_cleared(*request, found, cleared);
+        });
     for (std::size_t i = 0; i < reading.parts.size(); ++i) {
         const Losses& losses = reading.parts[i].losses;
         if (losses.empty()) {
             continue;
         }
         const GroupId set = reading.answered[i];
-        const auto done = [all, set, losses](const Steered& steered) {
+        const auto done = [request, all, set, losses](const Steered& steered) {
             if (steered.code == ResultCode::kOk) {
-                all->cleared.add(losses);
-                show_losses(all->request->body, set, losses);
+                all->whole.add(losses);
+                show_losses(request->body, set, losses);
             }
-            if (steered.code == ResultCode::kStale || all->request->take(steered)) {
-                all->one_less();
+            if (steered.code == ResultCode::kStale || request->take(steered)) {
+                all->arrive();
             }
         };
-        ++all->unanswered;
+        all->expect_another();
         request->context.sets.perform(
             set, {.action = steer::Command::Action::kClearLosses, .upto = losses.count()}, done);
     }
-    all->one_less();
+    all->arrive();
 }
 
 void read_all_losses(const SharedRequest& request, const SetsLink::Read& take) {

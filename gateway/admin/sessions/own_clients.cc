@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/digits.h"
+#include "core/base/gather.h"
 #include "core/io/clock.h"
 #include "gateway/admin/sessions/connected_page.h"
 #include "gateway/admin/sessions/events.h"
@@ -259,23 +260,19 @@ using LoopAnswerer = LoopSays (*)(net::Connections&, const ClientQuestion&);
 
 void ask_loops(io::Loop& loop, net::Gateway& gateway, LoopAnswerer answerer, ClientQuestion asked,
                api::Questions::Reply reply) {
-    struct Gathering {
-        ClientQuestion asked;  // all that the gateway loops touch
-        api::Questions::Reply reply;
-        std::size_t loops = 0;
-        std::vector<LoopSays> said;
-    };
-    const auto gathering = std::make_shared<Gathering>(
-        Gathering{std::move(asked), std::move(reply), gateway.shards().size(), {}});
+    const auto question = std::make_shared<const ClientQuestion>(std::move(asked));
+    const auto all = gather<std::vector<LoopSays>>(
+        gateway.shards().size(),
+        [question, to = std::move(reply)](std::vector<LoopSays> said) mutable {
+            to(node_answer(std::move(said), *question));
+        });
     for (const auto& shard : gateway.shards()) {
-        shard->loop().post([&loop, &shard, answerer, held = gathering]() mutable {
-            LoopSays says = answerer(shard->connections(), held->asked);
+        shard->loop().post([&loop, &shard, answerer, question, held = all]() mutable {
+            LoopSays says = answerer(shard->connections(), *question);
             // Moved, so that the reply ends on its own thread.
-            loop.post([all = std::move(held), one = std::move(says)]() mutable {
-                all->said.push_back(std::move(one));
-                if (all->said.size() == all->loops) {
-                    all->reply(node_answer(std::move(all->said), all->asked));
-                }
+            loop.post([answers = std::move(held), one = std::move(says)]() mutable {
+                answers->whole.push_back(std::move(one));
+                answers->arrive();
             });
         });
     }

@@ -1,7 +1,6 @@
 // Who gets a topic, and what is retained.
 #include <algorithm>
 #include <map>
-#include <utility>
 #include <vector>
 
 #include "core/message/topic.h"

@@ -1,7 +1,5 @@
 #include "gateway/admin/sessions/view_json.h"
 
-#include <utility>
-
 #include "core/base/digits.h"
 #include "core/message/topic.h"
 

@@ -7,7 +7,6 @@
 #include "core/crypto/crypto.h"
 #include "core/message/level.h"
 #include "core/message/topic.h"
-#include "gateway/admin/api/secrets.h"
 #include "gateway/http/json_body.h"
 
 namespace causeway::tracing {

@@ -1,7 +1,5 @@
 #include "gateway/admin/tracing/tracing.h"
 
-#include <utility>
-
 #include <absl/strings/str_cat.h>
 
 #include "gateway/admin/tracing/exporter.h"
