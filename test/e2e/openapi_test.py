@@ -1,4 +1,4 @@
-"""A running hub against its own OpenAPI file, with the requests that schemathesis makes of it.
+"""A running hub against its own OpenAPI file, by schemathesis and by a client that is generated from the file.
 
 Usage: openapi_test.py PATH_OF_CAUSEWAY FOLDER_FOR_SCHEMATHESIS
 """

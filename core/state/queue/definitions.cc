@@ -8,14 +8,14 @@
 namespace causeway::state {
 namespace {
 
-// `declared` is a QueueDeclare or a Queue.
+// `declared` is a QueueDeclare or Queue::declared.
 mq::Settings with_declared(mq::Settings settings, const auto& declared) {
-    settings.messages_max = declared.declared.messages_max;
-    settings.bytes_max = declared.declared.bytes_max;
-    settings.visibility_timeout_s = std::max(declared.declared.visibility_timeout_s, 1U);
-    settings.retention_s = declared.declared.retention_s;
-    settings.receive_count_max = declared.declared.receive_count_max;
-    settings.dead_letter = declared.declared.dead_letter;
+    settings.messages_max = declared.messages_max;
+    settings.bytes_max = declared.bytes_max;
+    settings.visibility_timeout_s = std::max(declared.visibility_timeout_s, 1U);
+    settings.retention_s = declared.retention_s;
+    settings.receive_count_max = declared.receive_count_max;
+    settings.dead_letter = declared.dead_letter;
     return settings;
 }
 
@@ -89,7 +89,7 @@ void Definitions::adopt(const Queue& queue) {
     part.counts.acknowledged = queue.acknowledged;
     part.counts.expired = queue.expired;
     part.counts.dead_lettered = queue.dead_lettered;
-    store(part, {part.definition.revision, with_declared({}, queue)});
+    store(part, {part.definition.revision, with_declared({}, queue.declared)});
 }
 
 std::uint64_t Definitions::purge(Part& part) {

@@ -102,7 +102,7 @@ void Upkeep::attach(node::Node& node, api::Api* served, api::Routes& routes) {
         return;
     }
     rulewatch::add_backfill_routes(routes, served->streams(), rules_);
-    upkeep::NodeWatcher& lookout = watcher_.emplace(
+    upkeep::JobWatcher& lookout = watcher_.emplace(
         served->streams().calls, [this](GroupId) { return config_.node.core && !worker_; },
         [this, &node](GroupId, const auto& jobs) {
             if (!jobs.empty()) {

@@ -38,7 +38,7 @@ private:
 
     const Config& config_;
     const router::RulesRouter& rules_;
-    std::optional<upkeep::NodeWatcher> watcher_;
+    std::optional<upkeep::JobWatcher> watcher_;
     std::unique_ptr<Worker> worker_;
     bool stopped_ = false;
 };
