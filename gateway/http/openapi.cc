@@ -86,7 +86,11 @@ Json schema_of(std::string_view shape, bool open) {
 
 Json content_of(std::string_view shape, bool open) {
     if (is_media_type(shape)) {
-        return {{shape, Json::object()}};
+        Json schema{{"type", "string"}};
+        if (!shape.starts_with("text/")) {
+            schema["format"] = "binary";
+        }
+        return {{shape, {{"schema", schema}}}};
     }
     return {{"application/json", {{"schema", schema_of(shape, open)}}}};
 }
@@ -184,8 +188,9 @@ std::string openapi_text(const Routes& routes, const Routes* registration,
         "security": [{"token": []}],
         "components": {"securitySchemes": {"token": {"type": "http", "scheme": "bearer"}}}})");
     file["info"]["version"] = version;
+    file["components"]["schemas"]["Error"] = schema_of("{error! code!}", true);
     file["components"]["responses"]["Refusal"] = {{"description", "Not done, or not known"},
-                                                  {"content", content_of("{error! code!}", true)}};
+                                                  {"content", content_of("Error", true)}};
     add_paths(routes, nullptr, file);
     if (registration != nullptr) {
         add_paths(*registration, parse_json(R"([{"url": "https://{bind}", "variables": {"bind":

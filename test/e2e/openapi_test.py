@@ -44,6 +44,17 @@ def test_the_file_is_valid():
         python(hub, "-c", VALIDATE, "openapi.json")
 
 
+def test_a_generated_client_makes_things_and_gets_typed_answers():
+    with Hub(PROGRAM) as hub:
+        (hub.folder / "openapi.json").write_text(json.dumps(hub.read("/v1/openapi.json")))
+        (hub.folder / "generator.json").write_text(json.dumps(
+            {"post_hooks": [], "content_type_overrides": {"application/x-ndjson": "application/octet-stream"}}))
+        python(hub, "-m", "openapi_python_client", "generate", "--path", "openapi.json", "--meta", "none",
+               "--output-path", "hub_client", "--config", "generator.json", "--fail-on-warning")
+        python(hub, "-c", (OWN / "use_client.py").read_text(), hub.api,
+               hub.post("/v1/tokens", {"role": "admin"})[1]["token"])
+
+
 def test_made_up_requests_are_answered_as_the_file_says():
     with Hub(PROGRAM, RULES) as hub:
         # A method that the whole API lacks, such as TRACE, is answered 501.
@@ -78,5 +89,5 @@ def test_so_are_those_for_things_that_exist():
 
 if __name__ == "__main__":
     sqs_clients.install_pinned(INSTALLED, OWN / "requirements.txt", *sqs_clients.PIP)
-    run_tests([test_the_file_is_valid, test_made_up_requests_are_answered_as_the_file_says,
-               test_so_are_those_for_things_that_exist])
+    run_tests([test_the_file_is_valid, test_a_generated_client_makes_things_and_gets_typed_answers,
+               test_made_up_requests_are_answered_as_the_file_says, test_so_are_those_for_things_that_exist])

@@ -104,7 +104,9 @@ export function Settings({ queue }: { queue: Queue }) {
             }
           >
             <Facts
-              of={Object.fromEntries(settingsOf(group).map((setting) => [setting[1], display(setting, queue[setting[0]])]))}
+              of={Object.fromEntries(
+                settingsOf(group).map((setting) => [setting[1], display(setting, queue[setting[0]])]),
+              )}
             />
           </Card>
         ))}
