@@ -122,7 +122,10 @@ Json operation_of(const Route& route) {
     std::string id = absl::AsciiStrToLower(std::string(row.summary));
     std::erase_if(id, [](char c) { return c == ',' || c == '\''; });
     std::replace(id.begin(), id.end(), ' ', '_');
-    const Json done{{"description", "Done"}, {"content", content_of(row.answer, true)}};
+    Json done{{"description", "Done"}, {"content", content_of(row.answer, true)}};
+    if (route.query.find("|jsonl") != std::string_view::npos) {  // a value of `format`
+        done["content"].update(content_of("application/x-ndjson", true));
+    }
     Json json{
         {"operationId", id},
         {"summary", row.summary},

@@ -40,6 +40,7 @@ std::string shared_state(const rules::RuleSet& active, const rules::RuleSet& tri
 
 std::vector<rules::SourceFile> sources_of(const std::vector<control::RuleFile>& files) {
     std::vector<rules::SourceFile> sources;
+    sources.reserve(files.size());
     for (const control::RuleFile& file : files) {
         sources.push_back(rules::SourceFile{file.name, file.text});
     }

@@ -13,6 +13,9 @@ constexpr std::size_t kIdleMax = 16;  // places kept while nothing is outstandin
 }  // namespace
 
 Outstanding& InFlight::add(std::uint64_t n, std::uint8_t qos) {
+    if (n > newest()) {
+        return items_.emplace_back(Outstanding{n, qos, false, false, 0});
+    }
     const auto begin = items_.begin() + head_;
     const auto at = std::lower_bound(begin, items_.end(), n,
                                      [](const Outstanding& a, std::uint64_t b) { return a.n < b; });
@@ -23,6 +26,9 @@ Outstanding* InFlight::find(std::uint16_t packet_id) {
     const auto begin = items_.begin() + head_;
     if (begin == items_.end() || packet_id == 0) {
         return nullptr;
+    }
+    if (packet_id_of(begin->n) == packet_id) {
+        return &*begin;
     }
     // Numbers outstanding span less than 65,535, so the id tells which one it is.
     const std::uint64_t delta = (packet_id + kPacketIds - packet_id_of(begin->n)) % kPacketIds;
@@ -43,7 +49,7 @@ void InFlight::erase(const Outstanding& item) {
         if (items_.capacity() > kIdleMax) {  // of a burst
             items_.shrink_to_fit();
         }
-    } else if (head_ >= kDoneMax && head_ * 2 > items_.size()) {
+    } else if (head_ >= kDoneMax && std::size_t{head_} * 2 > items_.size()) {
         items_.erase(items_.begin(), items_.begin() + head + 1);
         head_ = 0;
     }

@@ -11,8 +11,8 @@
 #include <iterator>
 #include <system_error>
 
-#include <nlohmann/json.hpp>
 #include <spdlog/spdlog.h>
+#include <nlohmann/json.hpp>
 
 #include "core/base/digits.h"
 #include "core/base/hash.h"

@@ -166,10 +166,10 @@ void admit_to_topic(const QueueRequestPtr& asked) {
 Handler for_topic(const QueuesApi& api, QueueOperation operation) {
     return [&api, operation](Call& call) {
         const auto request = std::make_shared<TopicRequest>(api, call, operation);
-        if (!call.names.empty() && !is_queue_name(request->queue)) {
+        if (!request->names.empty() && !is_queue_name(request->queue)) {
             request->problem = "a topic's name has 1 to 128 characters of A-Z a-z 0-9 - _ .";
         } else if (request->names.size() > 1) {
-            request->id = call.names[1];
+            request->id = request->names[1];
             if (!is_queue_name(request->id) || request->id.find('.') != std::string::npos) {
                 request->problem =
                     "a subscription's name has 1 to 128 characters of A-Z a-z 0-9 - _";
@@ -178,7 +178,7 @@ Handler for_topic(const QueuesApi& api, QueueOperation operation) {
         if (request->refuse_problem()) {
             return;
         }
-        if (call.names.empty() || (operation == fan_out && request->has(queues::kMaySend))) {
+        if (request->names.empty() || (operation == fan_out && request->has(queues::kMaySend))) {
             operation(request);  // the topic's own rights do not matter
         } else {
             request->load(admit_to_topic);

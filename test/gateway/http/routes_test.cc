@@ -124,6 +124,7 @@ TEST_F(RoutesTest, ShapesBecomeSchemas) {
     EXPECT_EQ(thing["get"]["parameters"], parse_json(R"([
         {"name": "id", "in": "path", "required": true, "schema": {"type": "string"}},
         {"name": "max", "in": "query", "required": false, "schema": {"type": "integer", "minimum": 0}},
+        {"name": "limit", "in": "query", "required": false, "schema": {"type": "integer", "minimum": 0}},
         {"name": "all", "in": "query", "required": true, "schema": {"type": "string"}}])"));
     EXPECT_EQ(thing["get"]["operationId"], "show_one");
 }

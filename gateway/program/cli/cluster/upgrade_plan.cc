@@ -7,9 +7,10 @@
 #include <nlohmann/json.hpp>
 
 namespace causeway::root {
-namespace {
 
 using Json = nlohmann::json;
+
+namespace {
 
 std::string version_of(const Json& node) { return node.value("version", ""); }
 

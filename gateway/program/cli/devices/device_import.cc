@@ -18,9 +18,10 @@
 #include "gateway/program/cli/shared/standard_output.h"
 
 namespace causeway::root {
-namespace {
 
 using Json = nlohmann::json;
+
+namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr int kTries = 8;  // of a batch the hub has no room for, or no leader

@@ -11,9 +11,10 @@
 #include "gateway/program/cli/shared/standard_output.h"
 
 namespace causeway::root {
-namespace {
 
 using Json = nlohmann::json;
+
+namespace {
 
 constexpr int kRotationTries = 6;
 

@@ -10,7 +10,6 @@ namespace causeway::root::stream_cli {
 namespace {
 
 using display::cell;
-using display::counted;
 using display::print_table;
 
 void print_facts(const std::string& title, const Json& object,

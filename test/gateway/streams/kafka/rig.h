@@ -32,11 +32,13 @@ struct ManualSet final : Submitter, Records, Cluster {
     [[nodiscard]] GroupId owner(Slot slot) const override {
         return slot.value() < kSlots / 2 ? ids.front() : ids.back();
     }
-    void watch_splits(SplitWatcher&& watcher) override { on_split = std::move(watcher); }
+    void watch_splits(SplitWatcher&& watcher) override { watchers.push_back(std::move(watcher)); }
     // The child gets partition 1.
     void split(GroupId child) {
         ids.push_back(child);
-        on_split(ids.front(), child);
+        for (SplitWatcher& watcher : watchers) {
+            watcher(ids.front(), child);
+        }
     }
     [[nodiscard]] bool available(GroupId) const override { return led; }
     [[nodiscard]] bool all_available() const override { return led; }
@@ -83,7 +85,7 @@ struct ManualSet final : Submitter, Records, Cluster {
     std::vector<GroupId> ids{GroupId(1)};
     GroupId full;
     GroupId last_read;
-    SplitWatcher on_split;
+    std::vector<SplitWatcher> watchers;
     bool led = true;
     bool late = false;
     streaming::Settings settings{.partitions = 2};
