@@ -56,7 +56,7 @@ constexpr Bits<Mask, T> bits(const char* name, T& value) {
     return {name, value};
 }
 
-// Fields behind a tag and their size. `describe` takes an archive.
+// Fields that follow a tag number and their size. `describe` takes an archive.
 template <typename Describe>
 struct Tag {
     std::uint8_t number;

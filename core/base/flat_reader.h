@@ -23,11 +23,11 @@ namespace causeway::flat {
 // replicas that run different programs must agree on which bytes are a command.
 enum class Refuse : std::uint8_t {
     kNothingMore,  // a varint too large for its member loses its high bits; a bool is "not 0"
-    kOverflow,     // such a varint
-    kOutOfRange,   // such a varint, and a bool above 1
+    kOverflow,     // a varint too large for its member
+    kOutOfRange,   // a varint too large for its member, and a bool above 1
 };
 
-// ByteReader::varint() with a short way for the many that are one byte.
+// ByteReader::varint() with a fast path for varints of one byte.
 [[gnu::always_inline]] inline std::uint64_t take_varint(ByteReader& in) {
     return !in.at_end() && static_cast<std::uint8_t>(in.rest().front()) < 0x80 ? in.u8()
                                                                                : in.varint();
@@ -146,18 +146,18 @@ public:
     [[nodiscard]] static bool reaches(std::uint32_t /*level*/) { return true; }
 
 private:
-    // A count alone is no reason to allocate more than this; items that are really there are.
+    // The most that a list reserves on its count alone. It grows further as items are read.
     static constexpr std::size_t kReserveBytesMax = std::size_t{1} << 20;
 
     ByteReader& in_;
     const SharedBytes* owner_;
 };
 
-// Effect: takes a record off the front of `in`; views in it point into those bytes. False: they are
-// no such record; then `in` has failed and `record` may be filled in part.
+// Effect: takes a record off the front of `in`; its views point into the input. Returns false for
+// invalid bytes; then `in` has failed and `record` may be filled in part.
 template <Refuse Refuses, typename T>
 [[gnu::flatten]] bool read(ByteReader& in, T& record) {
-    // Nothing else can point to a copy, so it stays in registers.
+    // Nothing else can point to a local copy of the reader, so it stays in registers.
     ByteReader local = in;
     Reader<Refuses> reader(local);
     fields(reader, record);
@@ -165,14 +165,14 @@ template <Refuse Refuses, typename T>
     return !in.failed();
 }
 
-// The same; bytes behind the record are ignored.
+// Reads a record from the front of `bytes` and ignores the rest. False: it is invalid.
 template <Refuse Refuses, typename T>
 [[gnu::flatten]] bool read(std::string_view bytes, T& record) {
     ByteReader in(bytes);
     return read<Refuses>(in, record);
 }
 
-// The same, but the bytes must be the record and nothing else.
+// Reads a record that must fill `bytes` exactly. False: it is invalid, or bytes are left.
 template <typename T>
 [[gnu::flatten]] bool read_exactly(std::string_view bytes, T& record) {
     ByteReader in(bytes);

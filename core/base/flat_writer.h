@@ -15,9 +15,8 @@
 
 namespace causeway::flat {
 
-// Where bytes go: to the end of a string, which has all of them once this is destroyed. Small
-// fields are gathered first, since a string's append costs more than they do; a large payload is
-// not.
+// A sink that appends to a string, which is complete once the sink is destroyed. Small fields are
+// buffered, since a string's append costs more than they do; a large payload is not.
 class Append {
 public:
     explicit Append(std::string& out) : out_(out) {}
@@ -71,7 +70,7 @@ private:
     char* end_ = gathered_;
 };
 
-// Nowhere: they are counted.
+// A sink that only counts the bytes.
 struct Count {
     std::size_t size = 0;
     void byte(std::uint8_t) { ++size; }
@@ -83,7 +82,7 @@ struct Count {
     }
 };
 
-// Into memory that has room for them. It takes no varint, so a record's size is always the same.
+// A sink into memory that is large enough. It takes no varint, so a record's size is fixed.
 struct Overwrite {
     char* at;
     void byte(std::uint8_t value) { *at++ = static_cast<char>(value); }
@@ -93,7 +92,7 @@ struct Overwrite {
     }
 };
 
-// In the place of a level, for records that are the same at every level.
+// Stands in for the format level of records that are the same at every level.
 struct NoLevel {};
 
 template <typename Sink, typename Level = NoLevel>
@@ -132,8 +131,7 @@ public:
     void string(const char* name, const SharedBytes& value) { string(name, value.view()); }
     // Bytes up to the end of the record.
     void rest(const char*, std::string_view value) { sink_.raw(value); }
-    // A string that another codec fills: encode(value) gives it, decode(bytes, value) may refuse
-    // it.
+    // A string of another codec: encode(value) makes it, decode(bytes, value) may refuse it.
     void embedded(const char* name, const auto& value, auto encode, auto /*decode*/) {
         string(name, encode(value));
     }
@@ -149,7 +147,7 @@ public:
     void list(const char* name, const auto& items, std::size_t count_max) {
         list(name, items, count_max, [this](const auto& item) { element(*this, item); });
     }
-    // The byte that flat::Kinds has for what the variant holds, and that record.
+    // The flat::Kinds byte of the record that the variant holds, followed by that record.
     void choice(const char*, const auto& variant, const auto& kinds) {
         std::visit(
             [this, &kinds](const auto& record) {
@@ -159,34 +157,33 @@ public:
             variant);
     }
 
-    // Fields that are there if earlier ones say so.
+    // Fields that are present only if `there`, which earlier fields decide.
     void when(const char*, bool there, auto describe) {
         if (there) {
             describe();
         }
     }
-    // The same for the flat::element() in an optional or a unique_ptr.
+    // The flat::element() in an optional or a unique_ptr, present only if `there`.
     void optional(const char*, bool there, const auto& holder) {
         if (there) {
             element(*this, *holder);
         }
     }
-    // What a reader insists on of the fields so far: a bool, or a function if it takes time.
+    // A condition that a reader checks on the fields so far: a bool, or a function if costly.
     void check(const char*, const auto& /*holds*/) {}
 
-    // The next three stand at the end of a record. A reader takes their fields if bytes are left,
-    // and else leaves the members as they are.
+    // since(), appended() and trailing() stand at the end of a record. A reader takes their fields
+    // if bytes are left, and otherwise leaves the members as they are.
 
     // Fields that were added at `level`. Below it the record has the bytes it had without them.
     void since(std::uint32_t level, auto describe) { when("", reaches(level), describe); }
     // Fields that every level writes, but that the oldest records lack.
     void appended(auto describe) { describe(); }
-    // Fields that are left out when they say nothing. No field can follow them.
+    // Fields that are left out unless `written`. No field can follow them.
     void trailing(const char*, bool written, auto describe) { when("", written, describe); }
 
-    // Up to the end of the record, flat::tag()s: u8 number, varint size, fields. A reader takes
-    // them in any order, skips unknown ones, and takes fields that are cut short inside one as
-    // empty.
+    // flat::tag()s up to the record's end: u8 number, varint size, fields. A reader takes them in
+    // any order, skips unknown ones, and reads truncated fields inside one as empty.
     void tags(const auto&... all) { (put_tag(all), ...); }
 
     // Whether the record is written at `level` or above; true for every other archive.

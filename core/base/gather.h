@@ -44,7 +44,7 @@ template <typename Whole>
     return std::make_shared<Gathering<Whole>>(parts, std::move(done));
 }
 
-// The same for parts that have nothing to tell.
+// Like gather(), for parts without a result: calls `done` when all have arrived.
 [[nodiscard]] inline auto after_all(std::size_t parts, absl::AnyInvocable<void()> done) {
     return gather<std::monostate>(parts,
                                   [task = std::move(done)](std::monostate) mutable { task(); });

@@ -10,7 +10,7 @@ namespace causeway {
 // The values are zlib's windowBits.
 enum class Deflate : int { kGzip = 15 + 16, kZlib = 15, kRaw = -15 };
 
-// Nothing: zlib has no memory.
+// Returns the compressed bytes, or nullopt if zlib is out of memory.
 [[nodiscard]] std::optional<std::string> deflated(std::string_view bytes, Deflate form);
 
 }  // namespace causeway

@@ -6,8 +6,7 @@
 
 namespace causeway {
 
-// The place behind the string whose first quote is at `quote`; the size of the text if it does not
-// end.
+// The index after the string that opens at `quote`; json.size() if the string is not closed.
 [[nodiscard]] constexpr std::size_t behind_string(std::string_view json, std::size_t quote) {
     for (std::size_t at = quote + 1; at < json.size(); ++at) {
         if (json[at] == '"') {

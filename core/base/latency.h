@@ -28,7 +28,7 @@ struct LatencyCounts {
         sum_us += other.sum_us;
     }
 
-    // Of what took at most its bound and more than the one before. The last has no bound.
+    // counts[i] has the times in (kBoundsUs[i - 1], kBoundsUs[i]]. The last has no upper bound.
     std::array<std::uint64_t, kBoundsUs.size() + 1> counts{};
     std::uint64_t sum_us = 0;
 };

@@ -1,5 +1,5 @@
-// Text of others (an answer, a name, a file's line) where one line of ours is expected: a log, an
-// error. Pure; any thread.
+// Makes untrusted text (an answer, a name, a file's line) fit into one line of a log or an error.
+// Pure; any thread.
 #pragma once
 
 #include <string>
@@ -11,8 +11,8 @@ namespace causeway {
 // line: blanks of any kind become spaces, other control characters and what is not UTF-8 '?'.
 [[nodiscard]] std::string one_line(std::string_view text);
 
-// Its first words: as one_line(), with single spaces and none at its ends, at most `bytes_max`
-// bytes, of which the last say «…» if something is left out. `bytes_max` at least 3.
+// The start of `text` as one_line() gives it, trimmed and with single spaces. It has at most
+// `bytes_max` bytes, which must be at least 3, and ends in «…» if something is left out.
 [[nodiscard]] std::string first_words(std::string_view text, std::size_t bytes_max);
 
 }  // namespace causeway

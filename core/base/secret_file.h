@@ -7,9 +7,9 @@
 
 namespace causeway {
 
-// Empty: the file is kept well enough. Else why not and what to do, in one line. What PostgreSQL
-// asks of its keys: nobody but the owner has access; a file of root's may also be read by its group
-// (0640 or less), as secret stores mount it. `mode` and `owner`: st_mode and st_uid.
+// Returns the fault in the file's permissions and its remedy, in one line; empty if there is none.
+// As for PostgreSQL's keys, only the owner may have access, but root's file may be readable by its
+// group (0640 or less), as secret stores mount it. `mode` and `owner`: st_mode and st_uid.
 [[nodiscard]] std::string secret_file_fault(const std::string& path, std::uint32_t mode,
                                             std::uint32_t owner);
 

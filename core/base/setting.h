@@ -18,7 +18,7 @@ struct Setting {
         std::uint8_t* index = nullptr;
         std::span<const std::string_view> words;
     };
-    // Its owner reads and writes it. gateway/http/openapi.h explains shapes.
+    // A value that the table's owner reads and writes. gateway/http/openapi.h explains shapes.
     struct Custom {
         std::string_view shape;
     };
@@ -26,7 +26,7 @@ struct Setting {
     using Member = std::variant<Custom, Choice, bool*, std::uint8_t*, std::uint32_t*,
                                 std::uint64_t*, std::optional<std::uint64_t>*, std::string*,
                                 std::vector<std::string>*, std::vector<std::uint32_t>*>;
-    // Of a number, or of those in a list. The default is allowed outside it, too.
+    // The bounds of a number, or of each number in a list. The default may lie outside them.
     struct Range {
         std::uint64_t min = 0;
         std::uint64_t max = INT64_MAX;
@@ -48,7 +48,7 @@ struct Setting {
         T* const* held = std::get_if<T*>(&member);
         return held == nullptr ? nullptr : *held;
     }
-    // Nothing: the member is no plain number.
+    // The member's value; nullopt if the member is not a plain number.
     [[nodiscard]] std::optional<std::uint64_t> number() const;
     // Precondition: the member is a plain number, and can hold the value.
     void set_number(std::uint64_t value) const;

@@ -1,6 +1,6 @@
-// Tells a lack of something that comes back, disk space or file descriptors, from a disk that
-// failed and from data that is damaged. It goes by the system's words for the error, because that
-// is all that RocksDB keeps of it, and all that every layer above passes on.
+// Tells a temporary lack of disk space or file descriptors from a failed disk and from damaged
+// data. It goes by the system's error message, because that is all that RocksDB keeps of an error,
+// and all that every layer above passes on.
 #pragma once
 
 #include <cerrno>

@@ -1,5 +1,5 @@
 // Text as people, editors and shells save it: with a byte order mark, in UTF-16, with a line end
-// behind a secret. core/io/text_file.h reads whole files so. Pure.
+// after a secret. core/io/text_file.h decodes whole files with this. Pure.
 #pragma once
 
 #include <cstdint>
@@ -10,22 +10,22 @@
 
 namespace causeway {
 
-// The text behind the byte order mark of UTF-8, if it begins with one.
+// The text without a leading UTF-8 byte order mark.
 [[nodiscard]] std::string_view without_mark(std::string_view text);
 
-// The text without the line ends at its end: of a file that holds one value.
+// The text without trailing line ends, for a file that holds one value.
 [[nodiscard]] std::string_view without_line_end(std::string_view text);
 
 // The text up to its first line end.
 [[nodiscard]] std::string_view first_line(std::string_view text);
 
-// The same as decode_text() for what is read line by line: the first line, without a mark. Errors:
-// it is not of a text in UTF-8.
+// Decodes the first line of input that is read line by line, and drops its byte order mark. Errors:
+// the input is in UTF-16 or UTF-32.
 [[nodiscard]] Result<std::string> decode_first_line(std::string line);
 
-// The bytes as UTF-8 without a mark. UTF-16 is decoded if it has a mark; other bytes stay as they
-// are, whether they are UTF-8 or not. Errors, what is wrong and what to do: UTF-16 without a mark
-// or with half a character, UTF-32.
+// Returns the bytes as UTF-8 without a byte order mark. UTF-16 is decoded if it has a mark; other
+// bytes stay as they are, valid UTF-8 or not. Errors, each with its remedy: UTF-16 without a mark
+// or with half a character, and UTF-32.
 [[nodiscard]] Result<std::string> decode_text(std::string bytes);
 
 // Effect: appends the character in UTF-8. Precondition: a code point of Unicode.

@@ -22,10 +22,10 @@ enum class Digest : std::uint8_t { kMd5, kSha1, kSha256, kSha224, kSha384, kSha5
 [[nodiscard]] std::string sigv4(std::string_view secret, std::string_view time,
                                 std::string_view scope, std::string_view request);
 
-// In a time that depends on the sizes alone; false for two empty ones.
+// Compares in a time that depends only on the sizes. False if both are empty.
 [[nodiscard]] bool equal_secrets(std::string_view a, std::string_view b);
 
-// These two are fit for secrets. Pure modules take their chance as an argument instead.
+// Random bytes and numbers fit for secrets. Pure modules take randomness as an argument instead.
 [[nodiscard]] std::string random_bytes(std::size_t count);
 [[nodiscard]] std::uint64_t random_number();
 

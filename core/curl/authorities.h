@@ -16,7 +16,7 @@ struct x509_st;
 
 namespace causeway::curl {
 
-// What a file held at one time. It never changes, and any thread may use it.
+// The CAs that a file held at one time. Immutable; any thread may use it.
 class Authorities {
 public:
     // Effect: reads and parses the file, and so blocks.
@@ -24,7 +24,7 @@ public:
 
     // Empty if the file was good.
     [[nodiscard]] const std::string& error() const { return error_; }
-    // Effect: the context trusts them, beside what it trusts already. False: the file was not good.
+    // Effect: `context` trusts these CAs in addition to its own. False: the file was not good.
     [[nodiscard]] bool add_to(ssl_ctx_st& context) const;
 
 private:
@@ -32,10 +32,10 @@ private:
     std::string error_;
 };
 
-// Follows one file. Any thread may use it. Its end waits for a reading that is under way.
+// Tracks changes of one CA file. Any thread. The destructor waits for a read in progress.
 class AuthorityFile {
 public:
-    // Returns the one that all users of `path` share.
+    // Returns the instance that all users of `path` share.
     static std::shared_ptr<AuthorityFile> of(const std::string& path);
     explicit AuthorityFile(std::string path) : path_(std::move(path)) {}
 

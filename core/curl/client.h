@@ -1,7 +1,7 @@
-// HTTP requests to others, by libcurl: the one place that makes its handles, so that every request
-// keeps to the same. No proxy of the environment is used: requests carry the credentials of
-// devices, sinks and operators. Only http and https; redirects are not followed; TLS is 1.2 at
-// least, and verified. Used by rules/sink (what rules owe), gateway/access/callout (logins),
+// Outgoing HTTP requests by libcurl. Only this module makes its handles, so all requests follow the
+// same rules. No proxy of the environment is used: requests carry the credentials of devices, sinks
+// and operators. Only http and https; redirects are not followed; TLS is 1.2 at least, and
+// verified. Used by rules/sink (outputs of rules), gateway/access/callout (logins),
 // gateway/queues/push (endpoints of queues) and gateway/program (the subcommands).
 #pragma once
 
@@ -22,15 +22,15 @@ namespace causeway::curl {
 struct Options {
     std::string ca_file;    // PEM, and no other CA counts; empty: the system's CAs
     std::string cert_file;  // PEM of our certificate for servers that ask; empty: none
-    std::string key_file;   // its key
+    std::string key_file;   // the private key of cert_file
     bool verify_tls = true;
     std::uint32_t timeout_ms = 10'000;  // of a whole request
     std::string user_agent = "causeway";
-    // Of an answer: more in its head or its body cuts the transfer, and so much of the body is
-    // kept.
+    // A reply with more than reply_bytes_max in its head or its body aborts the transfer. The first
+    // reply_bytes_kept of the body are kept.
     std::size_t reply_bytes_max = std::size_t{64} << 10;
     std::size_t reply_bytes_kept = std::size_t{64} << 10;
-    // Only for Client: the time of a request begins anew while the line carries its body.
+    // Only for Client: a request's timeout restarts while sending its body makes progress.
     bool progress_renews = false;
 };
 
@@ -46,40 +46,40 @@ enum class Fault : std::uint8_t {
     kTimeout,
     kConnect,
     kTls,
-    kOwnCertificate,  // ours, or its key: it cannot be used, or the server refuses it
-    kRequest,         // it cannot be made: the URL is none
+    kOwnCertificate,  // our certificate or its key is unusable, or the server refuses it
+    kRequest,         // the request cannot be made: the URL is invalid
     kTransport,
 };
 
 struct Reply {
     std::uint32_t status = 0;  // of the final answer; 0: there was none
-    // Not kNone: there was no answer or not all of it, and `error` says why.
+    // Unless kNone, the answer is missing or incomplete, and `error` says why.
     Fault fault = Fault::kNone;
     std::string error;
-    std::string body;         // its first reply_bytes_kept
+    std::string body;         // the first Options::reply_bytes_kept bytes
     std::string retry_after;  // the header's value
     std::string location;     // where a redirect leads to
 };
 
-// Requests on a loop. Made, used and destroyed on its thread (or while it does not run), before it.
+// Requests on a loop. Use it on that thread (or while the loop does not run); destroy it first.
 class Client {
 public:
     using Done = absl::AnyInvocable<void(Reply)>;
     Client(io::Loop& loop, Options options, std::size_t connections_max);
-    // As close().
+    // Aborts the requests in flight, as close() does.
     ~Client();
     Client(const Client&) = delete;
     Client& operator=(const Client&) = delete;
 
-    // Whether one more may be under way: each has a connection, or waits for none.
+    // Whether another request may start: fewer than `connections_max` are in flight.
     [[nodiscard]] bool has_room() const;
-    // Effect: the request begins with the loop's next turn, and its time with it. `done` is called
-    // once, later, never from within start(); it may start others and close(), and must not destroy
-    // the client. `body` stays where it is until `done` is destroyed. False: there is no room, or
+    // Effect: the request and its timeout begin with the loop's next turn. `done` is called once,
+    // later, never from within start(); it may start others and close(), and must not destroy the
+    // client. `body` must stay valid until `done` is destroyed. False: the client is full, or
     // libcurl refuses the request; `done` is not called. A request over TLS first waits while
     // another thread reads a file of CAs that is new or has changed.
     [[nodiscard]] bool start(const Call& call, std::string_view body, Done done);
-    // Effect: cuts what is under way; it is not reported.
+    // Effect: aborts the requests in flight without calling their `done`.
     void close();
 
 private:
@@ -96,8 +96,8 @@ public:
     BlockingClient& operator=(const BlockingClient&) = delete;
 
     Reply request(const Call& call, std::string_view body);
-    // Effect: hands the body of a 200 to `take` as it comes, without a limit of time, until it ends
-    // or `take` says false. While nothing comes, `take` gets no bytes every 100 ms.
+    // Effect: streams the body of a 200 to `take`, without a timeout, until the body ends or `take`
+    // returns false. While nothing arrives, `take` is called with no bytes every 100 ms.
     Reply follow(const Call& call, absl::AnyInvocable<bool(std::string_view)> take);
 
 private:

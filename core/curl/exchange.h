@@ -29,17 +29,17 @@ public:
     Exchange(const Exchange&) = delete;
     Exchange& operator=(const Exchange&) = delete;
 
-    // Effect: everything is set. False: libcurl refuses some of it.
+    // Effect: sets all options of the handle. False: libcurl refuses one of them.
     [[nodiscard]] bool set_up(const Call& call, std::string_view body);
-    // Effect: a new connection trusts these in the place of the file of CAs, which libcurl then
-    // does not read. The system's folder counts as before. After set_up(); false as there.
+    // Effect: a new connection trusts `authorities`, and libcurl does not read the CA file. The
+    // system's CA folder still counts. Call after set_up(). False: libcurl refuses an option.
     [[nodiscard]] bool trust(std::shared_ptr<const Authorities> authorities);
     [[nodiscard]] CURL* easy() const { return easy_.get(); }
-    // Effect: takes out what has come of the body of a 200; it no longer counts for the limit.
+    // Effect: takes the body of a 200 received so far, which then no longer counts for the limit.
     [[nodiscard]] std::string take_body();
-    // What came of it. Once, when libcurl has done with it.
+    // Returns the outcome of the request. Call it once, when libcurl is done with the handle.
     [[nodiscard]] Reply finish(CURLcode code);
-    // Effect: the handle, reset, for another request. Its connections stay with it.
+    // Effect: gives up the handle, reset for another request. The handle keeps its connections.
     [[nodiscard]] Handle take_handle();
 
 private:

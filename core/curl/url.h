@@ -14,25 +14,25 @@ inline constexpr std::size_t kKeyBytesMin = 20;   // a segment of a path so long
 
 struct Url {
     std::string scheme;  // "http" or "https"
-    std::string host;    // of IPv6 with its brackets
+    std::string host;    // an IPv6 address keeps its brackets
     std::string port;    // empty: the scheme's own
     std::string path;    // begins with '/'
     bool has_query = false;
     bool has_fragment = false;
 };
 
-// nullopt: it does not begin with http:// or https:// (in any case) or names no host.
+// nullopt: `text` does not begin with http:// or https:// (in any case), or names no host.
 [[nodiscard]] std::optional<Url> parse_url(const std::string& text);
 
-// The address for people and logs: without user, password, query and fragment, and with "…" for
-// each segment of the path that has kKeyBytesMin (many services take theirs in the path).
-// `path_hidden`: with "…" for the whole path. Empty if parse_url() takes it for none.
+// The URL for people and logs: without user, password, query and fragment, and with "…" for each
+// path segment of at least kKeyBytesMin bytes (many services take their key in the path). With
+// `path_hidden`, "…" replaces the whole path. Empty if parse_url() refuses the text.
 [[nodiscard]] std::string shown_url(const std::string& text, bool path_hidden = false);
 
-// As a part of a path or a query: all but letters, digits and -._~ as %XX.
+// Percent-encodes a part of a path or a query: all but letters, digits and -._~ become %XX.
 [[nodiscard]] std::string escape(std::string_view text);
 
-// Seconds since 1970 of a date in HTTP's header fields; nullopt: it is none.
+// Parses the date of an HTTP header field into seconds since 1970; nullopt if it is invalid.
 [[nodiscard]] std::optional<std::uint64_t> parse_date(const std::string& text);
 
 }  // namespace causeway::curl

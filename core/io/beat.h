@@ -1,5 +1,5 @@
-// Timers that only look whether all is well fire on the multiples of their period, so that those
-// of one thread share a wake-up.
+// Timers of periodic health checks fire on the multiples of their period (beats), so that those of
+// one thread share a wake-up.
 #pragma once
 
 #include "core/base/time.h"

@@ -39,7 +39,7 @@ int raise_descriptor_limit();
 void reserve_descriptors(int limit, const DescriptorReserve& reserve);
 
 // Effect: clients get none of the `count` numbers below shared_end from now on. They are for sinks,
-// which cannot move their descriptors. Any thread may call this and what follows.
+// which cannot move their descriptors. Any thread may call this and the functions below.
 void keep_from_clients(int count);
 [[nodiscard]] int kept_from_clients();
 // Whether `count` more descriptors could be opened, and leave half of the band of files free.

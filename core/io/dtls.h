@@ -12,13 +12,13 @@ struct ssl_ctx_st;
 
 namespace causeway::io {
 
-// With its headers it fits the least that IPv6 must carry.
+// The size limit of a datagram. With its headers it fits the minimum MTU of IPv6.
 inline constexpr std::size_t kDatagramBytes = 1'200;
 
 // Effect: sessions of this context begin with a ClientHello whose cookie the caller has checked.
 void accept_datagrams(ssl_ctx_st* context);
 
-// Takes one whole record off the front. Empty: there is none.
+// Takes one whole DTLS record off the front of `datagram`. Empty: there is none.
 [[nodiscard]] std::string_view take_dtls_record(std::string_view& datagram);
 
 struct DtlsHello {
@@ -30,9 +30,9 @@ struct DtlsHello {
 [[nodiscard]] std::optional<DtlsHello> read_dtls_hello(std::string_view datagram);
 [[nodiscard]] std::string hello_verify_request(const DtlsHello& hello, std::string_view cookie);
 
-// Of a ClientKeyExchange in the datagram. Nothing: it has none.
+// The PSK identity of the datagram's ClientKeyExchange; nullopt if it has none.
 [[nodiscard]] std::optional<std::string_view> dtls_psk_identity(std::string_view datagram);
-// It has a handshake record under the new keys, which can only be a Finished.
+// Whether the datagram has a handshake record under the new keys, which can only be a Finished.
 [[nodiscard]] bool has_dtls_finished(std::string_view datagram);
 // The fatal alert decrypt_error, in the clear.
 [[nodiscard]] std::string_view dtls_decrypt_error();

@@ -16,11 +16,11 @@ namespace causeway::io {
 // Made and destroyed on the loop's thread, before the loop.
 class NameLookup {
 public:
-    // The addresses as text, at least one, in the resolver's order. The error is its reason.
+    // Gets at least one address as text, in the resolver's order, or the resolver's error.
     using Found = absl::AnyInvocable<void(Result<std::vector<std::string>>)>;
 
-    // Effect: `found` is called once in a later turn, unless this is destroyed before. It may
-    // destroy this.
+    // Effect: calls `found` once in a later turn, unless the lookup is destroyed before. `found`
+    // may destroy the lookup.
     NameLookup(Loop& loop, const std::string& name, Found found);
     ~NameLookup();
     NameLookup(const NameLookup&) = delete;

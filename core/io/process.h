@@ -6,7 +6,7 @@
 
 namespace causeway::io {
 
-// What /proc does not say is 0.
+// A value that /proc does not give is 0.
 struct ProcessStatus {
     std::uint64_t started_ms = 0;  // since 1970
     std::uint64_t processor_us = 0;
@@ -21,8 +21,8 @@ struct ProcessStatus {
 // The time that all threads have run, in the program and in the kernel.
 [[nodiscard]] std::uint64_t processor_time_us();
 
-// As open_descriptors(), but it never takes long. Before Linux 6.2 they must be counted one by
-// one, and it gives nullopt if there are more than 20,000.
+// Counts the open descriptors, but never takes long. Before Linux 6.2 they must be counted one by
+// one, and the result is nullopt if there are more than 20,000.
 [[nodiscard]] std::optional<std::uint64_t> open_descriptors_quickly();
 
 }  // namespace causeway::io

@@ -9,9 +9,9 @@
 
 namespace causeway::io {
 
-// Each is the lowest of the process's group and those above it; nullopt: none has one.
+// Each limit is the lowest of the process's cgroup and its ancestors; nullopt if none sets it.
 struct CgroupLimits {
-    std::optional<double> processors;  // the quota; it may be a part of one
+    std::optional<double> processors;  // the CPU quota; it may be a fraction
     std::optional<std::uint64_t> memory_bytes;
     std::optional<std::uint64_t> threads{};
 };
@@ -22,13 +22,13 @@ struct CgroupLimits {
 // The processors that the process may run on, or the quota if that is less.
 [[nodiscard]] double processor_share(const CgroupLimits& limits);
 
-// How many threads can be busy at once: that share, rounded up.
+// How many threads can be busy at once: processor_share(), rounded up.
 [[nodiscard]] unsigned usable_processors(const CgroupLimits& limits = cgroup_limits());
 
-// The machine's memory, or the limit if that is less.
+// The machine's memory, or the cgroup's limit if that is less.
 [[nodiscard]] std::uint64_t usable_memory_bytes(const CgroupLimits& limits);
 
-// The lower of that limit and the user's; 0: there is none.
+// The lower of the cgroup's limit on threads and the user's (RLIMIT_NPROC); 0: no limit.
 [[nodiscard]] std::uint64_t usable_threads(const CgroupLimits& limits = cgroup_limits());
 
 }  // namespace causeway::io

@@ -15,7 +15,7 @@ class LoadGauge {
 public:
     static constexpr MonoMs kSpanMs = 50;
     static constexpr std::uint64_t kBusyPerS = 10'000;
-    static constexpr MonoMs kCalmMs = 1'000;  // So long it stays busy after such a span.
+    static constexpr MonoMs kCalmMs = 1'000;  // how long the state lasts after a busy span
 
     [[nodiscard]] bool is_busy(std::uint64_t count, MonoMs now);
 
@@ -37,7 +37,7 @@ public:
     void set_busy(bool busy);
 
 private:
-    bool ours_;  // The policy was the default one.
+    bool ours_;  // The process was started under the default policy.
     bool busy_ = false;
 };
 

@@ -1,4 +1,4 @@
-// A client's way to the hub as its owner sees it, whatever carries it: a TCP connection
+// A client's connection as its owner sees it, whatever the transport: a TCP connection
 // (tcp_stream.h, which says what each function does) or the datagrams of one address
 // (udp_listener.h). Loop thread.
 #pragma once
@@ -20,22 +20,22 @@ class Stream;
 enum class StreamEnd : std::uint8_t {
     kPeerClosed,     // The peer will send no more (FIN or close_notify); writing is still possible.
     kFailed,         // The socket failed, e.g. connection reset.
-    kTlsFailed,      // The handshake or a record; the alert has been sent.
+    kTlsFailed,      // The handshake or a record failed; the alert has been sent.
     kConnectFailed,  // An outgoing connection could not be made.
 };
 
-// A connection as its user sees it. All calls on the loop's thread, never from within a call to the
-// stream. Must outlive its stream's start() .. StreamPtr drop.
+// Gets the events of a connection, on the loop's thread and never from within a call to the Stream.
+// The owner must live from start() until the StreamPtr is dropped.
 class StreamOwner {
 public:
     virtual ~StreamOwner() = default;
-    // Once, before any bytes: the outgoing connection is made, the TLS handshake is done. Not
-    // called for an accepted stream without TLS.
+    // Called once, before any bytes, when the outgoing connection is made and any TLS handshake is
+    // done. Not called for an accepted connection without TLS.
     virtual void on_open(Stream& stream) = 0;
     // `bytes` (<= 64 KiB, plaintext) are valid until the call returns.
     virtual void on_bytes(Stream& stream, std::string_view bytes) = 0;
-    // The TLS handshake with a client stops until stream.give_psk(), now or later: the key of this
-    // identity, which may be anything a stranger says. Reading is paused meanwhile.
+    // Asks for the pre-shared key of `identity`, which is untrusted input. The TLS handshake and
+    // reading pause until the owner calls stream.give_psk(), now or later.
     virtual void on_psk(Stream& stream, std::string_view identity);
     // Output that the socket did not take at once, or that was more than kWritableMarkBytes at a
     // turn's end, has been taken. So an owner that stops at a queued_bytes() limit above that mark
@@ -43,8 +43,8 @@ public:
     virtual void on_writable(Stream& stream) = 0;
     // No more bytes will come. `why` is one line for the log. After any end but kPeerClosed nothing
     // can be written either; kPeerClosed may be followed by a kFailed of the writing side. What the
-    // peer sent before it was gone came first, also when a write finds that out (then up to 1 MiB
-    // of it, even while reading is paused).
+    // peer sent before it left is delivered before this call, even if a write discovers the end
+    // (then up to 1 MiB of it, even while reading is paused).
     virtual void on_end(Stream& stream, StreamEnd end, std::string_view why) = 0;
 };
 
@@ -72,7 +72,7 @@ public:
     virtual void limit_unsent(std::uint32_t /*bytes*/) {}
     virtual void begin_message() {}
     [[nodiscard]] virtual std::size_t queued_bytes() const { return 0; }
-    // Effect: takes the stream over, and closes it behind what was written.
+    // Effect: takes the stream over, and closes it after sending what was written.
     static void close_after_flush(AnyStreamPtr stream) { stream.release()->linger(); }
 
     virtual void pause_reading() = 0;
@@ -86,7 +86,7 @@ public:
 
 protected:
     Stream() = default;
-    // With both the stream owns itself, and is freed in a later turn.
+    // After close() or linger() the stream owns itself, and is freed in a later turn.
     virtual void close() = 0;
     virtual void linger() { close(); }
 

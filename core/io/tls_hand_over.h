@@ -23,17 +23,17 @@ namespace causeway::io {
 // sessions, takes no early data, does not renegotiate, and is not in use yet.
 void allow_hand_over(ssl_ctx_st* context);
 
-// Watches one handshake, on the thread of its session. Its end wipes the secrets.
+// Watches one handshake, on the thread of its session. The destructor wipes the secrets.
 class HandOver {
 public:
-    // Null: the context does not allow it. Precondition: the handshake has not begun, and `ssl` is
-    // not used after this object's end, unless finish() was called.
+    // Returns null if the context does not allow a hand-over. Precondition: the handshake has not
+    // begun, and `ssl` is not used after this object is destroyed, unless finish() was called.
     static std::unique_ptr<HandOver> watch(ssl_st* ssl);
     // Effect: keeps the last of these whole records, which OpenSSL has just written.
     void note_sent(std::string_view records);
-    // Effect: stops watching. Returns what goes on in the place of `ssl`, which must then neither
-    // read nor write again. Null: `ssl` goes on. Precondition: the handshake is done, and nothing
-    // was read or written since.
+    // Effect: stops watching. Returns the record layer that replaces `ssl`, which must then neither
+    // read nor write again. Null: `ssl` stays in use. Precondition: the handshake is done, and
+    // nothing was read or written since.
     std::unique_ptr<tlsrecord::RecordLayer> finish(ssl_st* ssl);
 
 private:

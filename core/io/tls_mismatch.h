@@ -8,8 +8,8 @@ struct ssl_st;
 
 namespace causeway::io {
 
-// What to put behind OpenSSL's words, for a server session whose handshake has failed with them.
-// Empty: the two lists of TLS 1.2 really have nothing in common. It is one of a few fixed texts,
+// The explanation to append when a server's handshake has failed with «no shared cipher». Empty if
+// the two lists of TLS 1.2 suites really have nothing in common. It is one of a few fixed texts,
 // since the log limits its lines by their cause.
 std::string_view suite_mismatch(ssl_st* ssl);
 

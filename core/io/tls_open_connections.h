@@ -1,4 +1,4 @@
-// Inside this module.
+// Internal to core/io.
 #pragma once
 
 #include <openssl/crypto.h>
@@ -11,8 +11,8 @@
 
 namespace causeway::io {
 
-// What the open connections of a thread share. OpenSSL would keep each one's session, 1 KiB, for
-// resuming: what that takes is in the ticket.
+// TLS sessions that the open connections of a thread share. OpenSSL would keep one of 1 KiB for
+// each connection, for resumption, but the ticket holds all that resumption needs.
 class OpenConnections {
 public:
     static OpenConnections& of_this_thread() {
@@ -20,9 +20,9 @@ public:
         return shared;
     }
 
-    // Effect: the connection lets go of its own session, and with it of a client's certificate. Not
-    // under TLS 1.2, and not with a maximum fragment length, which the session holds. Nor with
-    // another OpenSSL than 3.0: the SSL_set_session() of later ones begins the connection anew.
+    // Effect: the connection frees its own TLS session, and with it a client's certificate. Does
+    // nothing under TLS 1.2, or with a maximum fragment length, which the session holds. It acts
+    // only with OpenSSL 3.0: the SSL_set_session() of later versions resets the connection.
     void take_in(SSL* ssl) {
         if (OPENSSL_version_major() != 3 || OPENSSL_version_minor() != 0) {
             return;
@@ -32,7 +32,7 @@ public:
             SSL_SESSION_get_max_fragment_length(own) != TLSEXT_max_fragment_length_DISABLED) {
             return;
         }
-        // SSL_set_session() begins anew when the context speaks other versions than this one.
+        // SSL_set_session() resets the connection if the context's method differs from its own.
         const SSL_METHOD* method = SSL_get_ssl_method(ssl);
         if (context_ == nullptr) {
             context_.reset(SSL_CTX_new(method));
@@ -54,7 +54,7 @@ private:
         void operator()(SSL_SESSION* session) const { SSL_SESSION_free(session); }
     };
 
-    // Null: no memory.
+    // Returns the shared session for `cipher`; null if memory is short.
     SSL_SESSION* session_of(const SSL_CIPHER* cipher) {
         for (const auto& session : sessions_) {
             if (SSL_SESSION_get0_cipher(session.get()) == cipher) {

@@ -2,10 +2,10 @@
 // one on_bytes(), and each write one datagram. Nothing is repeated or put in order, and what comes
 // for a paused stream beyond a few datagrams is dropped.
 //
-// Anybody can write any address into a datagram. So until an address has shown a cookie that was
-// sent to it, it gets at most three times the bytes that came from it, and only so many of them
-// have a stream (INV-unproven-address). With reuse_port the kernel gives each address always to the
-// same loop. Made and destroyed as a TcpListener is, and it must outlive its streams.
+// A datagram's source address can be forged. So until an address has echoed a cookie, it gets at
+// most three times the bytes that came from it, and only kUnprovenMax such addresses have a stream
+// (INV-unproven-address). With reuse_port the kernel always gives an address to the same loop. The
+// listener is made and destroyed as a TcpListener is, and must outlive its streams.
 #pragma once
 
 #include <array>
@@ -29,19 +29,19 @@ namespace causeway::io {
 class UdpListener {
 public:
     static constexpr std::size_t kAmplificationMax = 3;
-    // Streams of unproven addresses. The oldest makes way for one more.
+    // The most streams of unproven addresses. One more evicts the oldest.
     static constexpr std::size_t kUnprovenMax = 16'384;
-    // Those of them that came within a second and have had no answer yet. One more must prove its
-    // address.
+    // The most unproven streams that came within a second and have had no answer yet. A further
+    // client must prove its address.
     static constexpr std::size_t kUnansweredMax = 256;
-    // A client that is silent for so long leaves its address to one with another login.
+    // After this much silence, a client with another login may take over a client's address.
     static constexpr MonoMs kHeldMs = 10'000;
     // Gets the address and the name of a client that was asked for proof, and has given none.
     using Unproven = absl::AnyInvocable<void(const std::string& address, std::string_view name)>;
     // Gets each stream, whose first datagram comes after start().
     using Accept = absl::AnyInvocable<void(AnyStreamPtr)>;
 
-    // Without the functions of `gate`, the clients speak DTLS. Errors: as of TcpListener::listen().
+    // If `gate` has no functions, the clients speak DTLS. Errors: as for TcpListener::listen().
     static Result<std::unique_ptr<UdpListener>> listen(Loop& loop, const ListenOptions& options,
                                                        const DatagramGate& gate, Accept accept,
                                                        Unproven unproven);
@@ -56,7 +56,7 @@ public:
 private:
     class Peer;
 
-    // What the address is given now, and what it was given a minute ago. Both are good.
+    // An address's current cookie, and that of a minute ago. Both are accepted.
     using Cookies = std::array<std::string, 2>;
     struct Asked {
         MonoMs at = 0;
@@ -68,9 +68,9 @@ private:
     void take_clear(const UdpWay& way, std::string_view datagram, Peer* former);
     void ask_for_proof(const UdpWay& way, std::string name);
     void reply(const UdpWay& way, std::string_view datagram, std::string_view answer);
-    // Effect: it has the address in the place of `former`, and begins with this datagram.
+    // Effect: `peer` takes over the address from `former`, and begins with this datagram.
     void add(std::unique_ptr<Peer> peer, std::string_view datagram, Peer* former);
-    // `salt`: what else the cookies are for.
+    // `salt` is further data that the cookies are bound to, beside the address.
     [[nodiscard]] Cookies cookies_for(const UdpWay& way, std::string_view salt) const;
     void end_turn();
     void keep_time();
@@ -82,13 +82,13 @@ private:
     Unproven tell_unproven_;
     std::string secret_;
     std::unique_ptr<UdpSocket> socket_;
-    absl::flat_hash_map<std::string_view, Peer*> peers_;  // by the bytes of their ways
+    absl::flat_hash_map<std::string_view, Peer*> peers_;  // by UdpWay::bytes()
     absl::flat_hash_set<Peer*> handshaking_;
-    std::vector<Peer*> woken_;  // They read again, and have kept datagrams.
+    std::vector<Peer*> woken_;  // Peers that have resumed reading and hold buffered datagrams.
     std::vector<std::unique_ptr<Peer>> closed_;
     std::list<Peer*> unproven_;  // the oldest first
     std::size_t unanswered_ = 0;
-    absl::flat_hash_map<std::string, Asked> asked_;  // for proof, by their addresses
+    absl::flat_hash_map<std::string, Asked> asked_;  // clients asked for proof, by address
     Timer timer_;
     TurnHook hook_;
     bool accepting_ = false;

@@ -45,7 +45,7 @@ public:
     UdpSocket(const UdpSocket&) = delete;
     UdpSocket& operator=(const UdpSocket&) = delete;
 
-    // Effect: it leaves at the latest with flush(). If the kernel has no room, it is lost.
+    // Effect: sends the datagram by flush() at the latest. It is lost if the kernel is full.
     void send(const UdpWay& way, std::string_view datagram);
     void flush();
     [[nodiscard]] std::uint16_t port() const;

@@ -1,5 +1,5 @@
-// How much TCP sockets have taken that their peers have not acknowledged. While that falls, a line
-// carries something, however slow it is.
+// How many bytes TCP sockets have taken that their peers have not acknowledged. While that number
+// falls, the connection makes progress, however slow it is.
 #pragma once
 
 #include <cstddef>
@@ -8,9 +8,9 @@ namespace causeway::io {
 
 class Loop;
 
-// 0 for a descriptor that is no such socket. Any thread.
+// Returns 0 for a descriptor that is not a TCP socket. Any thread.
 [[nodiscard]] std::size_t unsent_bytes(int socket);
-// Of all sockets that the loop watches, libcurl's too. Its time grows with them. The loop's thread.
+// The sum over all sockets that the loop watches, libcurl's too, in linear time. Loop thread.
 [[nodiscard]] std::size_t unsent_bytes(Loop& loop);
 
 }  // namespace causeway::io

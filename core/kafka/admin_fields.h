@@ -50,8 +50,8 @@ void fields(auto& a, flat::Is<DescribeConfigsResponse::Synonym> auto& v) {
 }
 void fields(auto& a, flat::Is<DescribeConfigsResponse::Entry> auto& v) {
     a(v.config.name, v.config.value, v.read_only, v.source);
-    a(Unused{false}, v.synonyms);                                  // it is no secret
-    a.since(3, Unused<std::int8_t>{0}, Unused<NullableString>{});  // its type and documentation
+    a(Unused{false}, v.synonyms);                                  // not sensitive
+    a.since(3, Unused<std::int8_t>{0}, Unused<NullableString>{});  // config type, documentation
 }
 void fields(auto& a, flat::Is<DescribeConfigsResponse::Resource> auto& v) {
     fields(a, v.result);

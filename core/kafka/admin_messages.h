@@ -1,5 +1,4 @@
-// The messages that administer topics. What messages.h says of members holds here. Pure; any
-// thread.
+// The Kafka messages that administer topics. Members are as in messages.h. Pure; any thread.
 #pragma once
 
 #include "core/kafka/messages.h"
@@ -116,7 +115,7 @@ struct DescribeConfigsResponse {
     std::vector<Resource> resources{};
 };
 
-// Every setting that it does not name gets its default.
+// Every setting that the request does not name is reset to its default.
 struct AlterConfigsRequest {
     static constexpr Api kApi{33, "AlterConfigs", 0, 1};
     struct Resource {
@@ -144,7 +143,7 @@ struct IncrementalAlterConfigsRequest {
     std::vector<Resource> resources{};
     bool validate_only = false;
 };
-// The response to both ways of altering.
+// The response to AlterConfigs and to IncrementalAlterConfigs.
 struct AlterConfigsResponse {
     std::vector<ResourceResult> resources{};
 };

@@ -2,7 +2,7 @@
 // once, by a function `fields` that names its fields to a Reader or a Writer:
 //
 //   a(x, y)            these fields, each encoded as its type says
-//   a.since(3, x, y)   the same from that version on
+//   a.since(3, x, y)   these fields, only from version 3 on
 //   a.bytes(x)         a string with a length of four bytes instead of two
 //   Unused{value}      a field that is written with this value, and passed over in reading
 //
@@ -20,7 +20,7 @@
 
 namespace causeway::kafka {
 
-// The items of all lists of one message. A request can name every partition of a hub within it.
+// The most items in all lists of one message: enough to name every partition of a hub.
 inline constexpr std::size_t kItemsMax = 65'536;
 
 template <typename T>
@@ -103,7 +103,7 @@ private:
     std::string_view take(std::size_t size);
     std::int64_t integer(std::size_t width);
     std::uint32_t varint();
-    // Nothing: null. A length is at most the number of bytes that are left.
+    // Reads a length, which is at most the number of bytes left; nullopt for Kafka's null.
     std::optional<std::size_t> length(std::size_t width);
     std::size_t required(std::optional<std::size_t> size);
 

@@ -18,7 +18,7 @@ template <typename T>
 concept IsTopic = flat::Is<T, Topic<typename decltype(T::partitions)::value_type>>;
 void fields(auto& a, IsTopic auto& v) { a(v.name, v.partitions); }
 
-// It is always in the classic encoding. In a flexible version, tagged fields follow it.
+// The header is always in the classic encoding. In a flexible version, tagged fields follow it.
 void fields(auto& a, flat::Is<RequestHeader> auto& v) {
     a(v.key, v.version, v.correlation_id, v.client_id);
 }
@@ -42,7 +42,7 @@ void fields(auto& a, flat::Is<SaslAuthenticateResponse> auto& v) {
     a.since(1, v.lifetime_ms);
 }
 
-// Streams have no UUIDs, which is what the one of zeros says.
+// The topic id is always the zero UUID, which means none: streams have no UUIDs.
 void topic_id(auto& a, Version first) {
     a.since(first, Unused<std::int64_t>{0}, Unused<std::int64_t>{0});
 }
@@ -64,13 +64,13 @@ void fields(auto& a, flat::Is<MetadataResponse::Partition> auto& v) {
     a(v.error, v.index, v.leader);
     a.since(7, leader_epoch());
     Unused replicas{std::vector<std::int32_t>{v.leader}};
-    a(replicas, replicas);     // all, and those in sync
-    a.since(5, empty_list());  // those that are offline
+    a(replicas, replicas);     // all replicas, and the in-sync replicas
+    a.since(5, empty_list());  // the offline replicas
 }
 void fields(auto& a, flat::Is<MetadataResponse::Described> auto& v) {
     a(v.error, v.name);
     topic_id(a, 10);
-    a.since(1, Unused{false});  // whether it is internal
+    a.since(1, Unused{false});  // whether the topic is internal
     a(v.partitions);
     a.since(8, v.operations);
 }
@@ -85,7 +85,7 @@ void fields(auto& a, flat::Is<MetadataResponse> auto& v) {
 
 void fields(auto& a, flat::Is<InitProducerIdRequest> auto& v) {
     a(v.transactional_id, timeout());
-    // The id and epoch that it has. Without a transaction, Kafka gives a new id all the same.
+    // The producer's current id and epoch. Without a transaction, Kafka gives a new id anyway.
     a.since(3, Unused<std::int64_t>{-1}, Unused<std::int16_t>{-1});
 }
 void fields(auto& a, flat::Is<InitProducerIdResponse> auto& v) {
@@ -123,14 +123,14 @@ void fields(auto& a, flat::Is<FetchRequest> auto& v) {
     a(replica_id(), v.wait_ms, v.bytes_min, v.bytes_max, v.reads_committed);
     a.since(7, v.session_id, v.session_epoch);
     a(v.topics);
-    a.since(7, Unused<Topics<std::int32_t>>{});  // what a session should forget
+    a.since(7, Unused<Topics<std::int32_t>>{});  // the topics that a fetch session should forget
     a.since(11, Unused<NullableString>{""});     // the rack
 }
 void fields(auto& a, flat::Is<FetchResponse::Partition> auto& v) {
     a(v.index, v.error, v.end_offset, Unused{v.end_offset});
     a.since(5, v.start_offset);
     a(empty_list());            // aborted transactions
-    a.since(11, replica_id());  // the preferred one
+    a.since(11, replica_id());  // the preferred read replica
     a.bytes(v.records);
 }
 void fields(auto& a, flat::Is<FetchResponse> auto& v) {

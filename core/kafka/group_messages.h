@@ -1,4 +1,4 @@
-// The messages of consumer groups. What messages.h says of members holds here. Pure; any thread.
+// The Kafka messages of consumer groups. Members are as in messages.h. Pure; any thread.
 #pragma once
 
 #include "core/kafka/messages.h"

@@ -11,12 +11,12 @@
 
 namespace causeway::keyed {
 
-// What an entry takes beside its value.
+// The bytes that an entry takes beside its value.
 inline constexpr std::size_t kCatalogEntryBytes = 12;
 
-// Without entries it has no bytes. Precondition: no value is empty.
+// Encodes a catalog, which is empty if there are no entries. Precondition: no value is empty.
 [[nodiscard]] std::string catalog_of(const std::map<std::uint64_t, std::string>& entries);
-// Empty: it has no such id.
+// Returns the value of `id`; empty if the catalog has no such id.
 [[nodiscard]] std::string_view look_up(std::string_view catalog, std::uint64_t id);
 // The catalog of those entries whose ids are in `ids`, as one u64 after another.
 [[nodiscard]] std::string excerpt_of(std::string_view catalog, std::string_view ids);

@@ -7,7 +7,7 @@
 
 namespace causeway::keyed {
 
-// Sums and products of such times cannot overflow.
+// The bound on times, low enough that their sums and products cannot overflow.
 inline constexpr SetMs kTimeMax = SetMs{1} << 56U;
 
 void time_field(auto& a, const char* name, auto& value) {

@@ -15,7 +15,7 @@ namespace causeway::keyed {
 
 struct Change {
     std::string row;  // empty: nothing is left of the key
-    SetMs due = 0;    // advance() has nothing to do before
+    SetMs due = 0;    // advance() has nothing to do before this time
     std::vector<Recall> recalls;
 };
 
@@ -31,9 +31,9 @@ struct Change {
 [[nodiscard]] std::optional<SetMs> timer_of(const Row& row, const Cell& cell);
 // The end of the row's first open window that has a message. A sliding one has none.
 [[nodiscard]] std::optional<SetMs> next_window_end(const Row& row);
-// When the window's clocks reach that end, or any other of their times.
+// The set time at which the clocks of the window's zone show `local`, such as a window's end.
 [[nodiscard]] SetMs moment_of(const Window& window, SetMs local);
-// Of the cell's values in the window that ends at `end`.
+// The summary of the cell's values in the window that ends at `end`.
 [[nodiscard]] Summary in_window(const Cell& cell, const Window& window, SetMs end);
 
 }  // namespace causeway::keyed

@@ -19,10 +19,10 @@ namespace causeway::keyed {
 inline constexpr std::size_t kKeyBytesMax = 256;
 inline constexpr std::size_t kCellsMax = 32;
 inline constexpr std::size_t kRowBytesMax = 1U << 20;
-// So many messages of a key are known again when they are repeated.
+// How many recent messages of a key are remembered, to recognize repeats.
 inline constexpr std::size_t kRecentMax = 32;
-// A sliding window tells so many moments apart. Beyond them, it gathers messages into as many
-// parts.
+// The most moments that a sliding window tells apart. Beyond that, it groups messages into this
+// many panes.
 inline constexpr std::uint64_t kSlidingPanes = 128;
 inline constexpr std::size_t kShiftsMax = 64;
 
@@ -35,17 +35,17 @@ enum class Function : std::uint8_t {
     kEndedAfter,
     kAbsentFor,
     kBackAfter,
-    // Of a window.
+    // The functions over a window.
     kCount,
     kNumbers,  // sum, average, least and greatest
     kEnds,     // first and last
     kSpread,   // percentiles
-    // The only input of its observation. With `flag`, its value is the key's new catalog
-    // (catalog.h). Without, it has ids, and their excerpt is recalled.
+    // A catalog (catalog.h), the only input of its observation. With `flag`, the input's value is
+    // the key's new catalog. Without, the value lists ids, and their excerpt is recalled.
     kCatalog,
 };
 
-// The keys of one rule. They are others when the rule makes its key in another way.
+// Names the keys of one rule. A rule that computes its key differently gets a new Name.
 struct Name {
     std::string rule;
     std::uint64_t grouping = 0;  // a hash of the key's expressions
@@ -66,8 +66,8 @@ struct Window {
     SetMs size = 0;  // 0: none
     SetMs hop = 0;
     SetMs offset = 0;  // a window ends where time + offset is a multiple of hop
-    SetMs late = 0;    // it stays open so long after its end; without one, timers wait so long
-    // Ascending, the first from 0. With these, the ends of panes are times on the zone's clocks.
+    SetMs late = 0;    // grace after a window's end; without a window, the delay of timers
+    // Ascending, the first from 0. With shifts, the ends of panes are in the zone's local time.
     std::vector<Shift> shifts{};
 
     friend bool operator==(const Window&, const Window&) = default;
@@ -84,8 +84,8 @@ struct Message {
 struct Input {
     std::uint64_t cell = 0;  // a hash of the function and its expressions
     Function function = Function::kChanged;
-    SetMs period = 0;    // 0: the cell keeps its own
-    bool given = false;  // false: the message says nothing to this function
+    SetMs period = 0;    // 0: the cell keeps its period
+    bool given = false;  // false: the message has no input for this function
     // The condition; for a counter: start from zero; for kChanged: the result of a first value.
     bool flag = false;
     Number number;
@@ -95,25 +95,25 @@ struct Input {
 struct Budget {
     std::uint64_t keys_max = 0;
     std::uint64_t bytes_max = 0;
-    SetMs expire = 0;  // a key is forgotten so long after its last message
+    SetMs expire = 0;  // a key is forgotten this long after its last message
 };
 
 // What one function gives.
 struct Result {
     std::uint64_t cell = 0;
     bool flag = false;
-    Summary summary;  // a counter is its sum, and a previous value its last
+    Summary summary;  // a counter's value is in `sum`, and a previous value in `last`
 };
 
 // Stored: never renumber.
 enum class Occasion : std::uint8_t {
-    kLate,  // its own time has kept the message out of the state, or out of some of its windows
+    kLate,  // the message's own time kept it out of the state, or out of some of its windows
     kMessage,
-    kTimer,   // or the end of a window; the message is the key's last one
+    kTimer,   // a timer has fired or a window has ended; the message is the key's last one
     kNoRoom,  // the budget has refused the message
 };
 
-// The rest of a rule is to run.
+// A request from apply to run the rest of a rule.
 struct Recall {
     Name name;
     std::string key;
@@ -121,12 +121,12 @@ struct Recall {
     bool let_through = false;  // once_per() agrees; kLate: open windows have taken the message
     SetMs at = 0;
     std::uint64_t cause = 0;  // the cell whose timer it is; kLate: the message's own time
-    // kLate: that of the last window which it has missed, or else the key's own time. It is 0 if
-    // the message's time lies ahead.
+    // For kLate: the end of the last window that the message missed, or else the key's own time. It
+    // is 0 if the message's time lies ahead.
     SetMs window_end = 0;
     std::vector<Result> results;
     Message message;
-    bool from_event = false;  // an event has led to it; the set notes that beside these bytes
+    bool from_event = false;              // an event led to the recall; stored beside these bytes
     std::optional<SetMs> window_start{};  // of a window with shifts
 };
 
@@ -135,18 +135,18 @@ struct Observation {
     std::string key;
     Budget budget;
     SetMs at = 0;
-    // The rule runs on whatever comes of it. Else only if a function's flag is true.
+    // If true, the rest of the rule always runs; otherwise only if a function's flag is true.
     bool always = false;
-    std::optional<std::uint64_t> identity;  // the same for a message that is repeated
+    std::optional<std::uint64_t> identity;  // equal in a message and its repeats
     Window window;
-    std::optional<SetMs> own_time;  // by which windows and periods go, if not by its arrival
+    std::optional<SetMs> own_time;  // if set, windows and periods go by it, not by arrival
     std::vector<Input> inputs;
     Message message;
-    // once_per(): nothing else is observed, and `waiting` is recalled unless one was within so
-    // long.
+    // The period of once_per(). Nothing else is observed, and `waiting` is recalled unless another
+    // recall was let through within the period.
     SetMs once_per = 0;
     std::optional<Recall> waiting;
-    bool from_event = false;    // as of a Recall
+    bool from_event = false;    // an event led to the observation
     bool recalls_late = false;  // else a late message is only counted
 };
 
@@ -161,8 +161,8 @@ struct Cell {
     std::uint64_t id = 0;
     Function function = Function::kChanged;
     SetMs period = 0;
-    std::optional<SetMs> since;  // the condition holds, or nothing was heard
-    bool fired = false;          // or, of a function without a timer: its period has passed
+    std::optional<SetMs> since;  // since when the condition holds, or nothing was heard
+    bool fired = false;          // the timer has fired; without a timer: the period has passed
     Summary held;
     std::vector<Pane> panes;  // ascending
 };
@@ -179,17 +179,17 @@ struct Row {
     SetMs once_per = 0;   // 0: nothing was let through lately
     SetMs let_through_at = 0;
     SetMs once_per_kept_until = 0;    // for the recalls of timers that have fired late
-    bool from_event = false;          // of `message`
+    bool from_event = false;          // an event led to `message`
     std::optional<SetMs> own_time{};  // of its last message, if periods go by that
 };
 
-// Of the keys of one Name in one set.
+// The totals over the keys of one Name in one set.
 struct Totals {
     std::uint64_t keys = 0;
     std::uint64_t bytes = 0;
-    std::uint64_t timers = 0;     // that have fired, and windows that have closed
+    std::uint64_t timers = 0;     // timers that have fired, and windows that have closed
     std::uint64_t held_back = 0;  // by once_per()
-    std::uint64_t late = 0;       // their own time lay in no open window
+    std::uint64_t late = 0;       // messages whose own time lay in no open window
     std::uint64_t repeated = 0;
     std::uint64_t refused = 0;  // by the budget
     std::uint64_t expired = 0;  // keys
@@ -220,7 +220,7 @@ struct View {
     bool more = false;
 };
 
-// Each appends, or reads; false: the bytes are no such record. docs/formats/rule-state.md.
+// encode() appends. decode() returns false for invalid bytes. docs/formats/rule-state.md.
 void encode(const Observation& observation, std::string& out);
 void encode(const Recall& recall, std::string& out);
 void encode(const Row& row, std::string& out);

@@ -15,10 +15,10 @@ namespace causeway::keyed {
 
 class OfflineKeys {
 public:
-    // Effect: the clock goes to the observation's time, unless it is further. Call advance() first.
+    // Effect: moves the clock forward, never back, to the observation's time. Call advance() first.
     std::vector<Recall> observe(const Observation& observation);
-    // Effect: the clock goes on to the next thing that is due, and that is done. Nothing: there is
-    // none by `until`, and the clock has gone there.
+    // Effect: moves the clock to the next due time, and does what is due. Returns nullopt if
+    // nothing is due by `until`; the clock is then at `until`.
     std::optional<std::vector<Recall>> advance(SetMs until);
 
     [[nodiscard]] SetMs now() const { return now_; }

@@ -26,7 +26,7 @@ struct Number {
     }
 };
 
-// Beyond the largest decimal it is infinite, and stays so.
+// A sum beyond the largest decimal is infinite, and stays so.
 [[nodiscard]] Number operator+(Number a, Number b);
 
 // Values that are the same but for their last Summary::shift bits.
@@ -35,7 +35,7 @@ struct Bucket {
     std::uint64_t count = 0;
 };
 
-// With more different values than this, their last bits are given up until they fit.
+// The most buckets. With more distinct values, their low bits are dropped until they fit.
 inline constexpr std::size_t kBucketsMax = 512;
 
 struct Summary {
@@ -44,7 +44,7 @@ struct Summary {
     Number sum;
     Number min;
     Number max;
-    // Bytes that only the rules can read. Empty: none.
+    // The first and the last value, in bytes that only the rules can read. Empty: none.
     std::string first;
     std::string last;
     SetMs first_at = 0;
@@ -53,7 +53,7 @@ struct Summary {
     std::vector<Bucket> buckets;  // ascending
 };
 
-// Of one finite number. `spread`: with its bucket.
+// The summary of one finite number. With `spread` it has the number's bucket too.
 [[nodiscard]] Summary summary_of(Number number, bool spread);
 // Effect: `into` also covers what `later` does. Of two values with one time, that of `later` is
 // last.

@@ -27,7 +27,7 @@ public:
     // apply still recognizes a change that is repeated. A text of 4 KiB or more comes out shorter
     // than it was, and so fits wherever it did before.
     [[nodiscard]] std::string seal(std::string_view place, std::string_view clear) const;
-    // nullopt: it was sealed with another key or for another place, or was changed.
+    // Returns nullopt if `sealed` was made with another key or for another place, or was changed.
     [[nodiscard]] std::optional<std::string> open(std::string_view place,
                                                   std::string_view sealed) const;
 
@@ -38,7 +38,7 @@ private:
 };
 
 [[nodiscard]] bool is_sealed(std::string_view stored);
-// The id of the key that has sealed it; empty: it is not sealed.
+// The id of the key that sealed `stored`; empty if `stored` is not sealed.
 [[nodiscard]] std::string key_id_of(std::string_view stored);
 
 // Returns the keys of a text in their order, at least one. The error names the line, and repeats

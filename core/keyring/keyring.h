@@ -15,7 +15,7 @@
 
 namespace causeway::keyring {
 
-// What a cluster has agreed on. It is a document of the control group.
+// The sealing keys that a cluster has agreed on. It is a document of the control group.
 struct Agreement {
     // The first key seals, and values may still be sealed with the others. Empty: there is none.
     std::vector<std::string> ids;
@@ -28,20 +28,20 @@ struct Agreement {
 [[nodiscard]] std::string to_text(const Agreement& agreement);
 [[nodiscard]] Agreement agreement_of(std::string_view text);
 
-// Empty if the keys with the ids `given` open all that was stored under `agreement`. Otherwise it
-// names the missing key and the remedy, and goes behind a subject such as "the backup ".
+// Empty if the keys with the ids `given` open all that was stored under `agreement`. Otherwise a
+// text that names the missing key and the remedy, to follow a subject such as "the backup ".
 [[nodiscard]] std::string lack_of_keys(const Agreement& agreement,
                                        const std::vector<std::string>& given);
 
-// Places, to which a value is bound. The others are made where they are used.
+// The places that sealed values are bound to. Other places are made where they are used.
 [[nodiscard]] std::string place_of_record(std::string_view key);
 [[nodiscard]] std::string place_of_queue(std::string_view name);
 [[nodiscard]] std::string place_of_backed_up_rules(std::string_view file);
 
 class Keyring {
 public:
-    // Effect: these are the node's keys, the one that it wants to seal with first. Earlier ones go
-    // on opening values until the process ends.
+    // Effect: sets the node's keys; it wants to seal with the first. Keys that were given earlier
+    // still open values until the process ends.
     void give(const std::vector<Key>& keys);
     [[nodiscard]] std::vector<std::string> given() const;
 
@@ -52,12 +52,12 @@ public:
 
     // Returns what is to be stored, which is `clear` itself while no key is agreed on.
     [[nodiscard]] std::string seal(std::string_view place, std::string_view clear) const;
-    // The same for a command that apply refuses above `bytes_max`. Refused commands are logged too,
-    // so a value that is too large is replaced by as many zeros.
+    // Like seal(), for a command that apply refuses above `bytes_max`. Refused commands are logged
+    // too, so a value that is too large is replaced by as many zeros.
     [[nodiscard]] std::string seal_within(std::size_t bytes_max, std::string_view place,
                                           std::string_view clear) const;
-    // Effect: a sealed value is replaced by what it holds, and any other stays. False, and it stays
-    // too: its key is not here, or it is damaged or belongs to another place.
+    // Effect: replaces a sealed value by its clear text, and leaves any other alone. Returns false
+    // and changes nothing if the key is missing, or the value is damaged or of another place.
     bool open(std::string_view place, std::string& stored) const;
 
 private:

@@ -28,52 +28,52 @@ struct OrderNumber {
     auto operator<=>(const OrderNumber&) const = default;  // NOLINT(modernize-use-nullptr)
 };
 
-// It is the only command of its entry. A set ignores it behind one with a higher number, so the
-// coordinator knows the set's status from its last order.
+// An order from the coordinator, the only command of its entry. A set ignores an order after one
+// with a higher number, so the coordinator knows the set's status from its last order.
 struct CampusOrder {
     enum class Action : std::uint8_t {
         kLook = 1,
         // For a set that serves.
-        kKeep,  // the log behind `at`, or from here on if none is kept yet
-        kSeal,  // it stands by behind this entry, in the era of `at`
-        // For a set that stands by. The first two discard what is staged.
-        kAttach,     // its table is the one at `at`, and the next entry begins that era
+        kKeep,  // keep the log after `at`, or from here on if none is kept yet
+        kSeal,  // stand by after this entry, in the era of `at`
+        // For a set that stands by. kAttach and kCopy discard what is staged.
+        kAttach,     // the set's table is the one at `at`, and the next entry begins that era
         kCopy,       // the table at `at` follows in chunks, from the other campus's node `value`
-        kChunk,      // number `value`
-        kLastChunk,  // likewise
-        kEntries,    // `value` entries behind `at`, each as a string
-        kPromote,    // it serves in the era of `at`; wills wait for `value` ms
-        kForce,      // the same, and it leaves out numbers that the other campus may have given
+        kChunk,      // the table's chunk number `value`
+        kLastChunk,  // the table's last chunk, number `value`
+        kEntries,    // the `value` entries after `at`, each as a string
+        kPromote,    // serve in the era of `at`; wills wait for `value` ms
+        kForce,      // as kPromote, and skip numbers that the other campus may have given out
     };
     Action action = Action::kLook;
     OrderNumber number{};
     Position at{};
     std::uint64_t value = 0;
-    Position cut{};  // the control group has recorded it, so what is staged is performed up to it
+    Position cut{};  // recorded by the control group, so staged entries are applied up to it
     std::string_view bytes{};
 };
 
 struct CampusStatus {
-    bool standby = false;  // it performs no command of its own log but orders
+    bool standby = false;  // the set applies no command of its own log but orders
     OrderNumber last{};
-    // Of a set that stands by.
-    Position performed{};      // its table; nothing while that is being replaced
+    // For a set that stands by.
+    Position performed{};      // where its table is; empty while the table is being replaced
     Position staged{};         // the end of what it holds of the other campus
-    Index staged_from{};       // where that began
-    std::uint64_t holder = 0;  // the node whose table it is sent, until that is in place
-    std::uint64_t chunks = 0;  // that have come
+    Index staged_from{};       // where the staged entries began
+    std::uint64_t holder = 0;  // the node that sends its table, until that table is in place
+    std::uint64_t chunks = 0;  // how many chunks have arrived
     bool awaits_chunks = false;
-    // Of the last era in which it served.
-    Index base{};         // the entry that promoted it; 0: there was none
-    Index sealed_last{};  // the entry that had sealed it before that
-    Index kept{};         // its log is kept behind this entry; 0: it is not
-    Index unnoted{};      // the last entry whose refusals found no room
+    // About the last era in which the set served.
+    Index base{};         // the entry that promoted the set; 0: there was none
+    Index sealed_last{};  // the entry that had sealed the set before that promotion
+    Index kept{};         // the log is kept after this entry; 0: it is not kept
+    Index unnoted{};      // the last entry whose refusals there was no space to note
     friend bool operator==(const CampusStatus&, const CampusStatus&) = default;
 };
 
 void encode(const CommandHeader& header, const CampusOrder& command, std::string& out);
 bool decode(ByteReader& in, CampusOrder& out);
-// The kind of the entry's first command, which `fields` then stands behind; nothing: it has none.
+// The kind of the entry's first command, with `fields` set to its fields; nullopt without one.
 [[nodiscard]] std::optional<CommandKind> first_command(std::string_view entry, ByteReader& fields);
 [[nodiscard]] std::optional<CampusOrder> order_in(std::string_view entry);
 

@@ -1,4 +1,4 @@
-// What only those need of command.h who put entries together or take them apart: cluster/node,
+// The parts of command.h that are needed only to build or parse entries, by cluster/node,
 // core/replica and core/state. Pure; any thread.
 #pragma once
 
@@ -22,7 +22,7 @@ struct LeaderStep {
     bool quiet = false;
 };
 
-// False: cut short, or an entry of another version.
+// False: the bytes are truncated, or are an entry of another version.
 bool decode(ByteReader& in, EntryHead& out);
 bool decode(ByteReader& in, GatewayDown& out);
 bool decode(ByteReader& in, LeaderStep& out);

@@ -1,6 +1,6 @@
 // Covers (docs/decisions/0053-standby-sets.md). While a set has no leader, another one, its
-// partner, takes publishes and queue sends in its place. It holds them in its stream to that set,
-// and ends the cover with a mark behind them. From kLevelOfCovers on. Pure; any thread.
+// partner, takes publishes and queue sends in its place. It holds them in its peer channel to that
+// set, and ends the cover with a mark after them. From kLevelOfCovers on. Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -17,11 +17,11 @@ using CoverNumber = std::uint64_t;
 
 struct CoverOrder {
     enum class Action : std::uint8_t {
-        // To a partner. Answer in detail: varint, the cover of `set` that is on; 0: none is.
+        // Asks a partner to cover `set`. The result's detail is a varint: the active cover, or 0.
         kAsk = 1,
-        kBegin,  // What its leader makes of kAsk if it hears no leader of `set` either.
-        // To the covered set, whose leader takes no command behind it before the mark of the
-        // partner `set`. Where it is performed all the same, the rest of that cover is late.
+        kBegin,  // The partner's leader turns kAsk into this if it hears no leader of `set` either.
+        // Sent to the covered set, whose leader takes no later command until the mark of the
+        // partner `set` arrives. If the order is applied anyway, the rest of that cover is late.
         kReturn,
     };
     Action action{};
@@ -32,7 +32,7 @@ struct CoverOrder {
 // What a partner has taken, as the body of an item of the kind kCovered.
 struct Covered {
     CoverNumber number = 0;
-    GroupId set;   // that was covered; a split may have given the message to another one
+    GroupId set;   // the covered set; a split may have given the message to another one
     SetMs at = 0;  // the partner's time
     // A whole publish with the outputs that are left to do, or a whole queue command that sends one
     // message.
@@ -50,9 +50,9 @@ struct CoverStatus {
         CoverNumber number = 0;
         friend bool operator==(const With&, const With&) = default;
     };
-    std::vector<With> held;  // as a partner: those whose mark is not acknowledged
-    std::vector<With> over;  // as a covered set: the newest of each partner that it awaits no more
-    std::vector<GroupId> crowded;  // during a hand-back: sets whose streams are half full
+    std::vector<With> held;  // as a partner: the covers whose mark is not acknowledged
+    std::vector<With> over;  // as a covered set: each partner's newest cover that it awaits no more
+    std::vector<GroupId> crowded;  // during a hand-back: sets whose peer channels are half full
 
     friend bool operator==(const CoverStatus&, const CoverStatus&) = default;
 };

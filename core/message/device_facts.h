@@ -31,7 +31,7 @@ struct DeviceFacts {
     return out;
 }
 
-// The views point into `encoded`. The name is empty if that is no device.
+// The views point into `encoded`. The name is empty if `encoded` describes no device.
 [[nodiscard]] inline DeviceFacts decode_device_facts(std::string_view encoded) {
     ByteReader in(encoded);
     const std::string_view product = in.string();

@@ -1,7 +1,7 @@
-// Levels of behaviour (docs/formats/levels.md). Replicas stay the same only if all of them perform
-// an entry in the same way, whichever version of the program each runs. So whatever a version does
-// or writes differently belongs to a level, and the level is in the log: what was logged before it
-// rose is replayed as it was performed.
+// Format levels (docs/formats/levels.md). Replicas stay the same only if all of them apply an entry
+// in the same way, whichever version of the program each runs. So whatever a version does or writes
+// differently belongs to a level, and the level is in the log: what was logged before it rose is
+// replayed as it was first applied.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,7 @@ inline constexpr std::uint32_t kLevelOfRuleState = 5;
 inline constexpr std::uint32_t kLevelOfOneBroker = 6;
 // From this level on a queue takes the receipts of earlier receives from clients of SQS.
 inline constexpr std::uint32_t kLevelOfEarlierReceipts = 6;
-// From this level on rules remember births, report late messages and hold by a device's time.
+// From this level on rules remember Sparkplug births, report late messages and use device time.
 inline constexpr std::uint32_t kLevelOfDeviceTime = 6;
 // From this level on a product may bound the bytes in flight to its devices.
 inline constexpr std::uint32_t kLevelOfInflightBytes = 6;
@@ -38,7 +38,7 @@ inline constexpr std::uint32_t kLevelOfForeignHashes = 6;
 inline constexpr std::uint32_t kLevelOfSealing = 6;
 // From this level on what one connection published in a turn may be one command.
 inline constexpr std::uint32_t kLevelOfRuns = 7;
-// From this level on wills, subscriptions and dead streams take less work.
+// From this level on wills, subscriptions and dead command channels take less work.
 inline constexpr std::uint32_t kLevelOfStorms = 7;
 // From this level on there are streams of records, and consumer groups.
 inline constexpr std::uint32_t kLevelOfStreaming = 8;
@@ -54,29 +54,29 @@ inline constexpr std::uint32_t kLevelOfShadows = 11;
 // From this level on sinks write to destinations and can be paused, and one command ends many
 // deliveries.
 inline constexpr std::uint32_t kLevelOfDestinations = 12;
-// From this level on nothing that was acknowledged makes way between sets or at a full target, and
-// publishers are braked or refused instead.
+// From this level on no acknowledged message is dropped between sets or at a full target.
+// Publishers get backpressure or are refused instead.
 inline constexpr std::uint32_t kLevelOfBackpressure = 13;
 // From this level on what a sink gives up and what a rule fails on is parked.
 inline constexpr std::uint32_t kLevelOfParking = 14;
 // From this level on a device's set confirms each request before it is written, a job's stages
 // take devices as they appear, and a session knows the incarnation of its device.
 inline constexpr std::uint32_t kLevelOfOffers = 15;
-// From this level on a partition leaps with its next record, and streams choose their partitioning.
+// From this level on a partition's offsets leap at its next record; streams have `partition_by`.
 inline constexpr std::uint32_t kLevelOfLeaps = 15;
 // From this level on nodes have zones.
 inline constexpr std::uint32_t kLevelOfZones = 15;
 // From this level on a replayed message keeps its sender and its place among retained ones, and an
 // outbox that is made after a promotion gives no id of the other campus.
 inline constexpr std::uint32_t kLevelOfReplays = 15;
-// The highest level of these sources. They perform every level below it, too.
+// The highest level that this program knows. It also applies entries at every lower level.
 inline constexpr std::uint32_t kLevel = 15;
 
 // The release that brought the level, such as "1.5".
 [[nodiscard]] std::string_view version_of_level(std::uint32_t level);
 // The refusal of a feature while its level is not in force, with the remedy.
 [[nodiscard]] std::string needs_level(std::string_view feature, std::uint32_t level);
-// The same for something in a rule.
+// Like needs_level(), for a feature that a rule uses.
 [[nodiscard]] std::string awaits_upgrade(std::string_view what, std::uint32_t level);
 
 }  // namespace causeway

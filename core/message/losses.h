@@ -57,7 +57,7 @@ struct Losses {
     [[nodiscard]] std::uint64_t count(Loss cause) const;
     // Returns the largest row with a name, or else the largest. Precondition: there is a row.
     [[nodiscard]] const LossRow& largest() const;
-    // Returns the sentence of that row, and how many more were lost. The precondition is the same.
+    // The sentence of largest(), and how many more were lost. Precondition: there is a row.
     [[nodiscard]] std::string summary() const;
 
     friend bool operator==(const Losses&, const Losses&) = default;

@@ -12,7 +12,7 @@ namespace causeway {
 inline constexpr std::array<std::string_view, 4> kOwnTopics = {"$SYS", "$share", "$queue",
                                                                "$events"};
 
-// True when the first level is one of them.
+// Whether the first topic level is one of kOwnTopics.
 [[nodiscard]] constexpr bool is_own_topic(std::string_view topic) {
     const std::string_view first = topic.substr(0, topic.find('/'));
     return topic.starts_with('$') &&

@@ -4,7 +4,7 @@
 //
 //   filter := { u8 bits, string topic filter }     bits: 0x80 allow, bit n: it applies at QoS n
 //
-// The empty one lets everything pass.
+// An empty filter lets everything pass.
 #pragma once
 
 #include <cstdint>

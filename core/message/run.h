@@ -1,6 +1,6 @@
 // A run: what one connection published in a row at QoS 1 to one set, as one command
 // (docs/formats/commands.md, "Runs"). It stands for one Publish for each of its messages, and takes
-// as many numbers of its stream. From kLevelOfRuns on. Pure; any thread.
+// as many numbers of its command channel. From kLevelOfRuns on. Pure; any thread.
 #pragma once
 
 #include <cstddef>
@@ -13,15 +13,15 @@
 
 namespace causeway {
 
-// A gateway ends a run at so many messages, or with the one that brings it to so many bytes.
+// A gateway ends a run at kRunMessagesMax, or with the message that brings it to kRunBytesMax.
 inline constexpr std::size_t kRunMessagesMax = 256;
 inline constexpr std::size_t kRunBytesMax = 64U << 10;
 
-// The members that Publish has too mean what they mean there.
+// Members with the same name as in Publish have the same meaning.
 struct PublishRun {
     std::uint64_t epoch = 0;
     std::string_view client_id;
-    bool of_version_5 = false;  // else the set takes no notice of the packet ids
+    bool of_version_5 = false;  // MQTT 5.0; otherwise the set ignores the packet ids
     std::string_view topic;     // until a message names another
     // For the router only; empty in the log.
     std::string_view username;
@@ -47,19 +47,19 @@ struct RunRouted {
     std::uint64_t rule_version = 0;
 };
 
-// As those of command.h.
+// These encode and decode a run as the functions of command.h do other commands.
 void encode(const CommandHeader& header, const PublishRun& command, std::string& out);
 bool decode(ByteReader& in, PublishRun& out);
 void append_run_message(const RunMessage& message, std::string& out);
 void append_run_routed(const RunRouted& routed, std::string& out);
-// Each takes one off the front; false at the end or on bad bytes.
+// Each takes one record off the front of `in`; false at the end or on bad bytes.
 bool next_run_message(ByteReader& in, RunMessage& out);
 bool next_run_routed(ByteReader& in, RunRouted& out);
 
 // Gives the commands that a run stands for, one after the other.
 class RunReader {
 public:
-    // The bytes that `run` views outlive it.
+    // The bytes that `run` views must outlive the reader.
     RunReader(const CommandHeader& header, const PublishRun& run);
 
     // Effect: goes to the next message, or to the first. False: at the end, or at bad bytes.
@@ -67,9 +67,9 @@ public:
 
     [[nodiscard]] const CommandHeader& header() const { return header_; }
     [[nodiscard]] const Publish& publish() const { return publish_; }
-    // It is not the first, and has the topic of the one before.
+    // Whether the current message has the topic of the one before. False for the first.
     [[nodiscard]] bool repeats_topic() const { return repeats_topic_; }
-    // The messages behind this one.
+    // The encoded messages after the current one.
     [[nodiscard]] std::string_view rest() const { return messages_.rest(); }
 
 private:
@@ -82,7 +82,7 @@ private:
     bool repeats_topic_ = false;
 };
 
-// A result stands for so many numbers of a run, from its own on. Its detail says so from 2 on.
+// One result answers `count` numbers of a run, from its own on. Its detail holds a count above 1.
 void set_range(CommandResult& result, std::uint64_t count);
 [[nodiscard]] std::uint64_t range_of(const CommandResult& result);
 

@@ -29,7 +29,7 @@ struct SessionQueues {
 
 void encode(const SessionQueues& queues, std::string& out);
 bool decode(std::string_view in, SessionQueues& out);
-// Of the detail of an OPEN. nullopt: the set is below the level, and keeps no queue subscriptions.
+// Reads the queues from an OPEN's result detail. nullopt below kLevelOfQueues: the set keeps none.
 [[nodiscard]] std::optional<SessionQueues> queues_of_open(std::string_view detail);
 
 }  // namespace causeway

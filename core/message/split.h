@@ -16,12 +16,12 @@ namespace causeway {
 struct Split {
     enum class Action : std::uint8_t {
         kPrepare = 1,  // keep the log for the child, from here or from `followed` on
-        kDivide,       // at the end of this entry the child has the upper half of the slots
+        kDivide,       // after this entry the child has the upper half of the slots
         kAbandon,      // unless the set has divided, it never will for this child
     };
     Action action{};
     GroupId parent;
-    GroupId child;     // higher than that of every earlier split
+    GroupId child;     // higher than the child of every earlier split
     Index followed{};  // the child has committed the parent's log up to here; 0: not known
 };
 
@@ -31,29 +31,29 @@ struct Follow {
     std::string_view entry;  // empty: it had no commands
 };
 
-// From a gateway loop to each half: all that it had unanswered at the split stands before this.
+// From a gateway loop to each half, after all its commands that were unanswered at the split.
 struct Crossed {};
 
-// A split adds this to the position of every gateway's stream, in both halves. So what was routed
-// by the old layout counts as a repeat, and is not performed.
+// A split adds this to the position of every command channel, in both halves. So a command that was
+// routed by the old layout counts as a repeat, and is not applied.
 inline constexpr std::uint64_t kSplitLeap = 1U << 24;
 
 enum class SplitStage : std::uint8_t {
-    kSettled,   // it has no part in a split that is under way
+    kSettled,   // the set has no part in a split in progress
     kPrepared,  // the parent, before it divides
-    kMirror,    // the child, before that
-    kHalf,      // either of them, until the rows of the other half are erased
+    kMirror,    // the child, before the parent divides
+    kHalf,      // parent or child, until the rows of the other half are erased
     kWitness,   // another set, until it treats the halves as any two sets
 };
 
 struct SplitStatus {
     SplitStage stage = SplitStage::kSettled;
-    // Of the last split that the set knows of. kSettled and not `divided`: it was abandoned.
+    // The last split that the set knows of. It was abandoned if kSettled and not `divided`.
     GroupId parent;
     GroupId child;
     bool divided = false;
     std::uint32_t sets = 1;  // in its layout; every split adds one, so this is the layout's version
-    Index followed;          // a mirror: how far it has performed the parent's log
+    Index followed;          // a mirror: how far it has applied the parent's log
     Index kept_from;         // a parent: its log is not compacted beyond this; 0: it may be
     Index born;              // a child: the entry of its own log with which it ceased to mirror
     friend bool operator==(const SplitStatus&, const SplitStatus&) = default;

@@ -16,35 +16,35 @@
 namespace causeway::steer {
 
 inline constexpr std::uint32_t kPageMax = 1'000;
-// Of a payload, except for Query::Kind::kRetainedOne.
+// The most bytes of a payload that a view shows, except for Query::Kind::kRetainedOne.
 inline constexpr std::size_t kPreviewBytes = 256;
 
 struct Query {
     enum class Kind : std::uint8_t {
-        kSessions,     // those whose client id begins with `text`
-        kNamed,        // those of `names`
-        kSession,      // that of `text`, with subscriptions, will and the first `max` messages
-        kSubscribers,  // those that get the topic `text`, with the subscriptions that match
-        kRetained,     // the messages that match the filter `text`; empty: all
-        kRetainedOne,  // that of the topic `text`
-        kLosses,       // those that no operator has cleared; a set below level 13 has none
+        kSessions,     // the sessions whose client id begins with `text`
+        kNamed,        // the sessions of the clients in `names`
+        kSession,      // the session of `text`, with subscriptions, will and first `max` messages
+        kSubscribers,  // the sessions that get the topic `text`, with the matching subscriptions
+        kRetained,     // the retained messages that match the filter `text`; empty: all
+        kRetainedOne,  // the retained message of the topic `text`
+        kLosses,       // the losses that no operator has cleared; a set below level 13 has none
     };
     Kind kind{};
     std::string text{};
-    std::string after{};  // lists are in the order of client ids or topics, and begin behind this
+    std::string after{};  // a list, sorted by client id or topic, begins after this key
     std::uint32_t max = 100;
-    bool backlog = false;  // of kSessions: only those with messages that wait
-    bool dropped = false;  // of kSessions: only those whose full inbox lost some
+    bool backlog = false;  // for kSessions: only sessions with waiting messages
+    bool dropped = false;  // for kSessions: only sessions whose full inbox lost messages
     std::vector<std::string> names{};
 };
 
 struct MessageView {
     std::string topic{};
     std::string publisher{};
-    std::string payload{};  // its beginning
+    std::string payload{};  // only the first bytes
     std::uint64_t payload_bytes = 0;
     SetMs expires_at = 0;
-    std::uint64_t n = 0;  // in an inbox
+    std::uint64_t n = 0;  // the message's number in an inbox
     std::uint8_t qos = 0;
     bool retain = false;
     bool in_flight = false;
@@ -81,28 +81,28 @@ struct SessionView {
 };
 
 struct View {
-    // The list is complete up to and with this key; empty: to its end. It stops early, and may be
-    // empty, when it has looked at too much.
+    // The list is complete up to and including this key; empty: to its end. A query that has
+    // scanned too much stops early, and its list may be empty.
     std::string stopped_at{};
     std::vector<SessionView> sessions{};
     std::vector<MessageView> retained{};
-    // Of kSession, and of kNamed with one name; from level 6 on.
+    // `user` and `filtered` are for kSession, and for kNamed with one name; from level 6 on.
     std::string user{};     // the key of the user that the session belongs to; empty: of nobody
-    bool filtered = false;  // the set keeps from it what it may not read
+    bool filtered = false;  // the set withholds the messages that the session may not read
     Losses losses{};        // of kLosses
 };
 
-// CommandKind::kSteer. kNotFound: there is no such session or subscription.
+// A CommandKind::kSteer. Its result is kNotFound if there is no such session or subscription.
 struct Command {
     enum class Action : std::uint8_t {
         kEndSession,
         kClearInbox,      // a slice of the numbers in (after, upto]
         kUnsubscribe,     // from the filters in `names`
         kForgetRetained,  // of the topics in `names`
-        kClearLosses,     // from level 13 on; it gives kStale unless their count is `upto`
+        kClearLosses,     // from level 13 on; kStale unless the count of losses is `upto`
     };
     Action action{};
-    std::uint64_t session = 0;  // its id, so that no later session of the client is hit
+    std::uint64_t session = 0;  // the session's id, so that no later session of the client is hit
     std::uint64_t after = 0;
     std::uint64_t upto = 0;
     std::vector<std::string> names{};

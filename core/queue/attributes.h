@@ -23,13 +23,13 @@ inline void append(const Attribute& attribute, std::string& attributes) {
     out.string(attribute.value);
 }
 
-// Takes one off the front; false at the end.
+// Takes one attribute off the front of `in`; false at the end.
 inline bool next_attribute(ByteReader& in, Attribute& out) {
     out = Attribute{in.string(), in.string(), in.string()};
     return !in.failed();
 }
 
-// Its value; empty: there is none.
+// Returns the value of the attribute `name`; empty if there is none.
 inline std::string_view attribute_of(std::string_view attributes, std::string_view name) {
     Attribute one;
     for (ByteReader in(attributes); !in.at_end() && next_attribute(in, one);) {

@@ -21,52 +21,52 @@
 
 namespace causeway::mq {
 
-// Creates or replaces. `expected` is the revision that is there, 0 for none, or kAnyRevision. The
-// settings that are there succeed whatever was expected, so a define can be repeated. The home
-// tells the other sets, which follow a moment later. Answers the revision.
+// Creates or replaces a queue. `expected` is the current revision, 0 for none, or kAnyRevision.
+// Unchanged settings succeed whatever was expected, so a define can be repeated. The home tells the
+// other sets, which follow a moment later. Answers the revision.
 struct Define {
     std::uint64_t expected = kAnyRevision;
     Settings settings;
 };
-// With all its messages and transactions. The other sets follow, even if the home has no part.
+// Deletes a queue, its messages and transactions. Other sets follow, even if the home has no part.
 struct Delete {};
-// Every message of this part goes at once, leased and kept ones too. Answers their number, without
-// the kept ones.
+// Removes every message of this set's part at once, leased and kept ones too. Answers their number,
+// without the kept ones.
 struct Purge {};
 
-// Each message succeeds or fails alone. But in an ordered queue, one that meets a full queue takes
-// the later ones of its key with it.
+// Each message succeeds or fails alone. But when an ordered queue is full and refuses a message, it
+// also refuses the later ones with the same key.
 struct Send {
     std::vector<Message> messages;
-    bool creates = true;  // the queue, if there is none
-    // As Publish::cover. Answer::number is then the set that has taken it.
+    bool creates = true;  // create the queue if there is none
+    // The cover number, as in Publish::cover. Answer::number is then the set that took the send.
     std::uint64_t cover = 0;
     bool standby = false;  // for the gateway's CommandTag, and not encoded
 };
 
-// Answer::number is the length of its leases in ms.
+// Leases messages. Answer::number is the length of the leases in ms.
 struct Receive {
     std::uint32_t max = 1;
     std::optional<std::uint32_t> visibility_timeout_s;  // none: the queue's
     std::vector<std::string_view> tags;                 // any of them; none: any message
     std::string_view consumer;
-    // The messages behind one of a key may come with it. From kLevelOfEarlierReceipts on, and
-    // without tags, it also gets one that was given back while later ones of its run are leased.
+    // A message may come with the next ones of its key. From kLevelOfEarlierReceipts on, a receive
+    // without tags also gets a message that was given back while later ones of its run are leased.
     bool runs = false;
 };
 
 struct Receipt {
     enum class Action : std::uint8_t {
         kAcknowledge,
-        kAcknowledgeLate,  // also after the lease, as long as nobody else has received it
+        kAcknowledgeLate,  // also after the lease, if nobody else has received the message
         kExtend,           // the lease ends `seconds` from now
-        kRelease,          // it comes back after `seconds`
-        kRetry,            // it comes back after the delay of the queue's schedule
-        kReject,           // it is a dead letter now
-        // These two take every lease that the message has had, as a standard queue of SQS does.
-        // Below kLevelOfEarlierReceipts the result of a command with one of them is kInvalid.
-        kDelete,  // it is acknowledged
-        kHide,    // it comes back `seconds` from now, whether it is leased or not
+        kRelease,          // the message comes back after `seconds`
+        kRetry,            // the message comes back after the delay of the queue's schedule
+        kReject,           // the message becomes a dead letter
+        // kDelete and kHide accept any lease that the message has had, as an SQS standard queue
+        // does. Below kLevelOfEarlierReceipts a command with either has the result kInvalid.
+        kDelete,  // the message is acknowledged
+        kHide,    // the message comes back `seconds` from now, whether it is leased or not
     };
     std::uint64_t n = 0;
     std::uint64_t lease = 0;
@@ -88,13 +88,13 @@ struct Settle {
     std::vector<Addressed> sends;
 };
 
-// The messages are stored and have their room, but nobody gets them yet. It can be repeated.
+// Stores a transaction's messages, which take space but are not delivered yet. Can be repeated.
 struct Prepare {
     std::string_view transaction;
     std::vector<Message> messages;
 };
-// It can be repeated; only the first commit has outcomes. To roll back an unknown transaction
-// succeeds, and refuses a prepare that comes late.
+// Commits or rolls back a transaction. Can be repeated; only the first commit has outcomes. Rolling
+// back an unknown transaction succeeds, and makes a late Prepare fail.
 struct Decide {
     std::string_view transaction;
     bool commit = false;
@@ -122,7 +122,7 @@ struct FanOut {
     std::vector<Message> messages;
 };
 
-// Only from a home to the other sets.
+// Defined and Crowded go only from a queue's home to the other sets.
 struct Defined {
     Revision revision;
     Settings settings;
@@ -142,7 +142,7 @@ struct Command {
 
 struct Outcome {
     Fault fault{};
-    bool duplicate = false;  // then `n` and `uid` are those of the first
+    bool duplicate = false;  // if so, `n` and `uid` are those of the original message
     std::uint64_t n = 0;     // 0 also for a message that is on the way to its queue's home
     std::uint64_t uid = 0;
 };
@@ -152,20 +152,20 @@ struct Answer {
     std::uint64_t number = 0;
     std::vector<Outcome> outcomes;
     std::string blamed;  // the queue of a fault, if it is not that of the command
-    // Receive and TakeChecks. With `more`, ask again at once, even after an empty answer.
+    // For Receive and TakeChecks: ask again at once, even after an empty answer.
     bool more = false;
-    std::uint64_t due_in_ms = 0;  // something may come by itself then; 0: nothing will
+    std::uint64_t due_in_ms = 0;  // when something may next become due; 0: nothing will
     std::vector<Transaction> transactions;
-    // messages_of(). Of a Settle without sends: the Command of its receipts that are kMoved.
+    // Read by messages_of(). For a Settle without sends: the Command of its kMoved receipts.
     std::string_view messages;
-    GroupId set{};  // that has answered; the gateway notes it
+    GroupId set{};  // the set that answered; the gateway fills it in
 };
 
-// Whether a leader with a low disk refuses it.
+// Whether a leader that is low on disk space refuses the command.
 [[nodiscard]] bool takes_space(const Command& command);
 
 void encode(const CommandHeader& header, const Command& command, std::string& out);
-// Without a header, as it travels between sets.
+// Encodes the command without a header, as it travels between sets.
 void encode(const Command& command, std::string& out);
 bool decode(ByteReader& in, Command& out);
 void encode(const Answer& answer, std::string& out);

@@ -13,8 +13,8 @@ void short_string(auto& a, const char* name, auto& text, std::size_t bytes_max) 
     a.check("within its bound", text.size() <= bytes_max);
 }
 
-// Most of these records stand inside others and cannot grow at their end. A later level sets a bit
-// here, and puts its fields behind it.
+// A spare byte, since most of these records stand inside others and cannot grow at their end. A
+// later level sets a bit here, and puts its fields after it.
 void spare_bits(auto& a) { a.constant("spare", std::uint8_t{0}); }
 
 void fields(auto& a, flat::Is<Settings> auto& v) {

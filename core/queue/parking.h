@@ -12,7 +12,7 @@
 namespace causeway {
 
 inline constexpr std::string_view kParkedPrefix = "parked.";
-// As StateLimits::parked_bytes_max, this says that the operator has chosen dropping.
+// The value of StateLimits::parked_bytes_max by which the operator chooses dropping over parking.
 inline constexpr std::uint64_t kNoParking = 1;
 
 // The queue of a topic's endpoint has this prefix and, unless somebody changes it, this retention.

@@ -22,15 +22,15 @@ struct Cursor {
 
 struct Query {
     enum class Kind : std::uint8_t {
-        kQueue,         // `name`, with its jobs
-        kQueues,        // those that begin with `name`, in order behind `after`
-        kCalledQueues,  // the same with Settings::called
-        kSourceQueues,  // those whose dead letters go to `name`, behind `after`
-        kAlikeQueues,   // those that differ from `name` only in case
-        kMessages,      // of `name` that pass `filter`, in order behind `cursor`
-        kKeptMessages,  // the same of those that are kept for a rewind
-        kTransaction,   // of `name` with the id `after`
-        kTransactions,  // of `name` that wait, oldest first behind `cursor`
+        kQueue,         // the queue `name`, with its jobs
+        kQueues,        // the queues that begin with `name`, in order after `after`
+        kCalledQueues,  // as kQueues, but only queues with Settings::called
+        kSourceQueues,  // the queues whose dead letters go to `name`, after `after`
+        kAlikeQueues,   // the queues that differ from `name` only in case
+        kMessages,      // the messages of `name` that pass `filter`, in order after `cursor`
+        kKeptMessages,  // as kMessages, but the messages that are kept for a rewind
+        kTransaction,   // the transaction of `name` with the id `after`
+        kTransactions,  // the undecided transactions of `name`, oldest first after `cursor`
         kTopic,
         kTopics,
     };
@@ -56,27 +56,27 @@ struct TopicView {
     Revision revision;
     TopicSettings settings;
     std::uint64_t published = 0;
-    std::uint64_t unmatched = 0;  // of those, what no subscription wanted
+    std::uint64_t unmatched = 0;  // published messages that no subscription wanted
     std::uint64_t copies = 0;
 };
 
 struct View {
     Fault fault{};
-    SetMs now = 0;      // of the set's last entry
-    bool more = false;  // a page ends early, and even empty, when it has looked at too much
+    SetMs now = 0;      // the time of the set's last entry
+    bool more = false;  // more may follow; after a long scan a page ends early, even empty
     Cursor cursor;
     std::vector<QueueView> queues;
     std::vector<TopicView> topics;
     std::vector<Transaction> transactions;
     std::string messages;  // messages_of()
-    GroupId rank{};        // browsing orders them as if they were of this set; 0: of their own
-    GroupId set{};         // that has answered; the gateway notes it
+    GroupId rank{};        // browsing orders the messages as if of this set; 0: of their own
+    GroupId set{};         // the set that answered; the gateway fills it in
 };
 
-// Records::watch() tells of a changed or deleted definition by one of these and its name.
+// Records::watch() reports a changed or deleted definition as one of these prefixes and its name.
 inline constexpr std::string_view kQueueChanged{"\0Q", 2};
 inline constexpr std::string_view kTopicChanged{"\0T", 2};
-// Node::watch_queues() tells of a new transaction by this and the name of its queue.
+// Node::watch_queues() reports a new transaction as this prefix and the name of its queue.
 inline constexpr std::string_view kChecksOf = "checks:";
 
 [[nodiscard]] std::string record_key_of(const Query& query);

@@ -16,7 +16,7 @@
 
 namespace causeway::mq {
 
-// A command that exceeds one of these is no command.
+// A command that exceeds one of these limits is invalid.
 inline constexpr std::size_t kBatchMax = 1'000;  // messages or receipts
 inline constexpr std::size_t kTagsMax = 32;      // of a receive or subscription; also binding keys
 inline constexpr std::size_t kIdBytesMax = 256;  // deduplication, transaction, routing, binding
@@ -28,56 +28,56 @@ inline constexpr std::size_t kDocumentBytesMax = 32U << 10;
 
 inline constexpr std::uint32_t kReceiveMax = 256;  // also of a page of messages or transactions
 inline constexpr std::size_t kAttemptsMax = 16;    // the newest are kept
-inline constexpr std::size_t kJobsMax = 10;        // the same
+inline constexpr std::size_t kJobsMax = 10;        // the newest are kept
 inline constexpr std::size_t kQueuesMax = 100'000;
 inline constexpr std::size_t kTopicsMax = 10'000;
 inline constexpr SetMs kDeduplicationMs = 300'000;
-inline constexpr SetMs kDecisionMs = 86'400'000;  // the end of a transaction is known so long
-// What a sink gave up has this and the sink's name as its source. No queue's name has a colon.
+inline constexpr SetMs kDecisionMs = 86'400'000;  // how long a transaction's end is remembered
+// Prefixes a sink's name in the source of a message that it gave up. No queue's name has a colon.
 inline constexpr std::string_view kSinkSource = "sink:";
-// The same for what a rule has failed on.
+// Prefixes a rule's name in the source of a message that the rule failed on.
 inline constexpr std::string_view kRuleSource = "rule:";
 
-// With any of these but kUnknown, nothing was done.
+// Why a request failed. With any fault but kUnknown, nothing was done.
 enum class Fault : std::uint8_t {
     kNone = 0,
     kInvalid,     // the command contradicts itself; below kLevelOfSplits also for kMoved
     kNotFound,    // no such queue or topic in this set
     kConflict,    // another revision, or another transaction with this id
     kTooMany,     // queues or topics
-    kFull,        // the queue, or the way to its home
+    kFull,        // the queue, or the peer channel to its home
     kTooLarge,    // for Settings::message_bytes_max
     kBadReceipt,  // not of the latest lease of a message that is in this queue
-    kLeaseOver,   // of the latest lease, but that has ended
+    kLeaseOver,   // the receipt is of the latest lease, which has ended
     kNoTransaction,
     kCommitted,
     kRolledBack,
     kBusy,  // a job runs already
     kNoJob,
     kNoRewind,  // the queue keeps nothing that was acknowledged
-    // No command answers the next four. Gateways say them.
+    // kDiskFull to kUnknown come from gateways, and are never the answer of a command.
     kDiskFull,
     kUpgrading,    // the set is below level 3, or still moves the queue into blocks
     kUnavailable,  // the set has no leader
-    kUnknown,      // it may have been done or not
-    // Sets say this from kLevelOfSplits on.
-    kMoved,  // it is for the home, and this set is not that, or not any more
+    kUnknown,      // the request may or may not have taken effect
+    // Sets answer kMoved from kLevelOfSplits on.
+    kMoved,  // the command is for the home, which this set is not, or no longer
 };
 
 struct Settings {
     std::uint64_t messages_max = 0;       // of one set's part; 0: the set's default
-    std::uint64_t bytes_max = 0;          // the same; what is kept for a rewind counts too
+    std::uint64_t bytes_max = 0;          // as messages_max; what is kept for a rewind counts too
     std::uint32_t message_bytes_max = 0;  // of a payload that an app sends; 0: any
     std::uint32_t visibility_timeout_s = 30;
     std::uint32_t retention_s = 0;            // 0: until acknowledged
     std::uint32_t receive_count_max = 0;      // 0: no dead letter by count
     std::uint32_t delay_s = 0;                // of a message that names none
-    std::uint32_t rewind_s = 0;               // what was acknowledged is kept so long
+    std::uint32_t rewind_s = 0;               // how long acknowledged messages are kept
     std::uint32_t check_after_s = 30;         // before each check-back of a transaction
     std::uint32_t checks_max = 0;             // 0: until there is an answer
-    std::uint32_t transaction_timeout_s = 0;  // it is rolled back then; 0: never
-    bool ordered = false;                     // one message of a key is under way at a time
-    bool called = false;  // gateways call an endpoint for it, and find it by this
+    std::uint32_t transaction_timeout_s = 0;  // time until an automatic rollback; 0: never
+    bool ordered = false;                     // one message of a key is in flight at a time
+    bool called = false;  // gateways push the queue to an endpoint, and find it by this flag
     std::string dead_letter;
     // The delay after the first, second, … attempt; the last repeats. None: 1, 2, 4 … 512.
     std::vector<std::uint32_t> retry_s;
@@ -90,7 +90,7 @@ struct Settings {
     friend bool operator==(const Settings&, const Settings&) = default;
 };
 
-// Of a definition. The home of the name counts it; 0: the queue came with its first message.
+// The revision of a definition, counted by its home. 0: the queue was made by its first message.
 struct Revision {
     std::uint64_t number = 0;
     SetMs created_at = 0;
@@ -98,7 +98,7 @@ struct Revision {
 };
 
 // A copy goes to `queue` if the message has one of `tags` and its routing key matches one of
-// `binding_keys`. An empty list asks for nothing.
+// `binding_keys`. An empty list matches every message.
 struct Subscription {
     std::string name;
     std::string queue;
@@ -124,16 +124,16 @@ struct Message {
     std::string_view topic;  // the MQTT topic that a rule took it from, or its routing key
     std::string_view client_id;
     std::optional<std::uint32_t> delay_s;  // none: the queue's
-    // The hub fills the rest. `uid` and `first_sent_at` stay when it moves to another queue.
+    // The hub fills the members below. `uid` and `first_sent_at` survive a move to another queue.
     std::uint64_t uid = 0;
     SetMs first_sent_at = 0;
     std::string_view reason;      // why it is a dead letter
-    std::string_view source;      // of a dead letter: where it was
-    std::string_view attempts;    // that failed, oldest first: attempts_of()
+    std::string_view source;      // where a dead letter came from
+    std::string_view attempts;    // the failed attempts, oldest first: attempts_of()
     bool from_event = false;      // made by a rule of an event: makes no event itself
     std::string_view original{};  // parking.h; a redrive runs its rule again
 
-    // What it counts against Settings::bytes_max.
+    // The bytes that the message counts against Settings::bytes_max.
     [[nodiscard]] std::uint64_t bytes() const {
         return topic.size() + unmarked(body).size() + key.size() + tags.size() + attributes.size() +
                original.size() + 32;
@@ -149,7 +149,7 @@ enum class Standing : std::uint8_t {
     kGone,
 };
 
-// A message in its queue. A look at it does not tell the lease.
+// A message in its queue. Browsing does not reveal the lease.
 struct Held {
     std::uint64_t n = 0;
     std::uint64_t lease = 0;
@@ -170,20 +170,20 @@ struct Attempt {
     std::string_view note;
 };
 
-// What a message must have; a member at its default asks for nothing.
+// What a message must have; a member at its default matches every message.
 struct Filter {
     std::uint64_t n = 0;
     SetMs sent_from = 0;
     SetMs sent_before = 0;
     std::string key;
     std::string tag;
-    std::string reason;  // a part of it
+    std::string reason;  // a part of the message's reason
     std::string source;
 };
 
 enum class Decision : std::uint8_t { kPrepared, kCommitted, kRolledBack };
 
-// Of one that is decided, only id and decision are known.
+// Once a transaction is decided, only its `id` and `decision` are known.
 struct Transaction {
     std::string id;
     Decision decision{};
@@ -203,8 +203,8 @@ struct JobOrder {
     Filter filter;
     std::uint32_t rate_per_s = 0;  // 0: no limit
     std::string target;            // redrive: a queue; empty: the source of each message
-    SetMs since = 0;               // rewind: what was acknowledged from then on,
-    std::uint64_t ago_ms = 0;      // or, unless 0, from so long before the set's time
+    SetMs since = 0;               // rewind: messages acknowledged from this time on
+    std::uint64_t ago_ms = 0;      // rewind: unless 0, `since` is this long before the set's time
     std::string consumer;          // rewind: only receives by this name get it; empty: all
 };
 
@@ -222,18 +222,18 @@ struct Job {
     [[nodiscard]] bool active() const { return state <= State::kTargetFull; }
 };
 
-// Of one set's part. sent + rewound = messages + acknowledged + expired + dead_lettered + redriven
-// + purged.
+// The counts of one set's part of a queue.
+// sent + rewound = messages + acknowledged + expired + dead_lettered + redriven + purged.
 struct Counts {
-    std::uint64_t messages = 0;  // those that are ready, and the next three
+    std::uint64_t messages = 0;  // ready, leased, delayed and `behind` together
     std::uint64_t leased = 0;
     std::uint64_t delayed = 0;
     std::uint64_t behind = 0;
     std::uint64_t bytes = 0;
     std::uint64_t kept = 0;
     std::uint64_t kept_bytes = 0;
-    std::uint64_t transactions = 0;  // that wait for a decision,
-    std::uint64_t prepared = 0;      // and their messages
+    std::uint64_t transactions = 0;  // transactions that wait for a decision
+    std::uint64_t prepared = 0;      // the messages of undecided transactions
     std::uint64_t prepared_bytes = 0;
     std::uint64_t sent = 0;
     std::uint64_t duplicates = 0;
@@ -254,8 +254,8 @@ void append(const Held& held, std::string& messages);
 [[nodiscard]] std::vector<Held> messages_of(std::string_view messages);
 
 [[nodiscard]] bool has_tag(std::string_view tags, std::string_view tag);
-// Both are words with dots between them. In a binding key `*` stands for one word, and `#` for any
-// number of them, even none.
+// Whether a binding key matches a routing key. Both are words with dots between them. In a binding
+// key `*` stands for one word, and `#` for any number of them, even none.
 [[nodiscard]] bool binds(std::string_view binding_key, std::string_view routing_key);
 [[nodiscard]] bool wants(const Subscription& subscription, const Message& message);
 // How long a message waits after its attempt number `receive_count` asked for a retry.

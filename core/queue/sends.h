@@ -32,7 +32,7 @@ inline Outcome outcome_at(const Answer& answer, std::size_t place) {
                                                                           : Outcome{answer.fault};
 }
 
-// For people; empty for kNone.
+// The reason for a fault, in words for people; empty for kNone.
 constexpr std::string_view why_not_sent(Fault fault) {
     switch (fault) {
         case Fault::kNone:

@@ -23,7 +23,7 @@ void fields(auto& a, flat::Is<Configuration> auto& v) {
     a.check("well formed", [&] { return well_formed(v); });
 }
 
-// The origin of the snapshot that a store holds. Frames have another form of it.
+// The origin of the snapshot that a store holds. Frames encode SnapshotMeta differently.
 void fields(auto& a, flat::Is<SnapshotMeta> auto& v) {
     a.constant("version", std::uint8_t{1});
     a.fixed("index", v.index);

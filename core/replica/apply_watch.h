@@ -21,16 +21,16 @@ public:
     }
     void on_progress() { stuck_ticks_ = 0; }
 
-    // For so long it has had work, and has applied nothing.
+    // For how many ticks the replica has had work and has applied nothing.
     [[nodiscard]] unsigned stuck_ticks() const { return stuck_ticks_; }
-    // About so long a committed entry waits for apply.
+    // About how many ticks a committed entry waits for apply.
     [[nodiscard]] unsigned lag_ticks() const { return std::max(timed_ticks_, last_ticks_); }
 
 private:
     unsigned stuck_ticks_ = 0;
     Index timed_;  // One committed entry at a time is timed.
     unsigned timed_ticks_ = 0;
-    unsigned last_ticks_ = 0;  // of the one before
+    unsigned last_ticks_ = 0;  // how long the previous timed entry waited
 };
 
 }  // namespace causeway::replica

@@ -23,9 +23,9 @@ public:
     // `recorder` may be null.
     EntrySteps(trace::Recorder* recorder, GroupId set) : recorder_(recorder), set_(set) {}
 
-    // The entry that is being filled has this message.
+    // Adds a traced message to the entry that is being filled.
     void add(const trace::Mark& mark) { trace::append_mark(mark, open_); }
-    // Effect: the entry names what was added, and the next one begins.
+    // Effect: lists the added marks in `entry`, and begins the next entry.
     void close(std::string& entry);
     void abandon() { open_.clear(); }
 
@@ -33,7 +33,7 @@ public:
     // The entry goes to the log with the append `seq`.
     void appending(std::uint64_t seq, const raft::Entry& entry);
     void durable(std::uint64_t seq);
-    // The message gets into no entry.
+    // Records that a traced message was refused and gets into no entry.
     void refused(const trace::Mark& mark, std::string_view why) const;
 
 private:
@@ -48,7 +48,7 @@ private:
     trace::Recorder* recorder_;
     GroupId set_;
     std::string open_;
-    std::vector<Unsynced> unsynced_;  // as many as Raft lets be under way, oldest first
+    std::vector<Unsynced> unsynced_;  // oldest first; bounded by Raft's limit on entries in flight
 };
 
 }  // namespace causeway::replica

@@ -18,18 +18,18 @@
 
 namespace causeway::shadow {
 
-inline constexpr std::size_t kNamedShadowsMax = 16;         // of a device
-inline constexpr std::size_t kWaitingCommandsMax = 64;      // of a device
+inline constexpr std::size_t kNamedShadowsMax = 16;         // per device
+inline constexpr std::size_t kWaitingCommandsMax = 64;      // per device
 inline constexpr std::size_t kPayloadBytesMax = 16U << 10;  // of a command, and of its result
 inline constexpr std::uint32_t kCommandExpiryMaxS = 30 * 86'400;
 inline constexpr SetMs kEndedCommandKeptMs = 86'400'000;
-// Of a set. From level 15 on, the jobs that have ended count towards the second number only.
+// Limits per set. From level 15 on, jobs that have ended count only towards kEndedJobsMax.
 inline constexpr std::size_t kJobsMax = 256;
 inline constexpr std::size_t kEndedJobsMax = 1'024;
 inline constexpr std::size_t kStagesMax = 16;
 inline constexpr std::uint32_t kPageMax = 1'000;
 
-// Of a command, and of a job's device. Stored: never renumber.
+// The state of a command, or of a job's device. Stored: never renumber.
 enum class State : std::uint8_t {
     kQueued,  // A job has not admitted the device to a stage yet.
     kPending,
@@ -64,7 +64,7 @@ struct Counts {
 
 struct GetShadow {};
 struct UpdateShadow {
-    std::optional<std::uint64_t> version;  // that the shadow must have
+    std::optional<std::uint64_t> version;  // the version that the shadow must have
     std::string_view change;               // tree.h
 };
 struct DeleteShadow {
@@ -87,9 +87,9 @@ struct Order {
 };
 struct DeviceCommand {
     Order order;
-    std::string_view job;  // that is told the outcome; empty: none
-    // These two are only for jobs, from level 15 on.
-    std::uint32_t silence_s = 0;  // after which the job hears that the device is silent; 0: never
+    std::string_view job;  // the job that is told the outcome; empty: none
+    // `silence_s` and `announces` are only for jobs, from level 15 on.
+    std::uint32_t silence_s = 0;  // the job is told of a device that is silent this long; 0: never
     bool announces = false;       // The command is queued, and the job hears when the device asks.
 };
 struct Reply {
@@ -100,10 +100,10 @@ struct SteerCommand {
     enum class Action : std::uint8_t {
         kCancel = 1,
         kHold,   // a device that has not got the request yet does not get it
-        kOffer,  // it does again
+        kOffer,  // undoes kHold: the device may get the request again
     };
     Action action{};
-    std::string_view job;    // that is told the outcome once more, if there is one
+    std::string_view job;    // the job that is told the outcome once more, if there is one
     std::uint64_t stop = 0;  // The job wants a confirmation with this number; 0: it wants none.
 };
 struct ListWaiting {};
@@ -113,7 +113,7 @@ struct ListWaiting {};
 struct Take {
     std::uint64_t after = 0;     // the number of the last Offer that the connection got
     bool running_too = false;    // also a command on which the device has begun
-    bool wants_wake_up = false;  // if a further request waits
+    bool wants_wake_up = false;  // asks for a wake-up if a further request waits
 };
 struct Offer {
     std::uint64_t number = 0;  // It rises in the order in which the commands were offered.
@@ -132,12 +132,12 @@ struct Plan {
     std::vector<std::uint8_t> stages;       // percent of the devices, rising to 100
     std::uint32_t stage_wait_s = 0;         // for a stage's last answers
     std::uint8_t failures_percent_max = 0;  // of the answers
-    std::uint32_t answers_min = 0;          // before that share counts within a stage
+    std::uint32_t answers_min = 0;          // before the failure limit counts within a stage
 
     friend bool operator==(const Plan&, const Plan&) = default;
 };
-// In all of these, Request::name is the id that the job's commands have. So what was meant for an
-// earlier job of this name does nothing.
+// In every request to a job's set, Request::name is the id that the job's commands have. So a
+// request that was meant for an earlier job of the same name does nothing.
 struct DefineJob {
     Plan plan;
 };
@@ -152,9 +152,9 @@ struct Outcome {
 // What a device's set tells a job besides the outcome, from level 15 on.
 struct Report {
     enum class Kind : std::uint8_t {
-        // These three are about a queued command.
+        // kPresent, kAbsent and kRemoved are about a queued command.
         kPresent = 1,  // The device has asked for its requests.
-        kAbsent,       // It has not asked until the command expired.
+        kAbsent,       // The device did not ask before the command expired.
         kRemoved,      // The command was cancelled, or the device is deleted.
         kNoRoom,       // The command could not be made, for the reason in `why`.
         kReached,      // The device got the request, or has spoken again.
@@ -173,11 +173,11 @@ struct SteerJob {
 
 // Who asks, and so where the answer goes.
 enum class Sender : std::uint8_t {
-    kDevice,         // on its topics
-    kWaitingDevice,  // in the result of its publish
-    kApp,            // in the result of its command
-    kRule,           // on the device's topics
-    kSet,            // nowhere
+    kDevice,         // answered on the device's topics
+    kWaitingDevice,  // answered in the result of its publish
+    kApp,            // answered in the result of its command
+    kRule,           // answered on the device's topics
+    kSet,            // not answered
 };
 [[nodiscard]] constexpr bool waits(Sender sender) {
     return sender == Sender::kWaitingDevice || sender == Sender::kApp;
@@ -192,26 +192,26 @@ struct Request {
     std::string_view name;     // of the shadow, or the id of a command
     Action action;
     std::string_view token{};   // comes back in the answer; as it stands in JSON, or empty
-    bool needs_record = false;  // else the device may be one that is in no registry
+    bool needs_record = false;  // if false, the device need not be in the registry
 };
 [[nodiscard]] inline std::string subject_of(std::string_view job) { return std::string(job) + "/"; }
 [[nodiscard]] bool takes_space(const Request& request);
 
-// Its status is one of HTTP.
+// The answer to a Request or a Query. `status` is an HTTP status code.
 struct Answer {
     static constexpr std::uint16_t kMoved = 421;  // nothing was done: ask the subject's set
     std::uint16_t status = 200;
     std::string json;
 };
 
-// It travels through the Records port, and finds one record with an Answer.
+// A read that travels through the Records port, and finds one record with an Answer.
 struct Query {
     enum class Kind : std::uint8_t { kShadows = 1, kCommand, kCommands, kJob, kJobs, kJobDevices };
     Kind kind{};
     std::string subject{};
-    std::string name{};  // the command's id; in a list, what it begins behind
+    std::string name{};  // the command's id; for a list, the key that it begins after
     std::uint32_t max = kPageMax;
-    std::string state{};  // the name of that which those in a list have; empty: any
+    std::string state{};  // a list has only entries in the state of this name; empty: any
 
     [[nodiscard]] bool wants(State one) const {
         return state.empty() || state == shadow::name(one);
@@ -222,7 +222,7 @@ struct Query {
 
 struct ShadowRow {
     std::uint64_t version = 0;
-    bool exists = false;  // a deleted one keeps its version
+    bool exists = false;  // a deleted shadow keeps its version
     std::string_view state;
 };
 
@@ -235,7 +235,7 @@ struct CommandRow {
     SetMs made_at = 0;
     SetMs ended_at = 0;
     std::uint64_t timer = 0;  // its number among the timers, and that of its Offer
-    // As DeviceCommand has it. The other two count only if it is not 0.
+    // As DeviceCommand::silence_s. `heard_at` and `silent` count only if it is not 0.
     std::uint32_t silence_s = 0;
     SetMs heard_at = 0;  // when the device got the request or last spoke; 0: it has done neither
     bool silent = false;
@@ -254,12 +254,12 @@ struct CommandRow {
 // their keys. The last stage calls them, and an earlier one announces its command to them.
 struct Rollout {
     std::string cursor;         // the last device of the present pass
-    SetMs again_at = 0;         // when a pass may begin for those that had no room; 0: none had
-    SetMs admitted_at = 0;      // when the last device was
+    SetMs again_at = 0;         // when a pass may retry devices reported kNoRoom; 0: none was
+    SetMs admitted_at = 0;      // when the last device was admitted
     std::uint64_t skipped = 0;  // devices that have an outcome and were never admitted
     std::uint64_t reached = 0;  // pending devices that have the request and are not silent
     std::uint64_t silent = 0;
-    std::uint64_t stops = 0;        // how often it has stopped
+    std::uint64_t stops = 0;        // how often the job has stopped
     std::uint64_t unconfirmed = 0;  // devices whose sets have not confirmed the last stop
 
     friend bool operator==(const Rollout&, const Rollout&) = default;
@@ -277,22 +277,22 @@ struct JobRow {
     Plan plan;
     std::string id;
     Phase phase{};
-    std::string reason;  // why it is stopped or cancelled, or waits for room
+    std::string reason;  // why the job is stopped or cancelled, or waits under backpressure
     Counts counts;       // of its devices; kRunning counts as kPending
     SetMs made_at = 0;
-    SetMs due_at = 0;  // 0: nothing is to do before it hears something
+    SetMs due_at = 0;  // 0: the job has nothing to do until it is told something
     std::uint8_t stage = 0;
     std::string sent;              // the highest key of a device that was sent anything
-    std::uint64_t sent_at_us = 0;  // at the plan's rate
+    std::uint64_t sent_at_us = 0;  // the time of the last send, paced at the plan's rate
     bool sweeps = false;           // some of its devices are still to be told of the phase
-    std::string swept;             // the last one that was
-    // What it had counted when it was resumed, which cannot stop it again.
+    std::string swept;             // the last device that was told of the phase
+    // The counts at the time when the job was resumed. They cannot stop it again.
     std::uint64_t excused_answers = 0;
     std::uint64_t excused_failures = 0;
     bool stage_is_excused = false;
     Rollout rollout;
 
-    // Some of its devices' sets may not know yet that it has stopped.
+    // Whether some of its devices' sets may not know yet that the job has stopped.
     [[nodiscard]] bool is_stopping() const {
         return (phase == Phase::kStopped && (sweeps || rollout.unconfirmed != 0)) ||
                (phase == Phase::kCancelled && (sweeps || counts[State::kPending] != 0));
@@ -302,7 +302,7 @@ struct JobRow {
 struct JobDeviceRow {
     enum class Mark : std::uint8_t { kNone, kAnnounced, kReached, kSilent };
     State state = State::kQueued;
-    std::string_view result;  // a short one of a failure
+    std::string_view result;  // a short result, if the device failed
     Mark mark{};              // from level 15 on
 };
 
@@ -317,10 +317,10 @@ struct Totals {
     Totals& operator+=(const Totals& other);
 };
 
-// As a command.
+// Encodes and decodes a request as a command.
 void encode(const CommandHeader& header, const Request& request, std::string& out);
 bool decode(ByteReader& in, Request& out);
-// As the body of a RouteOutput or a PeerItem, where the mark of a trace may stand in front.
+// A request as the body of a RouteOutput or a PeerItem, where a trace mark may stand in front.
 void encode(const Request& request, std::string& out);
 bool decode(std::string_view in, Request& out);
 
@@ -340,7 +340,7 @@ bool decode(std::string_view in, JobDeviceRow& out);
 bool decode(std::string_view in, Totals& out);
 
 [[nodiscard]] std::string record_key_of(const Query& query);
-// Nothing: the key is none of these.
+// Returns nullopt if the key is not that of a Query.
 [[nodiscard]] std::optional<Query> query_of(std::string_view record_key);
 // The name by which Node::watch_queues() tells that a command has ended.
 [[nodiscard]] std::string news_of(std::string_view device, std::string_view id);

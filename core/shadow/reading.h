@@ -16,18 +16,18 @@ struct Document {
     std::string token;  // as it stands between the quotes in JSON
     std::string type;   // a member that Tencent's requests have
 
-    // Of one that is refused. It may still have its token and type.
+    // Why a document is refused. A refused document may still have its token and type.
     std::uint16_t status = 0;
     std::string why;
 };
 
-// Nothing at all counts as {}.
+// Parses a document. Empty input counts as {}.
 [[nodiscard]] Document read_document(std::string_view json);
-// The same for an update, which must have a state.
+// Parses the document of an update, which must have a "state".
 [[nodiscard]] Document read_update(std::string_view json);
 
 // Any bytes as one JSON value: JSON without its blanks, other text as a string, and the rest as
-// {"base64": "…"}. Nothing stays nothing.
+// {"base64": "…"}. Empty input stays empty.
 [[nodiscard]] std::string as_json_value(std::string_view bytes);
 
 }  // namespace causeway::shadow

@@ -29,19 +29,19 @@ struct Stamp {
 // "previous" and "current", as far as they exist.
 [[nodiscard]] std::string documents_json(const Request& request, const ShadowRow& before,
                                          const ShadowRow& after, const Stamp& stamp);
-// `shadow`: its version and state are told too; null: they are not.
+// Unless `shadow` is null, the rejection includes its version and state.
 [[nodiscard]] Answer rejection(std::uint16_t status, std::string_view why, const Stamp& stamp,
                                const ShadowRow* shadow = nullptr);
 
-// What the device gets.
+// The JSON of a command's request, as the device gets it.
 [[nodiscard]] std::string request_json(std::string_view id, const CommandRow& command);
 [[nodiscard]] std::string command_json(std::string_view device, std::string_view id,
                                        const CommandRow& command);
-// Of a text that command_json() has made.
+// Whether a text that command_json() has made is that of a command with an outcome.
 [[nodiscard]] bool tells_outcome(std::string_view command);
 struct JobForm {
     bool with_payload = false;
-    bool with_silent = false;  // from level 15 on, as is the next
+    bool with_silent = false;  // from level 15 on, as is `tells_stopping`
     bool tells_stopping = false;
 };
 [[nodiscard]] std::string job_json(std::string_view name, const JobRow& job, const JobForm& form);

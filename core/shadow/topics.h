@@ -19,7 +19,7 @@ struct Features {
     bool commands = false;
     bool devices_set_desired = false;
     Dialect dialect = Dialect::kNone;
-    bool offers = false;  // It has commands, and the cluster is at kLevelOfOffers. Never stored.
+    bool offers = false;  // Commands are on, and the cluster is at kLevelOfOffers. Never stored.
 
     [[nodiscard]] bool has(Area area) const { return area == Area::kShadow ? shadows : commands; }
     friend bool operator==(const Features&, const Features&) = default;
@@ -29,16 +29,16 @@ using FeaturesOf = std::function<Features(std::string_view product)>;
 // The parts of "PRODUCT/NAME/$shadow/REST" or "PRODUCT/NAME/$commands/REST", as views.
 struct Address {
     std::string_view product;
-    std::string_view device;  // its key
+    std::string_view device;  // the device's key
     Area area{};
     std::string_view rest;  // may be empty
 };
-// Of a topic or a filter. Nothing: it has neither form.
+// Splits a topic or a filter into an Address; nullopt if it is not under $shadow or $commands.
 [[nodiscard]] std::optional<Address> address_of(std::string_view topic);
-// Its product has the area turned on. Then only the hub and the device itself publish there.
+// Whether the topic's product has its area on. Then only the hub and the device publish there.
 [[nodiscard]] bool is_reserved(std::string_view topic, const FeaturesOf& features_of);
 
-// Of the topic of a command's request. Empty: it is another topic.
+// The command id in the topic of a command's request; empty for any other topic.
 [[nodiscard]] std::string_view id_of_request(const std::optional<Address>& address);
 // On the topic of a request, this payload makes the device's connection ask its set what it may
 // write. No client gets it. Under the id kWakeUpId, which no command can have, it stands for all.
@@ -48,13 +48,13 @@ inline constexpr std::string_view kTakesAll = R"({"takes_all":true})";
 inline constexpr std::string_view kWakeUpId = "get";
 inline constexpr std::string_view kRequestLevel = "request";
 
-// Between a session and the translator of another protocol. As a Response Topic it says that the
-// publish must be a request. A PUBLISH to it has the encoded Answer for the PUBACK behind it.
+// A topic between a session and the translator of another protocol. As a Response Topic it says
+// that the publish must be a request. A PUBLISH to it has the encoded Answer for the next PUBACK.
 inline constexpr std::string_view kAnswerTopic = "$answer";
 
-// Of a shadow, a command, a command's id or a job: 1 to 64 of [A-Za-z0-9_.:-].
+// Whether `name` suits a shadow, a command, a command's id or a job: 1 to 64 of [A-Za-z0-9_.:-].
 [[nodiscard]] bool is_name(std::string_view name);
-// The key of a device that makes exactly two topic levels.
+// Whether the device's key makes exactly two topic levels.
 [[nodiscard]] bool is_addressable(std::string_view device);
 
 // `name` is empty for a device's unnamed shadow. `rest` is such as "update/accepted".

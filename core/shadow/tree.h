@@ -1,5 +1,5 @@
 // The state of a shadow, and a change to it, as a tree that needs no JSON parser: the members of an
-// object one behind the other, sorted by key. At the top are "desired" and "reported". Pure; any
+// object one after the other, sorted by key. At the top are "desired" and "reported". Pure; any
 // thread. Source: «RFC 7386».
 #pragma once
 
@@ -25,11 +25,11 @@ struct Member {
 };
 void append_member(const Member& member, std::string& tree);
 
-// What all below demand of a tree: it is sorted, and not too deep.
+// Whether a tree is sorted and not too deep, as all functions below require.
 [[nodiscard]] bool is_tree(std::string_view tree);
 // The members of "desired" or "reported"; empty: it has none.
 [[nodiscard]] std::string_view part_of(std::string_view tree, std::string_view part);
-// False: the change only removes.
+// Whether the change writes any value. False: it only removes.
 [[nodiscard]] bool writes(std::string_view change);
 // The state after the change. A part that has become empty is left out.
 [[nodiscard]] std::string merged(std::string_view state, std::string_view change,
@@ -40,7 +40,7 @@ void append_member(const Member& member, std::string& tree);
 // Effect: appends a JSON object.
 void append_values(std::string_view tree, std::string& out);
 [[nodiscard]] std::size_t json_size(std::string_view tree);
-// The same with {"timestamp": N} for each value. N is `time_s`, unless that is 0.
+// Effect: appends the tree as JSON with {"timestamp": N} for each value. N is `time_s`, unless 0.
 void append_times(std::string_view tree, std::uint64_t time_s, std::string& out);
 
 }  // namespace causeway::shadow

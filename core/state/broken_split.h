@@ -1,5 +1,5 @@
-// Ends a split of which the sets of a cluster's last node have each seen another part. The items by
-// which they would have ended it may be lost, so none is waited for. For reconcile.h. Pure.
+// Ends a split that the sets of a cluster's last node have each seen a different part of. The peer
+// items that would have ended it may be lost, so none is waited for. For reconcile.h. Pure.
 #pragma once
 
 #include <map>

@@ -1,7 +1,7 @@
 // A set's part in a second campus (docs/decisions/0052-second-campus.md). It sees every entry
-// before the other parts. A set that serves performs its entries, and notes what it has refused. A
-// set that stands by performs only orders: it stages the other campus's table and entries as rows,
-// and performs them up to a cut. Apply thread only.
+// before the other parts. A set that serves applies its entries, and notes what it has refused. A
+// set that stands by applies only orders: it stages the other campus's table and entries as rows,
+// and applies them up to a cut. Apply thread only.
 //
 // Invariants (INV-one-cut):
 // - A set that stands by has no outputs.
@@ -20,14 +20,14 @@ namespace causeway::state {
 
 class CampusFollower {
 public:
-    // It puts other parts into `parts` when it replaces the table.
+    // The follower puts new parts into `parts` when it replaces the table.
     CampusFollower(Kv& kv, std::unique_ptr<Machine::Parts>& parts) : kv_(kv), parts_(parts) {}
 
     // False: the row is damaged.
     bool load();
     void flush();
     [[nodiscard]] const CampusStatus& status() const { return row_.status; }
-    // The table is half of one state and half of another, so the other parts are empty.
+    // Whether the table is being replaced. It then mixes two states, so the other parts are empty.
     [[nodiscard]] bool replaces_table() const { return row_.swap != CampusRow::Swap::kNotBegun; }
 
     void apply(Index index, const SharedBytes& entry, Outputs& out);
@@ -42,7 +42,7 @@ private:
     void discard_staged();
     void forget_notes(Index upto);
 
-    // Effect: a bounded slice of the way to the cut.
+    // Effect: does a bounded slice of the work that brings the table to `cut`.
     void advance(Position cut);
     void erase_slice();
     void unpack_slice();

@@ -15,7 +15,6 @@ namespace causeway::state {
 
 class HandBack {
 public:
-    // The parts it works with.
     struct Uses {
         Peers& peers;
         Covering& covering;
@@ -27,22 +26,22 @@ public:
     };
     HandBack(Context& context, const Uses& uses) : context_(context), uses_(uses) {}
 
-    // The items of the kinds kCovered and kCoverEnd.
+    // These two take a partner's peer items of the kinds kCovered and kCoverEnd.
     void take(GroupId partner, std::string_view bytes);
     void take_mark(GroupId partner, CoverNumber number);
-    // Of CoverOrder::Action::kReturn.
+    // Applies CoverOrder::Action::kReturn: the rest of that cover is late.
     ResultCode serve_anyway(const CoverOrder& order);
 
 private:
     void take_publish(GroupId partner, const Publish& publish, bool late);
     void take_send(GroupId partner, ByteReader fields, bool late);
-    // The connection of the publish has been followed by another, or has ended.
+    // Whether the connection of the publish has been followed by another, or has ended.
     bool is_superseded(const Publish& publish);
     [[nodiscard]] std::string marked(std::string_view body) const;
-    // The whole command, marked but for its queues, which do that themselves. It retains nothing in
-    // the place of a newer message.
+    // Encodes the publish and its outputs marked as late, except for queue outputs, which their
+    // queues mark. The retain flag is cleared where a newer message is retained.
     [[nodiscard]] std::string marked(Publish publish) const;
-    // Effect: Context::late, and the counters.
+    // Effect: sets Context::late, and counts the message as late or returned.
     void judge(bool late);
 
     Context& context_;

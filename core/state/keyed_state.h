@@ -1,8 +1,8 @@
 // The keys of rules with memory in one set (INV-rule-state). core/keyed decides how a key changes;
-// this keeps the rows and their timers in the table, and hands recalls to the set's stream to
-// itself. Memory holds only the totals of each rule and the nearest timers, however many keys there
-// are. A key belongs to the set of its slot, and an observation from elsewhere travels there.
-// Apply thread only.
+// this class keeps the rows and their timers in the table, and hands recalls to the set's peer
+// channel to itself. Memory holds only the totals of each rule and the nearest timers, however many
+// keys there are. A key belongs to the set of its slot, and an observation from elsewhere travels
+// there. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -21,27 +21,27 @@ namespace causeway::state {
 
 class KeyedState {
 public:
-    // Rules that have state at one time. To make room, those without keys are forgotten.
+    // The most rules with state at one time. At the limit, rules without keys are forgotten.
     static constexpr std::size_t kRulesMax = 4'096;
 
     KeyedState(Context& context, Queues& queues, Peers& peers)
         : context_(context), queues_(queues), peers_(peers) {}
-    // False: damaged.
+    // False: a row is damaged.
     bool load();
     void flush();
 
     // False: so much waits for the rules that a publish with an observation should be refused.
     [[nodiscard]] bool has_room() const;
-    // Effect: performs an encoded keyed::Observation, or sends it to the set of its key.
+    // Effect: applies an encoded keyed::Observation, or sends it to the set of its key.
     void take(std::string_view key, std::string_view observation);
     void take_from_peer(std::string_view observation, bool from_event);
     // Answer in `detail`: varint, the number of keys.
     ResultCode forget(const Forget& command, std::string& detail);
 
-    // Effect: up to 256 timers fire, and as many rows of what was forgotten are erased.
+    // Effect: fires up to 256 timers, and erases up to 256 rows of forgotten state.
     void step();
     void end_entry();
-    // 0: none, or the rules must first take what waits for them.
+    // When the next timer is due. 0: none is, the disk is low, or the rules have a backlog.
     [[nodiscard]] SetMs next_timer() const;
     [[nodiscard]] bool has_work() const;
 

@@ -90,7 +90,7 @@ struct Machine::Parts {
     void flush();
     void skip_numbers(std::uint64_t count);
     void apply(const SharedBytes& entry, Outputs& out);
-    // An entry of a mirror's own log.
+    // Applies an entry of a mirror's own log.
     void follow(const SharedBytes& entry, Outputs& out);
     void apply_command(std::string_view command);
     // False: the bytes are no run, and nothing was done.
@@ -115,7 +115,7 @@ struct Machine::Parts {
     void publish_unlogged(const Publish& publish, const SharedBytes& owner, Outputs& out,
                           bool from_peer);
     void gateway_down(StreamId stream);
-    // `item`: the front of the list, or of what is quiet in it.
+    // `item` is the first item of the work list, or its first quiet one.
     std::uint32_t work_slice(WorkItem item, std::uint32_t budget);
     void expire(const Timer& timer, std::uint32_t budget);
     void step(bool quiet);

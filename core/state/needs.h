@@ -1,5 +1,5 @@
-// What a publish and its outputs take, summed up by where it goes, so that Publisher can do all of
-// it or none (INV-all-or-nothing). Apply thread only.
+// The space that a publish and its outputs need, summed up by target, so that Publisher can do all
+// of it or none (INV-all-or-nothing). Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -56,7 +56,7 @@ public:
         ++need->messages;
         need->bytes += bytes;
     }
-    // What has no room, in words; nothing: all fits.
+    // Names the target that is too full, in words; nullopt if everything fits.
     [[nodiscard]] std::optional<std::string> lack(const Queues& queues, const Peers& peers) const {
         if (!table_.has_room(retained)) {
             return "the table of retained messages";

@@ -17,17 +17,17 @@
 namespace causeway::state {
 
 struct ConsumerGroupRow {
-    std::uint64_t id = 0;  // in the keys of its other rows
+    std::uint64_t id = 0;  // part of the keys of the group's other rows
     Membership membership{};
     ServedMs due = 0;     // never later than membership.due()
-    SetMs used_at = 0;    // when it last had members
+    SetMs used_at = 0;    // when the group last had members
     SetMs review_at = 0;  // when old offsets are next looked for
 };
 
 struct ServedClockRow {
     SetMs read_at = 0;
     ServedMs served = 0;
-    ServedMs grace_until = 0;  // after an outage, members first have to find their way back
+    ServedMs grace_until = 0;  // after an outage, members get until then to reconnect
 };
 
 class ConsumerGroups {
@@ -39,15 +39,15 @@ public:
 
     // False: a row is damaged.
     bool load();
-    // kConsumerGroup. Precondition: the set is at kLevelOfStreaming.
+    // Applies a kConsumerGroup command. Precondition: the set is at kLevelOfStreaming.
     ResultCode perform(ByteReader& in, std::string& detail);
     // Effect: a bounded slice of what is due.
     void step();
     [[nodiscard]] SetMs next_timer() const;
-    // The encoded page; nothing: the key is no query of groups.
+    // Returns the encoded page; nullopt if the key is not a query of groups.
     [[nodiscard]] std::optional<std::string> read(std::string_view record_key) const;
 
-    // Effect: the groups of the other half have no timers.
+    // Effect: at a split, drops the timers of the groups that go to the other half.
     void divide();
     // Effect: erases a slice of what a split has given to the other half. True: nothing is left.
     bool erase_ghosts(std::string& cursor);
@@ -69,7 +69,7 @@ private:
     void erase(Group& group);
     void read_clock();
     void store_members(const Group& group, const Rebalancer::Changes& changes);
-    // Effect: its timer, its count of bytes and its row follow its membership.
+    // Effect: updates the group's timer, byte count and row from its membership.
     void store(Group& group);
 
     Context& context_;

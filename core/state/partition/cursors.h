@@ -17,7 +17,7 @@ namespace causeway::state {
 class Peers;
 class StreamDefinitions;
 
-// Performs a publish that a record of a stream leads to.
+// Applies a publish that a record of a stream leads to.
 using PublishEffect = absl::FunctionRef<ResultCode(const Publish& command)>;
 
 class Cursors {
@@ -31,12 +31,13 @@ public:
                 const std::vector<streaming::cursor::Cursor>& ends);
     // Effect: the jobs of a deleted stream end.
     void drop(streaming::Id stream);
-    // Effect: cursors go with their partitions. Backfills stay in the parent, which their ids name.
+    // Effect: at a split, cursors go with their partitions.
+    // Backfills stay in the parent, which their ids name.
     void divide();
 
-    // The fields of a kCursor.
+    // Applies a kCursor command, whose fields are in `in`.
     ResultCode perform(ByteReader& in, PublishEffect publish, std::string& detail);
-    // Nothing: the key is no query for jobs.
+    // Answers a query for jobs; nullopt if the key is no such query.
     [[nodiscard]] std::optional<std::string> read(std::string_view record_key) const;
 
 private:
@@ -44,16 +45,16 @@ private:
     using Job = streaming::cursor::Job;
 
     Answer advance(const streaming::cursor::Advance& command, PublishEffect publish);
-    // Returns where the cursor comes to stand.
+    // Returns the cursor's new offset.
     streaming::Offset take_effects(const streaming::cursor::Advance& command, PublishEffect publish,
                                    streaming::cursor::Counts& counts);
     void divide(Job& job);
     Answer start(Job job);
     Answer steer(const streaming::cursor::Steer& command);
     Answer mark(const streaming::cursor::Mark& command);
-    // Effect: its cursors go. Only a backfill is remembered.
+    // Effect: ends the job and erases its cursors. Only a backfill is remembered.
     void end(Job& job, streaming::cursor::State state);
-    // Effect: stores it, and has the leader look at its jobs again.
+    // Effect: stores the job, and has the leader look at its jobs again.
     void announce(const Job& job);
 
     Context& context_;

@@ -21,7 +21,7 @@ public:
           intake_(intake),
           cursors_(cursors) {}
 
-    // Nobody asks again for what is `declared`, so a full way to another set does not refuse it.
+    // A `declared` stream is not asked for again, so a full peer channel does not refuse it.
     streaming::Answer define(const streaming::Define& command, bool declared = false);
     streaming::Answer erase(std::string_view name);
     streaming::Answer declare(const streaming::Declare& command);
@@ -29,13 +29,13 @@ public:
     // records that were acknowledged wait for it.
     void want(std::string_view name);
 
-    // What a home has decided.
+    // These two apply what a stream's home has decided.
     void follow(const streaming::Definition& definition);
     void follow(const streaming::Erased& erased);
 
     // For reconcile.h. Effect: where `other` has heard later decisions, they hold here too.
     void catch_up(const StreamDefinitions& other);
-    // After that with all sets. Effect: nothing waits for a notice that was lost.
+    // Call after catch_up() with all sets. Effect: nothing waits for a notice that was lost.
     void ask_again();
 
 private:

@@ -53,7 +53,7 @@ private:
     std::map<streaming::Id, const streaming::Definition*> by_id_;
     std::map<std::uint64_t, std::uint64_t> heard_;  // by slot
     std::size_t partitions_ = 0;
-    // They are collected when they are asked for.
+    // Collected from the definitions when captures() is called.
     mutable streaming::Captures captures_;
     mutable bool captures_stale_ = false;
 };
