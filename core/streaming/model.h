@@ -46,17 +46,17 @@ enum class Fault : std::uint8_t {
     kInvalid,
     kTooMany,   // streams, partitions, groups or the like
     kFull,      // the set's streams have reached their limit of bytes
-    kTooLarge,  // the batch
+    kTooLarge,  // the batch exceeds its size limit
     kOutOfRange,
     kOutOfSequence,
     kUnknownProducer,
     kOldProducerEpoch,
-    // Only a gateway makes the rest, but a fetch of another set's partition is kUnavailable too,
-    // and so is a batch for a partition that is above its rate.
+    // Only a gateway reports the faults below, except that kUnavailable also answers a fetch of
+    // another set's partition, and a batch for a partition that is above its rate.
     kDiskFull,
     kUpgrading,    // the set is below kLevelOfStreaming
     kUnavailable,  // the set has no leader, and nothing was done
-    kUnknown,      // the command may have been performed
+    kUnknown,      // the command may have been applied
 };
 
 // What chooses the partition of a record that a capture, or a rule without a key, has made. The
@@ -89,7 +89,7 @@ struct Settings {
     std::uint64_t tombstone_retention_ms = 86'400'000;
     std::uint32_t batch_bytes_max = 1'048'588;  // of a producer
     std::vector<std::string> captures{};        // topic filters
-    // What producers append is published under this template of a topic. Empty: it is not.
+    // The template of the MQTT topic on which produced records are published. Empty: none are.
     std::string publish_topic{};
     std::uint8_t publish_qos = 1;
     std::vector<ForeignSetting> foreign{};
@@ -120,8 +120,8 @@ struct RecordCounts {
     friend bool operator==(const RecordCounts&, const RecordCounts&) = default;
 };
 
-// Offsets that a partition leaves out, because a hub that was lost may have given them. While its
-// end is still at `from`, the leap is pending, and comes with its next record.
+// A range of offsets that a partition skips, because a lost hub may have assigned them. While the
+// partition ends at `from`, the leap is pending; it takes effect with the next record.
 struct Leap {
     Offset from = 0;
     Offset to = 0;
@@ -131,9 +131,9 @@ inline constexpr std::size_t kLeapsMax = 8;  // The newest are remembered.
 struct PartitionStatus {
     PartitionId id;
     Offset start = 0;
-    Offset end = 0;                 // behind the last record
+    Offset end = 0;                 // the offset after the last record
     Offset clean = 0;               // compaction has looked at all before this
-    std::uint64_t dirty_bytes = 0;  // appended since then
+    std::uint64_t dirty_bytes = 0;  // appended since the last compaction
     SetMs oldest_at = 0;            // when the oldest batch was appended; 0: there is none
     SetMs newest_at = 0;
     RecordCounts counts;
@@ -145,7 +145,7 @@ struct PartitionStatus {
     }
 };
 
-// Of one set, or summed. made + arrived = routed + forwarded + waiting + dropped.
+// Record counts of one set or of several. made + arrived = routed + forwarded + waiting + dropped.
 struct Totals {
     RecordCounts records;         // with those of deleted streams
     std::uint64_t made = 0;       // by rules and captures
@@ -153,8 +153,8 @@ struct Totals {
     std::uint64_t routed = 0;     // appended here; the rest of records.appended was produced
     std::uint64_t forwarded = 0;  // to other sets
     std::uint64_t waiting = 0;    // for the definition of their stream
-    std::uint64_t dropped = 0;    // the stream was deleted, or a will or an event found no room
-    // Of records.appended, those that a split gave to another set, which counts them as appended
+    std::uint64_t dropped = 0;    // the stream was deleted, or was full for a will or an event
+    // The part of records.appended that a split gave to another set, which counts it as appended
     // too.
     std::uint64_t moved = 0;
 
@@ -163,10 +163,10 @@ struct Totals {
 
 // Kafka's rule: 1 to 249 of A-Z a-z 0-9 . _ - and neither "." nor "..".
 [[nodiscard]] bool is_stream_name(std::string_view name);
-// Says in one line what is wrong and what is allowed. Empty: nothing is.
+// Says in one line what is wrong with the settings and what is allowed. Empty: they are valid.
 [[nodiscard]] std::string problem_of(const Settings& settings);
 
-// It reaches MQTT's topics, which only operators decide on.
+// Whether the stream captures or publishes MQTT topics, which only operators may set up.
 [[nodiscard]] inline bool is_linked(const Settings& settings) {
     return !settings.captures.empty() || !settings.publish_topic.empty();
 }
@@ -178,12 +178,12 @@ struct Totals {
                                      std::uint32_t partitions);
 // The partition whose range holds the topic's slot.
 [[nodiscard]] std::uint32_t partition_of_topic(std::string_view topic, std::uint32_t partitions);
-// By murmur2, as Java's producer chooses.
+// Chooses the partition by the murmur2 hash of the key, as Kafka's Java producer does.
 [[nodiscard]] std::uint32_t partition_of_key(std::string_view key, std::uint32_t partitions);
 
-// Records::watch() tells of a changed definition by this and the stream's name.
+// Records::watch() reports a changed definition as this prefix followed by the stream's name.
 inline constexpr std::string_view kStreamChanged{"\0=", 2};
-// Node::watch_queues() tells by this name that a partition has grown or is gone.
+// The name by which Node::watch_queues() reports that the partition has grown or is gone.
 [[nodiscard]] std::string news_of(PartitionId partition);
 
 }  // namespace causeway::streaming

@@ -17,8 +17,8 @@ enum class MqttProperty : std::uint8_t {
     kCorrelationData = 0x09,
     kUser = 0x26,
 };
-// Effect: appends it as a body has it, unless MQTT cannot carry it. Precondition of the first: the
-// property's value is one string.
+// Effect: appends the property as a message body encodes it, unless MQTT cannot carry it.
+// Precondition of append_property(): the property's value is one string.
 void append_property(MqttProperty id, std::string_view value, std::string& properties);
 void append_user_property(std::string_view name, std::string_view value, std::string& properties);
 
@@ -29,7 +29,7 @@ struct MqttRecord {
     std::string_view body;  // core/message/body.h
     SetMs at = 0;
 };
-// Apply calls it, so what it writes is part of the format.
+// Apply calls this function, so the record that it writes is part of the format.
 void add_message(const MqttRecord& message, BatchBuilder& batch);
 
 struct RecordMessage {
@@ -37,7 +37,7 @@ struct RecordMessage {
     std::string client_id;
     std::string body;
 };
-// Of any record. Headers that MQTT cannot carry are left out.
+// Converts any record to an MQTT message. Headers that MQTT cannot carry are left out.
 [[nodiscard]] RecordMessage message_of(const BatchRecord& record);
 
 }  // namespace causeway::streaming

@@ -14,11 +14,11 @@
 
 namespace causeway::streaming {
 
-// One fetch from one set ends at these, but never before its first batch.
+// The limits of one fetch from one set. The first batch is returned even if it exceeds them.
 inline constexpr std::uint32_t kFetchBytesMax = 4U << 20;
 inline constexpr std::uint32_t kFetchBatchesMax = 2'048;
 
-// Every set knows all definitions, and the home knows them first.
+// Asks for one definition. Every set knows all of them, and the stream's home knows it first.
 struct FindStream {
     std::string name;
 };
@@ -26,7 +26,7 @@ struct FindStream {
 struct ListStreams {
     std::string after;
 };
-// The partitions that this set has of one stream, or with 0 of all.
+// Asks a set for its partitions of one stream, or of all streams if `stream` is 0.
 struct ListPartitions {
     Id stream = 0;
 };
@@ -38,16 +38,16 @@ struct Fetch {
     };
     std::vector<From> partitions;  // earlier ones are served first
     std::uint32_t bytes_max = kFetchBytesMax;
-    bool produced_only = false;  // what rules made is passed over
+    bool produced_only = false;  // skips the records that rules made
     bool with_times = false;
 };
 using Query = std::variant<FindStream, ListStreams, ListPartitions, Fetch>;
 
 struct Fetched {
-    Fault fault{};  // kNone, kNotFound or kOutOfRange; in a gateway also its own
+    Fault fault{};  // kNone, kNotFound or kOutOfRange; a gateway adds its own faults
     Offset start = 0;
     Offset end = 0;
-    Offset next = 0;                 // where to go on
+    Offset next = 0;                 // the offset for the next fetch
     std::vector<SetMs> appended_at;  // of each stored batch, if it was asked for
     // Whole batches in a row. The first may begin before the offset. If no record is left between
     // the offset and the end, this is an empty batch that leads a consumer to the end.
@@ -58,12 +58,12 @@ struct Fetched {
 struct View {
     Fault fault{};
     SetMs now = 0;
-    bool more = false;  // of ListStreams
+    bool more = false;  // ListStreams has a further page
     std::vector<Definition> definitions;
     std::vector<PartitionStatus> partitions;
     std::vector<Fetched> fetched;  // in the order of the Fetch
-    // An item of a list cannot grow, so the leaps of `partitions` and the pending ones of
-    // `fetched` travel here.
+    // The format cannot add fields to an item of a list, so the leaps of `partitions` and the
+    // pending leaps of `fetched` are encoded here.
     struct PlacedLeap {
         PartitionId partition;
         Leap leap;
@@ -73,7 +73,7 @@ struct View {
 
 [[nodiscard]] std::string record_key_of(const Query& query);
 [[nodiscard]] std::optional<Query> query_of(std::string_view record_key);
-// Without Fetched::batches.
+// The encoding leaves out Fetched::batches.
 void encode(const View& view, std::string& out);
 bool decode(std::string_view in, View& out);
 

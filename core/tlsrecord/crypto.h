@@ -27,7 +27,7 @@ constexpr std::size_t hash_bytes(Hash hash) { return hash == Hash::kSha256 ? 32 
 // Effect: overwrites the bytes with zeros, in a way that no compiler leaves out.
 void wipe(std::span<char> bytes);
 
-// Room for a secret, which is never copied by accident and is wiped at its end.
+// A buffer for a secret. It cannot be copied by accident, and is wiped when destroyed.
 template <std::size_t Size>
 class Secret {
 public:
@@ -36,7 +36,7 @@ public:
     Secret(const Secret&) = delete;
     Secret& operator=(const Secret&) = delete;
 
-    // Precondition of both: size <= Size.
+    // Precondition of room() and view(): size <= Size.
     [[nodiscard]] std::span<char> room(std::size_t size) { return {bytes_.data(), size}; }
     [[nodiscard]] std::string_view view(std::size_t size) const { return {bytes_.data(), size}; }
 
@@ -53,7 +53,7 @@ private:
 [[nodiscard]] bool tls12_prf(Hash hash, std::string_view secret, std::string_view seed,
                              std::span<char> out);
 
-// What one text is sealed or opened with.
+// The AEAD parameters with which one text is encrypted or decrypted.
 struct Sealing {
     Aead aead;
     std::string_view key;    // key_bytes(aead)
@@ -68,7 +68,7 @@ public:
     Crypto(const Crypto&) = delete;
     Crypto& operator=(const Crypto&) = delete;
 
-    // False: libcrypto does not offer it, as in FIPS mode, or had no memory.
+    // False: libcrypto does not offer the cipher, as in FIPS mode, or had no memory.
     [[nodiscard]] bool has(Aead aead) const { return context(aead) != nullptr; }
     // Effect: encrypts `text` in place, but for its last kTagBytes, which get the tag. False:
     // libcrypto has failed, and `text` is wiped.

@@ -24,10 +24,10 @@ struct Suite {
     Hash hash = Hash::kSha256;
 };
 
-// A peer may send any other value too.
+// The type of a TLS record. A peer may also send values that are not listed.
 enum class ContentType : std::uint8_t { kAlert = 21, kHandshake = 22, kApplicationData = 23 };
 
-// «RFC 8446» §6 and «RFC 5246» §7.2. A peer may send any other value too.
+// Alerts of «RFC 8446» §6 and «RFC 5246» §7.2. A peer may also send values that are not listed.
 enum class Alert : std::uint8_t {
     kCloseNotify = 0,
     kUnexpectedMessage = 10,
@@ -58,13 +58,12 @@ class Direction {
 public:
     using Room = std::array<char, kBodyBytesMax>;
 
-    // `sequence`: of the next record. It has no key until one of the next two functions gives it
-    // one.
+    // `sequence` numbers the next record. There is no key until set_secret() or set_key().
     Direction(Suite suite, std::uint64_t sequence) : sequence_(sequence), suite_(suite) {}
-    // TLS 1.3. Effect: derives key and IV from a traffic secret («RFC 8446» §7.3). False: it has
-    // not the hash's size, or libcrypto has failed.
+    // TLS 1.3. Effect: derives key and IV from a traffic secret («RFC 8446» §7.3). False: the
+    // secret's size is not that of the hash, or libcrypto has failed.
     [[nodiscard]] bool set_secret(std::string_view secret);
-    // TLS 1.2. Precondition: they have key_bytes() and iv_bytes().
+    // TLS 1.2. Precondition: `key` has key_bytes() bytes, and `iv` has iv_bytes().
     void set_key(std::string_view key, std::string_view iv);
     [[nodiscard]] static std::size_t iv_bytes(Suite suite);
     // TLS 1.3. Effect: the next secret replaces this one («RFC 8446» §7.2), and records count from
@@ -74,16 +73,16 @@ public:
     // Effect: appends one record. False, with nothing appended: the sequence numbers are used up,
     // or libcrypto has failed. Precondition: at most kContentBytesMax, none of them within `out`.
     [[nodiscard]] bool seal(Crypto& crypto, Content content, std::string& out);
-    // Effect: the content of the next record, in `room`. After an error nothing more may be opened.
+    // Effect: decrypts the next record into `room`. After an error nothing more may be opened.
     // Precondition: `record` has the size that record_bytes() gave.
     [[nodiscard]] tl::expected<Content, Alert> open(Crypto& crypto, std::string_view record,
                                                     Room& room);
-    // Effect: takes `record`, which another has sealed, as the next of this direction, so that
-    // seal() uses neither its number nor its nonce. False: it is not that record.
+    // Effect: counts `record`, which the handshake's library sealed, as the next record, so that
+    // seal() reuses neither its number nor its nonce. False: it is not the next record.
     [[nodiscard]] bool follow(Crypto& crypto, std::string_view record);
 
     [[nodiscard]] Suite suite() const { return suite_; }
-    // What seal() has used of this key: blocks of 16 bytes, and one more for each record.
+    // How much seal() has used the current key: blocks of 16 bytes, plus one for each record.
     [[nodiscard]] std::uint64_t blocks() const { return blocks_; }
 
 private:

@@ -1,6 +1,6 @@
-// The server's end of a TLS 1.2 or 1.3 connection whose handshake another has done: application
-// data, alerts, close_notify and the key updates of TLS 1.3. It refuses to renegotiate, and knows
-// nothing else of TLS. core/io/tls.cc calls it, on the thread that its Crypto belongs to. At rest
+// The server's end of a TLS 1.2 or 1.3 connection after a library has done the handshake:
+// application data, alerts, close_notify and the key updates of TLS 1.3. It refuses to renegotiate,
+// and knows nothing else of TLS. core/io/tls.cc calls it, on the thread of its Crypto. While idle
 // it holds no buffer. docs/decisions/0035-own-tls-records.md has the reasons.
 #pragma once
 
@@ -25,7 +25,7 @@ inline constexpr std::uint64_t kGcmBlocksMax = std::uint64_t{1} << 34U;
 // Empty records, warnings and tries to renegotiate that may come without data between them.
 inline constexpr unsigned kIdleRecordsMax = 32;
 
-// Where a handshake has left the connection. Nothing of it is referred to after make().
+// The state of a connection after its handshake. RecordLayer::make() keeps no reference to it.
 struct Handshake {
     Suite suite;
     // TLS 1.3: the application traffic secrets.
@@ -38,7 +38,7 @@ struct Handshake {
     // Records so far under these keys, such as Finished in TLS 1.2 and tickets in TLS 1.3.
     std::uint64_t received_count = 0;
     std::uint64_t sent_count = 0;
-    std::string_view last_sent;                        // the last of those sent, whole
+    std::string_view last_sent;                        // the last record sent, whole
     std::size_t content_bytes_max = kContentBytesMax;  // less with «RFC 6066» §4
     std::uint64_t gcm_blocks_max = kGcmBlocksMax;
 };
@@ -54,27 +54,26 @@ public:
     // with the derived key and its number. Whoever did the handshake can then go on.
     static std::unique_ptr<RecordLayer> make(std::shared_ptr<Crypto> crypto,
                                              const Handshake& handshake);
-    // Effect: wipes its secrets and keys.
+    // Effect: wipes the connection's secrets and keys.
     ~RecordLayer();
     RecordLayer(const RecordLayer&) = delete;
     RecordLayer& operator=(const RecordLayer&) = delete;
 
-    // Gets authentic data, never empty and valid until it returns. It may call write() and
-    // shutdown(). False stops the feed and drops what is left of it.
+    // A callback for authenticated plaintext, which is never empty and is valid during the call. It
+    // may call write() and shutdown(). Returning false stops feed() and drops the rest.
     using Sink = absl::FunctionRef<bool(std::string_view plaintext)>;
     // Effect: takes all of `ciphertext`, hands out the data of whole records, keeps the beginning
     // of one, and appends alerts to `out`. No effect after a failure or the peer's close_notify.
     void feed(std::string_view ciphertext, Sink sink, std::string& out);
-    // Effect: appends `plaintext` as records, behind a KeyUpdate if the peer has asked for one or
-    // the key is used up. False, with nothing appended: after shutdown() or a failure, which a key
-    // of TLS 1.2 that is used up is too.
+    // Effect: appends `plaintext` as records, after a KeyUpdate if the peer has asked for one or
+    // the key is used up. False, with nothing appended: after shutdown() or a failure. In TLS 1.2 a
+    // key that is used up is a failure.
     bool write(std::string_view plaintext, std::string& out);
-    // Effect: appends close_notify, unless it did so before or has failed. Nothing is sent after
-    // it.
+    // Effect: appends close_notify, once and not after a failure. Nothing is sent afterwards.
     void shutdown(std::string& out);
 
     [[nodiscard]] bool peer_closed() const { return peer_closed_; }
-    // Once there is one, nothing more is read or written.
+    // After a failure, nothing more is read or written.
     [[nodiscard]] const std::optional<Failure>& failure() const { return failure_; }
 
 private:
@@ -105,7 +104,7 @@ private:
     // A handshake message may come in several records: its header so far, and what its body lacks.
     std::array<std::uint8_t, 4> message_header_{};
     std::uint32_t message_left_ = 0;
-    std::uint8_t message_header_size_ = 0;  // 0: no message is under way
+    std::uint8_t message_header_size_ = 0;  // 0: no handshake message is in progress
     std::uint8_t idle_count_ = 0;
     std::uint16_t content_bytes_max_;
     bool update_asked_ = false;

@@ -15,22 +15,22 @@ inline constexpr std::string_view kStateName = "tracestate";
 inline constexpr std::string_view kCarriedParent = ":traceparent";
 inline constexpr std::string_view kCarriedState = ":tracestate";
 
-// Empty: there is none.
+// The values of `traceparent` and `tracestate`. An empty string means that one is absent.
 struct Context {
     std::string parent;
     std::string state;
 };
 
-// Of what a sender wrote, that which is well-formed and fit for a header.
+// Keeps those of a sender's values that are well-formed and can stand in an HTTP header.
 [[nodiscard]] Context checked_context(std::string_view parent, std::string_view state);
-// Effect: appends it to MQTT properties.
+// Effect: appends the context to encoded MQTT properties.
 void append_carried(const Context& context, std::string& properties);
 
-// The next three are for the bodies in queues and outboxes, which have only user properties.
+// This and the onward functions take bodies of queues and outboxes, with only user properties.
 [[nodiscard]] std::string_view without_carried(std::string_view properties);
-// What the next one is told. If the message is traced, the parent is the hub's own span.
+// The context for the message's receiver. If the message is traced, its parent is the hub's span.
 [[nodiscard]] Context onward_context(std::string_view body);
-// Effect: adds that to HTTP headers, unless they have a context already.
+// Effect: adds onward_context() to HTTP headers, unless they have a trace context already.
 void add_onward_headers(std::string_view body,
                         std::vector<std::pair<std::string, std::string>>& headers);
 

@@ -27,7 +27,7 @@ public:
     // Without a recorder it marks nothing. No two markers of a cluster may have the same seed.
     explicit Marker(Recorder* recorder = nullptr, std::uint64_t seed = 0);
 
-    // The recorder's, as it is now.
+    // The recorder's current selection.
     const Selection& selection() {
         if (recorder_ != nullptr && recorder_->selection_version() != version_) {
             refresh();
@@ -57,7 +57,7 @@ private:
     std::uint64_t version_ = ~std::uint64_t{0};
     Selection selection_;
     Random random_;
-    // Apart, so that clients who sample everything cannot starve an operator's trace.
+    // Separate rates, so that clients that sample everything cannot starve an operator's trace.
     Rate wanted_;
     Rate sampled_;
 };

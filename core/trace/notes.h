@@ -14,11 +14,11 @@ namespace causeway::trace {
 
 class Notes {
 public:
-    // Returns the step, for more fields, until the next call. Null: the message has had
-    // kStepsOfKindMax like it.
+    // Adds a step and returns it, valid until the next call, so that more fields can be set. Null:
+    // the message already has kStepsOfKindMax steps of this kind and outcome.
     Step* add(const Mark& mark, StepKind kind, Copy copy = {}, std::string_view detail = {},
               Outcome outcome = Outcome::kOk);
-    // The same if the body has a mark.
+    // Adds a step for the mark in `body`. Null also if the body has no mark.
     Step* add(std::string_view body, StepKind kind, Copy copy = {}, std::string_view detail = {},
               Outcome outcome = Outcome::kOk) {
         return is_marked(body) ? add(read_mark(body), kind, copy, detail, outcome) : nullptr;
@@ -26,7 +26,7 @@ public:
 
     [[nodiscard]] std::vector<Step>& all() { return steps_; }
     [[nodiscard]] const std::vector<Step>& all() const { return steps_; }
-    // Effect: none is left. `recorder` may be null.
+    // Effect: moves all steps to `recorder`, or drops them if it is null.
     void give_to(Recorder* recorder) {
         if (!steps_.empty()) {
             give_all(recorder);
@@ -38,7 +38,7 @@ private:
     void give_all(Recorder* recorder);
 
     std::vector<Step> steps_;
-    // When the first is full it replaces the second, so the counts that are in use stay.
+    // When counts_ is full it replaces older_counts_, so the counts that are in use stay.
     absl::flat_hash_map<std::uint64_t, std::uint32_t> counts_;
     absl::flat_hash_map<std::uint64_t, std::uint32_t> older_counts_;
 };

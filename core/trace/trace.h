@@ -23,13 +23,13 @@ struct Mark {
     friend bool operator==(const Mark&, const Mark&) = default;
 };
 
-// Precondition: it begins with a mark.
+// Precondition: `body` begins with a mark.
 [[nodiscard]] Mark read_mark(std::string_view body);
-// This is all that a message pays if it is not traced.
+// The body's mark, if any. This check is the only cost of a message that is not traced.
 [[nodiscard]] inline std::optional<Mark> mark_in(std::string_view body) {
     return is_marked(body) ? std::optional(read_mark(body)) : std::nullopt;
 }
-// A body without a mark must follow.
+// The caller must append a body without a mark after the mark.
 void append_mark(const Mark& mark, std::string& out);
 
 // The value of a header or user property `traceparent`.
@@ -55,7 +55,7 @@ struct Selection {
     std::uint32_t marks_per_s_max = 0;  // of one loop; 0: any
 };
 
-// The comments say what Step::subject is.
+// The comment of each kind says what Step::subject holds.
 enum class StepKind : std::uint8_t {
     kReceived,           // the publisher
     kPermission,         // the publisher
@@ -77,8 +77,8 @@ enum class StepKind : std::uint8_t {
     kSinkQueued,         // the sink
     kSinkAttempt,        // the sink
     kExpired,            // the subscriber, queue or sink, as Step::branch says
-    kDropped,            // the same
-    kDeadLettered,       // the same
+    kDropped,            // the subscriber, queue or sink
+    kDeadLettered,       // the subscriber, queue or sink
     kAppended,           // the stream
 };
 
@@ -87,9 +87,9 @@ enum class Branch : std::uint8_t { kNone, kSubscriber, kQueue, kSink, kStream };
 // kSkipped is no fault: a rule did not fire, or nobody has subscribed.
 enum class Outcome : std::uint8_t { kOk, kSkipped, kFailed };
 
-// Texts of a step are cut to this.
+// The texts of a step are truncated to this size.
 inline constexpr std::size_t kStepTextBytesMax = 256;
-// So many steps of one message, kind and outcome are recorded by one replica or loop. One more,
+// The most steps of one message, kind and outcome that one replica or loop records. One more step,
 // kSkipped and without a subject, stands for the rest.
 inline constexpr std::uint32_t kStepsOfKindMax = 100;
 
@@ -100,26 +100,26 @@ struct Step {
     Outcome outcome{};
     std::string subject{};
     std::string detail{};  // for people: why not, a status, where it went
-    // The entry that it belongs to; 0: none. Every replica records the same steps of an entry.
+    // The step's log entry; 0: none. Every replica records the same steps of an entry.
     std::uint64_t set = 0;
     std::uint64_t index = 0;
-    // Only of kReceived.
+    // The fields from `topic` to `qos` are set in steps of kind kReceived.
     std::string topic{};
     std::uint64_t parent = 0;             // the publisher's span; 0: none
     std::vector<std::uint64_t> wanted{};  // the ids of Selection::Wanted that it met
     std::uint32_t payload_bytes = 0;
-    std::uint8_t qos = 0;   // of kDelivered too
+    std::uint8_t qos = 0;   // also set for kDelivered
     bool replayed = false;  // made again from the log after a restart: its time means nothing
-    bool follower = false;  // of apply, by a replica that did not lead then
+    bool follower = false;  // recorded in apply by a replica that did not lead then
 };
 
-// Of one copy of a message: whose it is.
+// Names one copy of a message by its subscriber, queue, sink or stream.
 struct Copy {
     Branch branch{};
     std::string_view subject{};
 };
 
-// The texts are cut between two characters.
+// Long texts are truncated at a character boundary.
 [[nodiscard]] Step make_step(const Mark& mark, StepKind kind, Copy copy = {},
                              std::string_view detail = {}, Outcome outcome = Outcome::kOk);
 [[nodiscard]] std::string cut_text(std::string_view text);
@@ -131,7 +131,7 @@ public:
     // Effect: keeps the step with the time of this call, or counts it as lost. Any thread.
     virtual void record(Step step) = 0;
 
-    // Which messages it wants. Any thread, as are the next two.
+    // Which messages to trace. Any thread, as are selection_version() and passed_over().
     [[nodiscard]] virtual Selection selection() const { return {}; }
     [[nodiscard]] std::uint64_t selection_version() const {
         return selection_version_.load(std::memory_order_acquire);

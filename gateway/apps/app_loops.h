@@ -1,6 +1,6 @@
-// Serves apps on all gateway loops, by the streams that those have anyway. The main thread accepts.
-// A connection goes to the next gateway loop with its first request of an app, and comes back with
-// one of another kind. Main thread; made and destroyed while no loop runs.
+// Serves apps on all gateway loops, over the loops' existing command channels. The main thread
+// accepts. A connection moves to the next gateway loop with its first request of an app, and back
+// with a request of another kind. Main thread; made and destroyed while no loop runs.
 #pragma once
 
 #include <cstddef>
@@ -23,7 +23,7 @@ public:
 
     // Effect: HttpServer::set_tls() on every loop.
     void set_tls(const std::shared_ptr<ssl_ctx_st>& tls);
-    // Effect: long polls wait no longer, and connections end with the request under way.
+    // Effect: long polls wait no longer, and connections end after the request in progress.
     void shut_down();
     // Effect: `take` is called on `loop` with `sum` and the latencies of all loops.
     void add_latencies(io::Loop& loop, const ApiLatencies& sum,

@@ -19,7 +19,7 @@
 
 namespace causeway::api {
 
-// All of it may be used on any loop, and outlives the loops' last turn.
+// What Apps depends on. Every part may be used on any loop, and outlives the loops' last turn.
 struct AppParts {
     Authorizer& authorizer;
     const keyring::Keyring& keys;
@@ -33,10 +33,10 @@ struct AppParts {
     std::shared_ptr<queues::ChangeCounts> changes = std::make_shared<queues::ChangeCounts>();
 };
 
-// The owner of the submitter passes its events on, and of the results those that are not its own.
+// The submitter's owner forwards its events here, and every result that is not the owner's own.
 class Apps final : public SubmitterEvents {
 public:
-    // Effect: `routes`, which is the table of this loop, gets the rows.
+    // Effect: adds the apps' routes to `routes`, the table of this loop.
     Apps(io::Loop& loop, Submitter& submitter, const AppParts& parts, Routes& routes);
 
     [[nodiscard]] queues::Client& client() { return client_; }

@@ -13,7 +13,7 @@ namespace causeway::api {
 
 // Who first published a message that `causeway campus replay` sends, and when.
 struct Replayed {
-    SetMs at = 0;  // 0: the message is no such one
+    SetMs at = 0;  // 0: the message is not a replay
     std::string client_id;
     std::string username;
     std::string peer_host;
@@ -27,7 +27,7 @@ struct PublishOptions {
     Replayed replayed{};
 };
 
-// Errors: the key, and what its value must be.
+// An error names the key, and what its value must be.
 [[nodiscard]] Result<PublishOptions> publish_options_of(const Json& body);
 
 }  // namespace causeway::api

@@ -1,5 +1,5 @@
-// Who waits on one loop for news from the sets' leaders, such as streaming::news_of(). News can be
-// lost or late, so whoever waits must also look again after a time. See calls.h for callbacks.
+// Waits on one loop for notifications from the sets' leaders, such as streaming::news_of(). They
+// can be lost or late, so a waiter must also check again after a time. Callbacks: set_client.h.
 #pragma once
 
 #include <atomic>
@@ -17,12 +17,12 @@ namespace causeway::partitions {
 
 class Notifications {
 public:
-    // Effect: `heard` is called once, at the first news of any of the names. Begin to wait before
-    // looking, or news may fall between. Returns a number for cancel(), which is never 0.
+    // Effect: `heard` is called once, at the first notification for any of the names. Call this
+    // before reading the state, or one may be missed. Returns a number for cancel(), never 0.
     std::uint64_t await(std::vector<std::string> names, absl::AnyInvocable<void()> heard);
     void cancel(std::uint64_t wait);
 
-    // Both for Node::watch_queues(). Without names, everybody is woken.
+    // waiters() and wake() serve Node::watch_queues(). wake() without names wakes every waiter.
     [[nodiscard]] std::shared_ptr<const std::atomic<std::size_t>> waiters() const { return count_; }
     void wake(const std::vector<std::string>& names);
 

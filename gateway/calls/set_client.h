@@ -1,6 +1,6 @@
-// One loop's client of the sets: commands, reads and timers. It knows no feature. It waits for
-// room, follows slots through splits, and asks again when a split has made an answer of all sets
-// partial.
+// One loop's client of the sets: commands, reads and timers. It knows no feature. It waits under
+// backpressure, follows slots through splits, and asks again when a split has made an answer of all
+// sets partial.
 //
 // Here and in the clients of queues and streams, a callback is called once, unless it was
 // cancelled. It may call into the client again, and its arguments live only during the call. It is
@@ -33,7 +33,7 @@ namespace causeway {
 // Why a command or a read has no answer of its feature.
 enum class CallError : std::uint8_t {
     kUnavailable,  // nothing was done
-    kUnknown,      // the command may have been performed
+    kUnknown,      // the command may have been applied
     kUpgrading,    // the set is below the level of the feature
     kDiskFull,
     kMoved,
@@ -42,13 +42,13 @@ enum class CallError : std::uint8_t {
 template <typename Answer>
 using Called = tl::expected<Answer, CallError>;
 
-// Where a command or a read goes. One for a slot follows it through splits, and keeps its order.
-// One for a set stays with the parent.
+// Where a command or a read goes. One addressed to a slot follows the slot through splits, and
+// keeps its order. One addressed to a set stays with the parent when the set splits.
 using Where = std::variant<Slot, GroupId>;
 
 struct CallOptions {
-    bool waits_for_room = false;  // it has messages, and waits while the core takes none
-    bool standby = false;         // a partner may take it while its set has no leader
+    bool waits_for_room = false;  // the command has messages, and waits under backpressure
+    bool standby = false;         // a partner may take the command while its set has no leader
 };
 
 struct CallResult {
@@ -58,7 +58,7 @@ struct CallResult {
     bool sent = true;     // false: nothing was done
     std::string command;  // for a caller that sends it again
 
-    // The detail, if the set has performed the command and has given one.
+    // The detail, if the set has applied the command and has given one.
     [[nodiscard]] Called<std::string_view> answer() const;
 };
 
@@ -68,7 +68,7 @@ struct Gathered {
     std::vector<Part> parts;
     std::vector<GroupId> answered;  // the set of each part
     std::vector<GroupId> missing;
-    bool below_level = false;  // some set is, and is in neither list
+    bool below_level = false;  // some set is below the format level, and is in neither list
 };
 
 // The value of the first record, which is how a set answers a query of a feature.
@@ -85,7 +85,7 @@ public:
     template <typename Part>
     using TakeAll = absl::AnyInvocable<void(Gathered<Part> all)>;
 
-    // It watches the submitter's splits, and must live while that has events.
+    // The client watches the submitter's splits, and must live while the submitter has events.
     SetClient(Submitter& to, Now now);
     SetClient(const SetClient&) = delete;
     SetClient& operator=(const SetClient&) = delete;
@@ -96,18 +96,18 @@ public:
     [[nodiscard]] GroupId set_of(Where where) const;
     [[nodiscard]] bool available(GroupId set) const { return submitter.available(set); }
 
-    // Effect: the set performs the encoded command. Returns a number for withdraw().
+    // Effect: the set applies the encoded command. Returns a number for withdraw().
     std::uint64_t call(Where where, std::string command, Done done, CallOptions options = {});
-    // Effect: if the command still waits for room, it is not sent.
+    // Effect: if backpressure still holds the command back, it is not sent.
     void withdraw(std::uint64_t call);
-    // Effect: every set performs the command, also a child that appears meanwhile. `each` gets the
-    // result of each set and calls `taken`, now or later. `done` is called after the last of those.
+    // Effect: every set applies the command, also a child that appears meanwhile. `each` gets the
+    // result of each set and calls `taken`, now or later. `done` is called after the last `taken`.
     using Each = absl::AnyInvocable<void(CallResult& result, absl::AnyInvocable<void()> taken)>;
     void call_all(std::string command, Each each, absl::AnyInvocable<void()> done);
 
     // `take` gets null if the set does not answer.
     void read(Where where, RecordQuery query, Records::Take take);
-    // The same for a query whose answer `decode(std::string_view, View&)` reads.
+    // As read(), but decodes the answer with `decode(std::string_view, View&)`.
     template <typename View>
     void read_view(Where where, std::string record_key, Tell<View> tell) {
         read(where, {std::move(record_key), false, {}, 1},
@@ -135,7 +135,7 @@ public:
     Alarm after(MonoMs delay_ms, absl::AnyInvocable<void()> task);
     void cancel(Alarm alarm) { alarms_.erase(alarm); }
 
-    // For the loop's owner: the results with kSlot, and on_room() also for a lost home.
+    // The loop's owner forwards the results tagged kSlot, and calls on_room() for a lost home too.
     void on_result(const CommandTag& tag, ResultCode code, std::string_view detail);
     void on_result_lost(const CommandTag& tag, bool sent);
     void on_room();
@@ -171,7 +171,7 @@ private:
     Now now_;
     std::uint64_t last_id_ = 0;
     absl::flat_hash_map<std::uint64_t, Call> calls_;
-    std::map<GroupId, std::set<std::uint64_t>> held_;  // calls that wait for room
+    std::map<GroupId, std::set<std::uint64_t>> held_;  // calls held back by backpressure
     std::map<std::uint64_t, Read> reads_;              // that wait for their turn
     std::size_t reading_ = 0;
     std::map<Alarm, absl::AnyInvocable<void()>> alarms_;

@@ -9,7 +9,7 @@
 
 namespace causeway::auth {
 
-// For refusals of which their denial alone would say something misleading.
+// Explanations for refusals where the text of the Denial alone would mislead.
 inline constexpr std::string_view kWhyPlainUserName =
     "its user name is not PRODUCT/NAME; to take plain user names, set listeners[].product";
 inline constexpr std::string_view kWhyNoPassword = "it sent a user name, but no password";
@@ -17,7 +17,7 @@ inline constexpr std::string_view kWhyUsersNeedLevel =
     "listeners[].product needs format level 6; causeway cluster upgrade finish";
 inline constexpr std::string_view kWhyUserOfAnother = "it is a user of another listener's product";
 
-// Of a client that was refused with kNoCredentials: one of those, or empty.
+// Explains a refusal with kNoCredentials: returns one of the kWhy texts, or an empty one.
 [[nodiscard]] std::string_view explain_missing(const Presented& presented, SchemeSet schemes,
                                                const Naming& naming);
 [[nodiscard]] std::string_view explain(Denial denial);

@@ -19,32 +19,32 @@ inline constexpr std::size_t kJwksBytesMax = std::size_t{256} * 1024;
 inline constexpr std::size_t kJwksKeysMax = 32;
 
 enum class JwtAlgorithm : std::uint8_t { kHs256, kRs256, kRs384, kRs512, kEs256, kEs384, kEdDsa };
-// By its name, "RS256"; nullopt: none of these.
+// The algorithm with a name such as "RS256"; nullopt: it is not supported.
 [[nodiscard]] std::optional<JwtAlgorithm> jwt_algorithm_of(std::string_view name);
 
-// Immutable.
+// A JSON Web Key Set. Immutable.
 class Jwks {
 public:
-    // At most kJwksBytesMax, and kJwksKeysMax keys that can be used: "oct" of 32 to 128 bytes,
-    // "RSA" of 2048 to 4096 bits, "EC" on P-256 or P-384, "OKP" on Ed25519. Others, such as keys
-    // for encryption, are passed over; an error if nothing is left. No text shows a key.
+    // Takes at most kJwksBytesMax, and kJwksKeysMax usable keys: "oct" of 32 to 128 bytes, "RSA" of
+    // 2048 to 4096 bits, "EC" on P-256 or P-384, "OKP" on Ed25519. Others, such as keys for
+    // encryption, are skipped; it is an error if none is left. No message shows a key.
     static Result<std::shared_ptr<const Jwks>> parse(std::string_view json);
 
     struct Key {
         std::string id;                    // "kid"; may be empty
         JwtAlgorithm algorithm{};          // its "alg", or the first of its kind
         std::string secret;                // kHs256
-        std::shared_ptr<evp_pkey_st> key;  // the others
-        std::string mark;                  // a short digest of it: the same in another file
+        std::shared_ptr<evp_pkey_st> key;  // for all algorithms but kHs256
+        std::string mark;                  // a short digest of the key, equal in every file
 
         [[nodiscard]] bool has_signed(std::string_view input, std::string_view signature) const;
     };
     [[nodiscard]] const std::vector<Key>& keys() const { return keys_; }
     // A text for each of the first kJwksKeysMax keys that were passed over: which, and why.
     [[nodiscard]] const std::vector<std::string>& passed_over() const { return passed_over_; }
-    // The file holds keys that sign as well as verify, so it must be as well kept as they are.
+    // Whether the file has keys that can also sign, and so must be kept secret.
     [[nodiscard]] bool holds_secrets() const;
-    // The key with this mark is one of these.
+    // Whether the set has a key with this Key::mark.
     [[nodiscard]] bool holds(std::string_view mark) const;
 
 private:
@@ -52,7 +52,7 @@ private:
     std::vector<std::string> passed_over_;
 };
 
-// A set in due form, of no keys: {"keys": []}.
+// Whether `json` is a well-formed key set without keys: {"keys": []}.
 [[nodiscard]] bool is_empty_jwks(std::string_view json);
 
 }  // namespace causeway::auth

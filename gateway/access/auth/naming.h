@@ -10,12 +10,12 @@
 namespace causeway::auth {
 
 struct Naming {
-    std::string_view product{};            // that the listener names; empty: none
+    std::string_view product{};            // the listener's product; empty: none
     const Catalogue* catalogue = nullptr;  // null: it is not known yet
 
-    // Without a product, the name is a key in either way of writing it. With one, it is a device of
-    // that product, unless it begins with the name of a product and a slash. Empty: it can be no
-    // device.
+    // The device key for a login name; empty: it can name no device. If the listener has no
+    // product, the name is itself a key, in either notation. Otherwise it names a device of that
+    // product, unless it begins with the name of a product and a slash.
     [[nodiscard]] std::string key_of(std::string_view name) const;
 };
 

@@ -15,14 +15,14 @@ namespace causeway::callout {
 
 class OutageLog {
 public:
-    // Gets one line, without its end; on any thread.
+    // Takes one log line without a newline. Called on any thread.
     using Write = std::function<void(std::string_view line)>;
     explicit OutageLog(Write write, std::uint64_t every_ms = 60'000)
         : write_(std::move(write)), every_ms_(every_ms) {}
 
-    // Effect: writes why a question has no answer, unless something was written lately.
+    // Effect: logs why the callback gave no answer, unless a line was logged lately.
     void failed(const std::string& why, MonoMs now);
-    // Effect: if failed() was written, writes that it is over.
+    // Effect: if a failure was logged, logs that the outage is over.
     void answered();
 
 private:

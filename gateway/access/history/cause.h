@@ -17,7 +17,7 @@ namespace causeway::history {
 // Only the names leave the process, so the numbers may change.
 enum class Cause : std::uint8_t {
     kUnknown,
-    // Those of auth::Denial, in its order.
+    // The values of auth::Denial, in the same order.
     kNoCredentials,
     kMethod,
     kBadCredentials,
@@ -87,10 +87,10 @@ inline constexpr std::size_t kCauses = static_cast<std::size_t>(Cause::kStopping
 
 [[nodiscard]] constexpr Cause cause_of(auth::Denial denial) { return static_cast<Cause>(denial); }
 
-// The cause that stands for what the authenticator says beside a denial; nothing: none does.
+// The cause for the text that the authenticator gives with a denial; nullopt: none matches.
 [[nodiscard]] std::optional<Cause> cause_told_by(std::string_view why);
 
-// As the API has it: "keep_alive".
+// The cause's name in the API, such as "keep_alive".
 [[nodiscard]] std::string_view name(Cause cause);
 // kUnknown: there is no such name.
 [[nodiscard]] Cause cause_named(std::string_view word);

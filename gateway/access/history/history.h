@@ -2,9 +2,9 @@
 // Pure.
 //
 // An event is filed under its client id, else under the name that the client showed, else under its
-// address. That key chooses one shelf of 32 places, so noting and finding look at nothing else. A
-// full shelf forgets the oldest event of the cause that it holds most of: a storm pushes out its
-// own kind.
+// address. That key chooses one shelf (a hash bucket of 32 events), and adding and finding touch no
+// other. A full shelf drops the oldest event of its most frequent cause, so a storm of events
+// displaces its own kind.
 #pragma once
 
 #include <cstddef>
@@ -20,12 +20,12 @@ namespace causeway::history {
 
 inline constexpr std::size_t kIdBytesMax = 128;
 inline constexpr std::size_t kEventsOfKeyMax = 12;
-// An event that comes again within this time is counted, and takes no place.
+// An event that repeats within this time is only counted, and not stored again.
 inline constexpr std::uint64_t kFoldMs = 300'000;
 
 enum class Kind : std::uint8_t { kConnected, kDisconnected, kRefused };
 
-// No text of it may hold a secret.
+// One connect, disconnect or refusal. None of its texts may hold a secret.
 template <typename Text>
 struct Occurrence {
     Kind kind = Kind::kRefused;
@@ -41,13 +41,13 @@ struct Occurrence {
 };
 using Note = Occurrence<std::string_view>;
 
-// With its repeats. `epoch` and `time_ms` are those of the last.
+// An occurrence with its repeats. `epoch` and `time_ms` are those of the last repeat.
 struct Event : Occurrence<std::string> {
     std::uint64_t first_epoch = 0;
     std::uint64_t first_ms = 0;
     std::uint64_t count = 1;
     bool client_id_cut = false;
-    std::string node;  // for who gathers the events of several
+    std::string node;  // set when the events of several nodes are gathered
 };
 
 class History {
@@ -57,16 +57,16 @@ public:
     History(std::size_t events_max, std::uint64_t seed);
     ~History();
 
-    // Effect: keeps it, with long texts cut. A refusal is also filed under its name. What
-    // `note.listener` views must outlive the history.
+    // Effect: stores the event, with long texts truncated. A refusal is also filed under its name.
+    // The string that `note.listener` views must outlive the history.
     void add(const Note& note);
 
-    // In no order.
+    // The events filed under `key`, in no particular order.
     [[nodiscard]] std::vector<Event> of(std::string_view key) const;
     // Events of this key up to this time may have been pushed out by those of others; 0: none were.
     [[nodiscard]] std::uint64_t forgotten_ms(std::string_view key) const;
-    // The newest whose client id, name or address begins with `prefix`, newest first. It reads all
-    // shelves.
+    // The newest refusals whose client id, name or address begins with `prefix`, newest first.
+    // Reads all shelves.
     [[nodiscard]] std::vector<Event> refusals(std::string_view prefix, std::size_t limit) const;
     [[nodiscard]] std::size_t memory_bytes() const;
 

@@ -1,5 +1,5 @@
-// Who is kept out for a while: addresses and identities whose proofs failed too often, and client
-// ids that connect too often. Pure; each loop has its own.
+// Temporary lockouts: of addresses and identities that failed to authenticate too often, and of
+// client ids that connect too often. Pure; each loop has its own.
 #pragma once
 
 #include <cstdint>
@@ -29,12 +29,12 @@ public:
     void forgive(std::string_view identity, std::string_view host, MonoMs now) {
         identities_.forgive(hash(identity, host), now);
     }
-    // Effect: counts a connection of the client id. 0: it comes as often as it may; else how long
-    // it is kept out.
+    // Effect: counts a connection of the client id. Returns how long it is locked out; 0: it is
+    // not.
     std::uint64_t flapping_ms(std::string_view client_id, MonoMs now);
 
 private:
-    // Of whoever is responsible for the host.
+    // Hashes the host's address, or for IPv6 its /64 network.
     [[nodiscard]] std::uint64_t hash_host(std::string_view host) const;
     [[nodiscard]] std::uint64_t hash(std::string_view what, std::string_view host) const;
 

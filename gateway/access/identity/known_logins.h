@@ -25,14 +25,14 @@ namespace causeway::identity {
 // Where a login comes from, as three keys.
 struct LoginOrigin {
     std::uint64_t device = 0;
-    std::uint64_t address = 0;  // of the device at this address
-    std::uint64_t client = 0;   // of the device at this address with this client id
+    std::uint64_t address = 0;  // for the device at this address
+    std::uint64_t client = 0;   // for the device at this address with this client id
 };
 
 enum class Acquaintance : std::uint8_t {
     kNone,
     kAddress,  // the device has logged in from this address
-    kClient,   // and with this client id, which has not missed since
+    kClient,   // also with this client id, which has sent no wrong password since
 };
 
 class KnownLogins {
@@ -40,14 +40,14 @@ public:
     static constexpr std::uint8_t kTriesMax = 10;
     static constexpr std::size_t kDevicesMin = 896'000;
 
-    // `key`: random, and known to nobody. It keeps about the `devices_min` that were seen last, and
-    // at most twice as many.
+    // `key` must be random and secret. The object keeps about the `devices_min` devices that were
+    // seen last, and at most twice as many.
     explicit KnownLogins(std::string key, std::size_t devices_min = kDevicesMin);
 
     [[nodiscard]] LoginOrigin origin(std::string_view device, std::string_view host,
                                      std::string_view client_id) const;
     [[nodiscard]] Acquaintance acquaintance(const LoginOrigin& origin);
-    // Effect: the origin is acquainted, and has all its tries.
+    // Effect: the origin counts as known, and gets all its tries back.
     void welcome(const LoginOrigin& origin);
 
     // Effect: takes a try of the client id, else of the address, and for a stranger one that all
@@ -55,21 +55,21 @@ public:
     [[nodiscard]] std::optional<std::uint64_t> take_try(const LoginOrigin& origin);
     void give_back(std::uint64_t taken);
 
-    // Effect: the password, which fits `hash`, is recognized from now on, and strangers have their
-    // tries again. A device has two such values, and the older one goes.
+    // Effect: the password, which matches `hash`, is recognized from now on, and unknown origins
+    // get their tries back. A device has at most two remembered passwords; the older is dropped.
     void remember(std::string_view device, std::string_view hash, std::string_view password);
-    // Whether there is a value for this hash of the device; for any, if `hash` is empty.
+    // Whether a password is remembered for this hash of the device; for any, if `hash` is empty.
     [[nodiscard]] bool remembers(std::string_view device, std::string_view hash = {});
-    // The caller has a try, or computes a slow hash if the answer is no.
+    // The caller must hold a try, or must compute a slow hash if the result is false.
     [[nodiscard]] bool recognizes(std::string_view device, std::string_view hash,
                                   std::string_view password);
-    // Effect: ends the values of a device, but for those of the hashes `kept`.
+    // Effect: forgets the device's passwords, except those of the hashes in `kept`.
     void forget(std::string_view device, const std::vector<std::string>& kept = {});
-    // Effect: ends the values of all devices of these products. It looks at every value.
+    // Effect: forgets the passwords of all devices of these products. Scans every entry.
     void forget_products(const std::vector<std::string_view>& products);
 
 private:
-    // A map that drops its older half when the younger one is full. Finding makes young.
+    // A map that drops its older half when the younger is full. A lookup moves an entry to `young`.
     template <typename Value>
     struct Halves {
         Value* find(std::uint64_t key, std::size_t half_max) {
@@ -105,7 +105,7 @@ private:
     struct Part {
         std::mutex mutex;
         Halves<Verified> devices;
-        Halves<std::uint8_t> tries;  // that are taken, by the keys of origins
+        Halves<std::uint8_t> tries;  // the tries taken, by key of LoginOrigin
     };
     static constexpr std::size_t kParts = 64;
 

@@ -1,5 +1,5 @@
-// What a client that has shown who it is may do: its places, permissions and limits, when it comes
-// and again after a change of devices, products or bans. Owned by the authenticator; loop thread.
+// Decides an authenticated client's connection quotas, permissions and limits, when it connects and
+// after a change of devices, products or bans. Owned by the authenticator; loop thread.
 #pragma once
 
 #include <cstdint>
@@ -21,40 +21,40 @@ namespace causeway::identity {
 
 class Memberships {
 public:
-    // All of them outlive it.
+    // All arguments must outlive this object.
     Memberships(io::Loop& loop, const AuthOptions& options, ProductCounts& counts,
                 AuthStatus& status)
         : loop_(loop), options_(options), counts_(counts), status_(status) {}
-    // Null: there are no devices here.
+    // A null registry means that this gateway has no devices.
     void set_registry(auth::Registry* registry) { registry_ = registry; }
     void on_catalogue_changed() { policies_.clear(); }
 
-    // Effect: the claim says whether it is a user's, and one who needs no record is given a device.
-    // Precondition: the registry has answered.
+    // Effect: notes in the claim whether the client is a user, and gives a stand-in device to a
+    // user that needs no record. Precondition: the registry has answered.
     void note_user(Attempt& attempt, const auth::ListenerPolicy& listener) const;
-    // What a connection lives by, given what the registry has `found`; null: by nothing.
+    // The device record that governs a connection: `found`, or a stand-in for a user; null: none.
     [[nodiscard]] std::shared_ptr<const auth::Device> device_for(
         Membership& membership, std::string_view device_key,
         std::shared_ptr<const auth::Device> found) const;
-    // What an admitted device may, into `verdict`; else why it is not admitted.
+    // Puts the rights of an admitted device into `verdict`, or returns why it is refused.
     auth::Denial admit_as(Attempt& attempt, const auth::Presented& presented,
                           const auth::ListenerPolicy& listener, std::string credential,
                           Verdict& verdict);
-    // The same for a client that is no device.
+    // Puts the rights of a client that is no device into `grant`, or returns why it is refused.
     auth::Denial admit_nobody(const auth::Presented& presented,
                               const auth::ListenerPolicy& listener, Grant& grant);
-    // Effect: takes what it needs, or says what there is too little of.
+    // Effect: counts the connection against its product and device, or returns which one is full.
     auth::Denial enter(const Entrant& entrant, Places& places);
 
-    // What has become of a session's rights. Null policy: it must end.
+    // A session's rights after a recheck. With a null policy the session must end.
     struct Rights {
         std::shared_ptr<const auth::Policy> policy;
         auth::DeviceLimits limits;
         MonoMs expires_at = 0;                      // 0: it need not end
-        auth::Denial denial = auth::Denial::kNone;  // why it must
+        auth::Denial denial = auth::Denial::kNone;  // why the session must end
     };
-    // Effect: decides again, by the products and bans of now and by `device` if it was looked up
-    // (null: by what is kept of it); brings `membership` up to date.
+    // Effect: decides the rights again by the current products and bans, and by `device` (null: by
+    // what `membership` keeps of the device). Brings `membership` up to date.
     Rights recheck(Membership& membership, std::string_view device_key,
                    std::shared_ptr<const auth::Device> device);
     // Effect: counts a connection whose device is gone.
@@ -62,12 +62,12 @@ public:
         ++status_.rechecked;
         ++status_.closed;
     }
-    // The product of the membership, a ban or the key of its token may have changed.
+    // Whether the membership's product, a ban or the key of its token may have changed.
     [[nodiscard]] bool stale(const Membership& membership, std::string_view device_key) const;
-    // Of a client that is no device.
+    // Whether a client that is no device is banned.
     [[nodiscard]] bool is_banned(std::string_view host, std::string_view client_id) const;
     [[nodiscard]] bool is_device_client_id(std::string_view client_id) const;
-    // Null: there is none, or none yet.
+    // Null: there is no registry, or it has no catalogue yet.
     [[nodiscard]] std::shared_ptr<const auth::Catalogue> known_catalogue() const {
         return registry_ == nullptr ? nullptr : registry_->catalogue();
     }
@@ -76,9 +76,9 @@ public:
     [[nodiscard]] std::uint64_t now_s() const;
 
 private:
-    // When the clock will say `until_s`; 0 for 0.
+    // Converts seconds since 1970 to monotonic time; 0 stays 0.
     [[nodiscard]] MonoMs time_of(std::uint64_t until_s) const;
-    // When the first ends of what let it in; 0: nothing does.
+    // When the connection's token, certificate or credential first expires; 0: never.
     [[nodiscard]] MonoMs end_of(const Membership& membership) const;
     [[nodiscard]] std::shared_ptr<const auth::Policy> policy_for(const Membership& membership);
     // An empty record for a user that its certificate names; null: the product asks for a real one.

@@ -31,7 +31,7 @@ struct AuthOptions {
     std::uint32_t lookup_timeout_ms = 4'000;
     unsigned slow_threads = 1;
     std::size_t slow_queue_max = 256;
-    // The gateway sets these two.
+    // The gateway sets known_logins and delayed_refusals_max.
     std::shared_ptr<KnownLogins> known_logins;
     std::size_t delayed_refusals_max = 0;  // of wrong passwords, on each loop
     // Null: there are no devices here, and schemes refuse everybody.

@@ -33,27 +33,26 @@ public:
             on_untold_guess;
     };
 
-    // All that it refers to must outlive it.
+    // All arguments passed by reference must outlive this object.
     PasswordLogins(io::Loop& loop, SlowWorkers& workers, const AuthOptions& options,
                    AuthStatus& status, Events events);
 
-    // Whether this may be a password login. It is asked of an address that is locked out, before
-    // any work is spent on it.
+    // Whether the CONNECT may be a password login. Asked for a locked-out address, before any work
+    // is spent on the CONNECT.
     [[nodiscard]] static bool may_be_one(const auth::Presented& presented, auth::SchemeSet schemes);
-    // Whether a claim goes on though its address is locked out, or also its identity from there.
-    // Effect: notes in the attempt how far it may go.
+    // Whether a login may go on although its address, or with `of_identity` also its identity from
+    // there, is locked out. Effect: notes in the attempt which hashes it may be checked against.
     bool passes_lockout(Attempt& attempt, const auth::Presented& presented, bool of_identity);
 
-    // Effect: holds the password against the record of the attempt's lookup. kNone: the attempt has
-    // its `password`. Otherwise kBusy or kStruckOut. nullopt: Events::on_checked
-    // follows.
+    // Effect: checks the password against the device record that the attempt has looked up. kNone:
+    // Attempt::password is set. Otherwise kBusy or kStruckOut. nullopt: Events::on_checked follows.
     std::optional<auth::Denial> check(std::uint64_t nonce, const std::shared_ptr<Attempt>& attempt,
                                       const auth::Presented& presented);
     // Effect: the origin of a login that was let in is known from now on.
     void welcome(const Attempt& attempt);
 
-    // Effect: ends what is remembered of a device; of those that were deleted, disabled or given
-    // another password; of those that are banned, or whose product is banned or disabled.
+    // Effect: these forget the remembered passwords of one device; of devices that were deleted,
+    // disabled or given another password; of banned devices and of banned or disabled products.
     void forget(std::string_view device) { known_.forget(device); }
     void on_devices_changed(const std::vector<std::string>& keys, auth::Registry& registry);
     void on_catalogue_changed(const auth::Catalogue& catalogue, std::uint64_t now_s);
@@ -66,7 +65,7 @@ private:
     };
 
     bool take_try(const Attempt& attempt, std::optional<std::uint64_t>& taken);
-    // True: it fits. `taken` gets the try that a miss has used.
+    // True: the password matches. After a mismatch, `taken` holds the try that was used.
     bool compare_at_once(Attempt& attempt, const auth::Presented& presented,
                          std::optional<std::uint64_t>& taken);
     bool ask_workers(std::uint64_t nonce, const std::shared_ptr<Attempt>& attempt,
@@ -81,7 +80,7 @@ private:
     std::size_t delayed_max_;
     std::deque<Delayed> delayed_;  // refusals, the oldest first
     io::Timer timer_;
-    std::size_t reads_ = 0;                   // of changed devices, under way
+    std::size_t reads_ = 0;                   // lookups of changed devices in flight
     std::vector<std::string> shut_products_;  // whose devices were forgotten
 };
 

@@ -16,18 +16,18 @@ namespace causeway::identity {
 
 class RefusalLog {
 public:
-    // Gets one line, without its end; on any thread.
+    // Takes one log line without a newline. Called on any thread.
     using Write = std::function<void(std::string_view line)>;
     explicit RefusalLog(Write write, std::uint64_t every_ms = 60'000)
         : write_(std::move(write)), every_ms_(every_ms) {}
 
-    // Effect: counts it, and writes it unless there was a line for this cause lately. `who`: the
-    // device, or what the client calls itself; empty: not known. `remedy`: may be empty.
+    // Effect: counts the refusal, and logs it unless this cause was logged lately. `who` is the
+    // device, or what the client calls itself; empty: not known. `remedy` may be empty.
     void refused(std::string_view host, std::string_view who, std::string_view cause,
                  std::string_view remedy, MonoMs now) {
         tell({"refused", host, who, cause, remedy}, now);
     }
-    // The same for one that was connected.
+    // Counts and logs, as refused() does, the closing of a client that was connected.
     void closed(std::string_view host, std::string_view who, std::string_view cause,
                 std::string_view remedy, MonoMs now) {
         tell({"closed", host, who, cause, remedy}, now);
@@ -43,7 +43,7 @@ private:
     };
     void tell(const Line& what, MonoMs now);
 
-    // Of the causes that fall on it. Two at once are rare, and one of them then waits a minute.
+    // Throttles the causes that hash to it. In a rare collision, one cause waits a minute.
     struct Slot {
         std::atomic<MonoMs> quiet_until{0};
         std::atomic<std::uint64_t> unsaid{0};

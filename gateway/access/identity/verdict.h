@@ -25,38 +25,38 @@ struct AuthStatus {
     std::array<std::uint64_t, auth::kDenials> denied{};   // CONNECTs, by auth::Denial
     std::array<std::uint64_t, auth::kSchemes> granted{};  // by auth::Scheme
     std::uint64_t rechecked = 0;             // connections looked at again after a change
-    std::uint64_t closed = 0;                // of them: not let in any more
-    std::uint64_t password_hashes = 0;       // slow ones, for logins
-    std::uint64_t passwords_recognized = 0;  // at once, in place of one
+    std::uint64_t closed = 0;                // rechecked connections that were closed
+    std::uint64_t password_hashes = 0;       // slow hashes computed for logins
+    std::uint64_t passwords_recognized = 0;  // recognized without a slow hash
 };
 
-// What a connection of a device takes up.
+// What a device's connection holds of the connection quotas of its product and device.
 struct Places {
     ProductCounts::Place of_product;
     std::unique_ptr<ProductCounts::Further> further;  // null: it has the device's own client id
 };
 
-// Who wants to take them.
+// A connection that asks for Places.
 struct Entrant {
     std::string device_key;
     std::string client_id;   // as it was shown
-    std::uint32_t most = 0;  // connections of the product
+    std::uint32_t most = 0;  // the product's limit of connections
     bool further = false;
     bool user = false;
 };
 
-// A client's run of SCRAM: it proves itself only after it was let in to do so, and takes its places
-// only then.
+// A client's SCRAM exchange. The client is first let in to prove itself, and takes its Places only
+// after the proof.
 struct ScramProof {
     std::vector<std::string> secrets;
-    std::string proven;  // which of them; empty: none yet
+    std::string proven;  // the secret that the client has proven; empty: none yet
     std::string host;
-    std::string device_key;  // that it claims
+    std::string device_key;  // the device that the client claims to be
     Entrant entrant;
     Places places;
 };
 
-// What let a connection in, for when that changes. Null for a connection of no device.
+// What admitted a connection, kept for rechecks. A connection of no device has none.
 struct Membership {
     auth::Proof proof;
     std::shared_ptr<const ScramProof> scram;  // kScram: the credential is there
@@ -71,11 +71,11 @@ struct Membership {
 
 // What PasswordLogins keeps of a CONNECT.
 struct PasswordAttempt {
-    // What the password may be held against. A lockout leaves less.
+    // Which hashes the password may be checked against. A lockout allows fewer.
     enum class Reach : std::uint8_t { kGenerated, kQuick, kSlow };
     Reach reach = Reach::kSlow;
-    bool generated = false;                      // it fits the hash of a generated one
-    auth::Denial delayed = auth::Denial::kNone;  // the answer that it waits for
+    bool generated = false;                      // it matches the hash of a generated password
+    auth::Denial delayed = auth::Denial::kNone;  // the refusal that is being delayed
     std::uint64_t out_ms = 0;                    // what is left of a lockout
     LoginOrigin origin;
 };
@@ -84,14 +84,14 @@ struct PasswordAttempt {
 struct Attempt {
     auth::Claim claim;
     bool claimed = false;
-    bool derived = false;              // kScram: keys
+    bool derived = false;              // SCRAM keys were derived
     bool cached = false;               // what `lookup` says may be some seconds old
     std::vector<std::string> checked;  // kPassword: the hashes the password was held against
     bool unregistered = false;         // the device of `lookup` stands in for a record
     std::uint64_t generation = 0;      // of the registry, at the lookup
     std::optional<auth::CalloutAnswer> answer;
     std::optional<auth::DeviceLookup> lookup;
-    std::optional<std::string> password;  // the hash it fits; empty: none
+    std::optional<std::string> password;  // the hash that the password matches; empty: none
     PasswordAttempt login;
     std::vector<auth::ScramKeys> scram_keys;
     std::shared_ptr<ScramProof> scram;
@@ -107,21 +107,21 @@ struct ScramStart {
     auth::Denial after_proof = auth::Denial::kNone;
 };
 
-// What a client may do. Its protocol holds it to that.
+// What a client may do. The protocol enforces it.
 struct Grant {
     std::unique_ptr<auth::Access> access;  // null: everything
-    std::string client_id;                 // instead of the one it named; empty: that
+    std::string client_id;                 // replaces the client's own id, unless empty
     std::unique_ptr<ScramStart> scram;     // not null: it has still to prove itself
     auth::DeviceLimits limits;
     MonoMs expires_at = 0;              // the connection ends then; 0: it need not
     bool ends_with_connection = false;  // it may leave no session behind
-    // As Opener has them (core/message/command.h).
+    // The fields from `user` to `incarnation` are those of Opener (core/message/command.h).
     bool user = false;
     bool own_id = false;
     bool refuse_when_full = false;
     std::uint32_t sessions_max = 0;
     std::uint64_t incarnation = 0;
-    std::string device{};  // core/message/device_facts.h; empty: it is none
+    std::string device{};  // core/message/device_facts.h; empty: the client is no device
 };
 
 struct Verdict {

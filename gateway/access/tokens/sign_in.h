@@ -19,14 +19,14 @@ struct SignIn {
     std::string token;  // its text
     std::string id;     // random, hexadecimal
     std::uint64_t ends_s = 0;
-    // Only of a ticket, which carries a sign-in to another node: the process that gave it.
+    // Set only in a ticket, which carries a sign-in to another node: the process that issued it.
     std::string issuer{};
     std::uint64_t ticket_ends_s = 0;
 };
 
-// It begins with the token's id. Precondition: the token is one of token_text().
+// The result begins with the token's id. Precondition: the token comes from token_text().
 [[nodiscard]] std::string seal(const SignIn& sign_in);
-// Nothing: it is not of the token with that hash, was changed, or is over.
+// nullopt: `sealed` is not of the token with that hash, was changed, or has expired.
 [[nodiscard]] std::optional<SignIn> unseal(std::string_view sealed, std::string_view token_sha256,
                                            std::uint64_t now_s);
 
@@ -45,8 +45,8 @@ public:
     static constexpr std::size_t kOfAllMax = 1024;
 
     void add(const SignIn& sign_in);
-    // Effect: adds those of a text(), and forgets what is long over. Returns whether one was new
-    // and is not over.
+    // Effect: adds the sign-outs of another node's text(), and forgets those long expired. Returns
+    // whether one was new and has not expired.
     bool merge(std::string_view text, std::uint64_t now_s);
     [[nodiscard]] bool has(const SignIn& sign_in) const;
     // Lines of "TOKEN ID ENDS", where the id * stands for all that end by then.

@@ -1,7 +1,7 @@
-// Who gets in when many come at once (docs/configuration.md, "When many come at once"). From the
-// outside in: the kernel's backlog, the lobby, TLS handshakes, CONNECTs in the core.
-// Each step holds a bounded number and the next one pulls from it at the end of a loop's turn, so
-// that established connections wait for one turn's share of newcomers at most.
+// Admission control (docs/configuration.md, "When many come at once"). A new connection passes the
+// kernel's backlog, the lobby, the TLS handshakes and the CONNECTs in the core. Each step holds a
+// bounded number and the next one pulls from it at the end of a loop's turn, so that established
+// connections wait for one turn's share of new ones at most.
 //
 // It knows connections by their nonces and has no socket of its own. Loop thread.
 #pragma once
@@ -23,7 +23,7 @@
 
 namespace causeway::transport {
 
-// What connections are counted by.
+// The states by which admission counts connections.
 enum class Standing : std::uint8_t {
     kHalfOpen,  // its CONNECT has not come, or it is not known yet whose it is
     kQueued,    // its CONNECT waits for others
@@ -41,12 +41,12 @@ public:
         // Effect: new connections are let in, or stay in the lobby, as they do at first.
         virtual void set_accepting(bool accepting) = 0;
         [[nodiscard]] virtual bool core_available() const = 0;
-        // So many CONNECTs wait for the core that more would only run out of time.
+        // Whether so many CONNECTs wait for the core that more would only time out.
         [[nodiscard]] virtual bool core_crowded() const = 0;
         [[nodiscard]] virtual bool is_open(std::uint64_t nonce) const = 0;
-        // The turn of an open connection has come. Both may call back.
+        // Starts an open connection's queued handshake. It and call_connect() may call Admission.
         virtual void begin_handshake(std::uint64_t nonce) = 0;
-        // False: the connection waits for the core now, and no other is called in this turn.
+        // Resumes a queued CONNECT. False: it now waits for the core; resume no other in this turn.
         virtual bool call_connect(std::uint64_t nonce) = 0;
     };
 
@@ -54,12 +54,12 @@ public:
               std::uint64_t seed, TurnClock& clock, Host& host);
     // Effect: begins to accept when the core is available, after `core_wait_ms` at the latest.
     void start(std::uint32_t core_wait_ms);
-    // Both at the end of every turn. Effect: those go on whose turn has come; the second also lets
-    // newcomers in again when they may.
+    // Call both at the end of every turn. Effect: queued handshakes and CONNECTs go on as far as
+    // the limits allow. serve_connects() also resumes accepting connections when it may.
     void serve_handshakes();
     void serve_connects();
 
-    // A connection was accepted, as half open; has another standing; is gone.
+    // These count a new half-open connection, a change of standing, and a connection that is gone.
     void add();
     void move(Standing from, Standing to);
     void remove(Standing standing) { --standings_[static_cast<std::size_t>(standing)]; }
@@ -68,20 +68,20 @@ public:
     // it comes too often.
     [[nodiscard]] bool admit_address(std::string_view host);
     [[nodiscard]] bool admit_client(std::string_view client_id, std::string_view host);
-    // Effect: notes that so many bytes are kept of a half-open connection; 0: none any more. False:
-    // all of them together keep too much.
+    // Effect: notes how many bytes are buffered for a half-open connection; 0: none any more.
+    // False: all half-open connections together buffer too much.
     bool keep_early(std::uint64_t nonce, std::size_t bytes);
 
     void queue_handshake(std::uint64_t nonce) { handshakes_.queue.push_back(nonce); }
-    // Effect: gives its place to the next, if it still has one.
+    // Effect: frees the connection's place among the handshakes in progress, if it has one.
     void end_handshake(std::uint64_t nonce) { handshakes_.under_way.erase(nonce); }
 
-    // A CONNECT need not wait.
+    // Whether a CONNECT may go to the core without being queued.
     [[nodiscard]] bool connect_may_go() const;
     // False: the queue is full. Else the caller moves the connection to kQueued.
     [[nodiscard]] bool queue_connect(std::uint64_t nonce, std::size_t bytes);
     // Effect: counts a CONNECT that is refused because the queue is full, or because it has waited
-    // there so long. Both return the seconds it should stay away.
+    // there too long. Both return the seconds after which the client should retry.
     [[nodiscard]] std::uint32_t refuse_busy();
     [[nodiscard]] std::uint32_t refuse_overdue(std::uint32_t waited_s);
 
@@ -94,11 +94,11 @@ private:
     struct Handshakes {
         std::deque<std::uint64_t> queue;  // about half_open_max
         absl::flat_hash_set<std::uint64_t> under_way;
-        // Oldest first, with when they began; those that ended go with the next.
+        // Handshakes with their start times, oldest first. Ended ones are removed from the front.
         std::deque<std::pair<std::uint64_t, MonoMs>> begun;
     };
     struct Connects {
-        // With the bytes that wait; some may have gone meanwhile.
+        // The nonce and size of each queued CONNECT. Some connections may have closed meanwhile.
         std::deque<std::pair<std::uint64_t, std::size_t>> queue;
         std::uint64_t bytes = 0;
         std::uint64_t answered = 0;  // since `second`

@@ -26,7 +26,7 @@ struct KeptCertificate {
     std::string name;           // the device that it names, else its common name
     bool names_device = false;  // and was verified
 };
-// Effect: the session lets go of the parsed one. Null: `peer`, which is its own, has shown none.
+// Effect: `tls` frees its parsed certificate. Null: `peer`, the peer of `tls`, showed none.
 std::unique_ptr<const KeptCertificate> keep_certificate(io::TlsSession& tls,
                                                         const io::TlsPeer& peer);
 
@@ -39,13 +39,13 @@ public:
     // Effect: starts reading. The connection counts in admission from start() to retire().
     void start();
     void retire() { listener_.services.admission.remove(standing()); }
-    // Effect: what the event means in the present stage, which may be nothing. No other function
-    // changes the stage. Events that are not the protocol's own may call the protocol.
+    // Effect: handles the event in the present stage, which may ignore it. No other function
+    // changes the stage. Events that do not come from the protocol may call the protocol.
     void step(const Event& what);
     // Effect: has the protocol close the channel unless its certificate or key is good for the
     // listener as it is now.
     void check_trust();
-    // Effect: drops the stream; with `flush`, behind what was written. Precondition: open().
+    // Effect: drops the stream; with `flush`, after sending its output. Precondition: open().
     void close(bool flush);
 
     // Whatever the protocol writes to stream() must follow a begin_message() with its size. Over
@@ -53,8 +53,8 @@ public:
     void begin_message(std::size_t size);
     // Effect: the bytes are sent in front of the messages that have to wait.
     void write_answer(std::string_view bytes);
-    // Returns the lower inflight_bytes_max of its listener and its product; 0: neither has one.
-    // Effect: bounds, by that limit, the output that an answer cannot pass any more.
+    // Returns the lower inflight_bytes_max of the listener and the product; 0: neither has one.
+    // Effect: bounds, by that limit, the unsent output that write_answer() cannot overtake.
     [[nodiscard]] std::uint32_t limit_output();
     [[nodiscard]] io::Stream& stream() const { return *stream_; }
 
@@ -63,9 +63,9 @@ public:
         return (std::holds_alternative<Stages>(stage_) || ...);
     }
     [[nodiscard]] Standing standing() const;
-    // Its CONNECT waits, and nothing is to be read.
+    // Whether the client's CONNECT is waiting, so that nothing more is to be read.
     [[nodiscard]] bool waits() const { return in<stage::AwaitsAnswer, stage::QueuedForCore>(); }
-    // The authenticator has let it pass.
+    // Whether the authenticator has accepted the client.
     [[nodiscard]] bool identified() const {
         return in<stage::QueuedForCore, stage::Called, stage::Admitted, stage::Opening,
                   stage::Online>();
@@ -73,13 +73,13 @@ public:
     [[nodiscard]] bool open() const { return stream_ != nullptr; }
     [[nodiscard]] std::uint64_t nonce() const { return nonce_; }
     [[nodiscard]] const Listener& listener() const { return listener_; }
-    // What let it in; null: it is no device's.
+    // What admitted the client; null: it is no device.
     [[nodiscard]] identity::Membership* membership() { return membership_.get(); }
-    // Null: its client has shown none that was accepted.
+    // Null: the client has shown no certificate that was accepted.
     [[nodiscard]] const KeptCertificate* certificate() const { return certificate_.get(); }
     // The device or common name of its client's certificate, even of one that was not accepted.
     [[nodiscard]] std::string certificate_name() const;
-    // Null: it is in another stage.
+    // Null: the channel is not in the stage Online.
     [[nodiscard]] stage::Online* online() { return std::get_if<stage::Online>(&stage_); }
 
 private:
@@ -103,7 +103,7 @@ private:
     std::unique_ptr<io::WebSocket> websocket_;
     std::unique_ptr<identity::Membership> membership_;
     std::unique_ptr<const KeptCertificate> certificate_;
-    // A hash of the key that its listener's file had for its handshake; 0: it had none.
+    // A hash of the pre-shared key that the listener's file had for the handshake; 0: it had none.
     std::uint64_t psk_file_key_ = 0;
     Stage stage_;
 };

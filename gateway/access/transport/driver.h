@@ -11,12 +11,12 @@ namespace causeway::transport {
 
 class Driver {
 public:
-    // The nonces of its channels have this bit, and no others do.
+    // The nonces of a driver's channels have this bit, and no others do.
     static constexpr std::uint64_t kNonceBit = std::uint64_t{1} << 63U;
 
     virtual ~Driver() = default;
     virtual void let_in(Lobby::Guest guest) = 0;
-    // Null: it is not open any more.
+    // Null: the channel is not open any more.
     [[nodiscard]] virtual Channel* channel(std::uint64_t nonce) const = 0;
     [[nodiscard]] virtual std::size_t connection_count() const = 0;
     // Effect: every channel soon gets a check_trust().

@@ -14,7 +14,7 @@ public:
     HeapTrimmer(io::Loop& loop, const Admission& admission)
         : admission_(admission), timer_(loop, [this] { trim_if_calm(); }) {}
 
-    // A handshake began, or a connection ended.
+    // Counts a handshake that began or a connection that ended.
     void count() { ++churn_; }
     void end_turn() {
         if (churn_ >= kChurnMin && !timer_.active()) {
@@ -23,10 +23,10 @@ public:
     }
 
 private:
-    // So many handshakes and ends leave a heap worth trimming, when they are over.
+    // After so many handshakes and closed connections, the heap is worth trimming once it is calm.
     static constexpr std::uint64_t kChurnMin = 1024;
     static constexpr std::uint64_t kCalmMs = 1000;
-    static constexpr std::uint64_t kCalmMax = 64;  // of them while it is calm
+    static constexpr std::uint64_t kCalmMax = 64;  // the most churn in kCalmMs that counts as calm
 
     void wait() {
         churn_seen_ = churn_;

@@ -49,10 +49,9 @@ public:
 
     // Effect: listens; returns the port bound. Errors: one line naming the address.
     Result<std::uint16_t> listen(const ListenerOptions& options);
-    // Effect: handshakes of this listener (its place in the order of listen()) use these from now
-    // on.
+    // Effect: new handshakes of the listener use `tls`. Listeners count in the order of listen().
     void set_tls(std::size_t listener, const ListenerTls& tls);
-    // Effect: false leaves new connections in the kernel, as at first.
+    // Effect: false, the initial state, leaves new connections in the kernel's backlog.
     void set_accepting(bool accepting);
     // Effect: takes no more clients. What channels refer to stays, and so do the sockets of UDP.
     void close();
@@ -65,7 +64,7 @@ private:
 
     Services services_;
     Accept accept_;
-    std::deque<Listener> listeners_;  // they keep their addresses
+    std::deque<Listener> listeners_;  // a deque, so that pointers to them stay valid
     std::vector<std::unique_ptr<io::TcpListener>> sockets_;
     std::vector<std::unique_ptr<io::UdpListener>> udp_;
     bool is_closed_ = false;

@@ -1,4 +1,4 @@
-// What can be set about listeners, and about who gets in when many come at once.
+// The options of listeners and of admission control.
 #pragma once
 
 #include <cstdint>
@@ -18,16 +18,16 @@ class PskTable;
 
 namespace causeway::transport {
 
-// What a listener shows and whom it trusts; replaced while it runs.
+// A listener's TLS certificate, keys and trusted issuers. They can be replaced while it runs.
 struct ListenerTls {
-    // Null: in the clear. With keys, io::accept_psk() was called.
+    // Null: no TLS. If there are pre-shared keys, io::accept_psk() was called on the context.
     std::shared_ptr<ssl_ctx_st> context;
     std::shared_ptr<const certs::PskTable> psks;  // asked before the registry; null: none
 };
 
 // How much a listener's clients are sent at once. docs/mqtt.md, "Small devices".
 struct OutputLimits {
-    // Of plaintext. With its header, and the overhead of any cipher, such a record fits into 4 KiB.
+    // Plaintext bytes of a TLS record that fits 4 KiB with its header and any cipher's overhead.
     static constexpr std::uint32_t kJoinedBytesMax = 4'000;
 
     // 0: kJoinedBytesMax, or the size of the connection's longest message so far
@@ -35,7 +35,7 @@ struct OutputLimits {
     std::uint32_t inflight_bytes_max = 0;  // unacknowledged by one client; 0: the protocol chooses
 };
 
-// As the configuration has it.
+// The listener's type as the configuration names it.
 [[nodiscard]] constexpr std::string_view type_of_listener(bool tls, bool websocket,
                                                           bool datagrams) {
     return datagrams   ? (tls ? "dtls" : "udp")
@@ -58,17 +58,17 @@ struct ListenerOptions {
     bool proxy_protocol = false;  // a load balancer says first who the client is
     bool first = true;            // false: another loop of this gateway has the port already
     int backlog = 4096;           // connections the kernel holds until they are accepted
-    // Its place among the listeners whose clients go to the loop's Driver. Nothing: it is MQTT's.
+    // The listener's index among those that the loop's Driver serves. nullopt: it serves MQTT.
     std::optional<std::uint32_t> of_driver{};
 };
 
-// Who gets in when many come at once; of one loop. docs/configuration.md, "Limits of the gateway".
+// The admission limits of one loop. docs/configuration.md, "Limits of the gateway".
 struct AdmissionOptions {
     std::uint32_t accept_rate_max = 0;            // connections a second; 0: any
     std::uint32_t half_open_max = 2048;           // without CONNECT
-    std::uint32_t tls_handshakes_max = 64;        // under way
+    std::uint32_t tls_handshakes_max = 64;        // in progress
     std::uint32_t connects_in_flight_max = 1024;  // without an answer of the core
-    std::uint32_t connect_queue_max = 16'384;     // CONNECTs that wait for these
+    std::uint32_t connect_queue_max = 16'384;     // CONNECTs that wait to be sent to the core
     std::uint32_t address_rate_max = 0;           // connections a second from one address; 0: any
     std::uint32_t client_rate_max = 0;            // CONNECTs a second of one client id; 0: any
     std::uint32_t lobby_max = 16'384;             // accepted, and not read yet

@@ -31,8 +31,8 @@ public:
     virtual void on_secured(bool proven) = 0;
     // `bytes` are valid until the call returns.
     virtual void on_bytes(std::string_view bytes) = 0;
-    // Effect: reads on and takes the bytes that were kept, if nothing else forbids it: each who
-    // stops the reading calls it when its own reason is gone.
+    // Effect: resumes reading and takes the buffered bytes, unless something else forbids it. Every
+    // part that stops the reading calls this when its own reason is gone.
     virtual void resume() = 0;
     // Effect: stops reading a client that leaves too much of what it was sent unread. False: it is
     // stopped.

@@ -28,25 +28,26 @@ public:
     class Host {
     public:
         virtual ~Host() = default;
-        // Of the table of connections; never falls.
+        // The number of slots in the table of connections. It never falls.
         [[nodiscard]] virtual std::size_t slot_count() const = 0;
         // nullopt: no open connection is there.
         [[nodiscard]] virtual std::optional<Client> client_at(std::size_t slot) const = 0;
         // `found` is called once, later.
         virtual void look_up(std::string_view device_key, auth::Registry::Found found) = 0;
-        // Effect: holds an open connection to what its listener trusts, or to products and bans.
+        // Effect: these check an open connection against its listener's trust, or products and
+        // bans.
         virtual void check_trust(std::uint64_t nonce) = 0;
         virtual void check_catalogue(std::uint64_t nonce) = 0;
-        // Effect: holds it, if it is still open, to its device's record. Null: that is gone.
+        // Effect: checks a connection, if still open, against its device. Null: the device is gone.
         virtual void check_device(std::uint64_t nonce,
                                   std::shared_ptr<const auth::Device> device) = 0;
     };
 
     Recheck(TurnClock& clock, Host& host) : clock_(clock), host_(host) {}
 
-    // Effect: the first walk begins anew.
+    // Effect: restarts the walk that checks certificates and keys.
     void on_trust_changed() { trust_left_ = host_.slot_count(); }
-    // `catalogue`: products or bans. What changes during a walk is the next walk's.
+    // `catalogue`: products or bans changed. A change during a walk is left to the next walk.
     void on_registry_changed(const std::vector<std::string>& devices, bool all_devices,
                              bool catalogue);
     // Effect: both walks go on. At the end of every turn.
@@ -70,10 +71,10 @@ private:
     TurnClock& clock_;
     Host& host_;
     std::size_t trust_left_ = 0;  // slots below this are still to be looked at
-    Changes walk_;                // that the walk is for
-    Changes next_;                // since it began
-    std::size_t walk_at_ = 0;     // the slot it has come to
-    std::uint32_t lookups_ = 0;   // under way
+    Changes walk_;                // the changes that the current walk checks
+    Changes next_;                // the changes since the current walk began
+    std::size_t walk_at_ = 0;     // the slot that the current walk has reached
+    std::uint32_t lookups_ = 0;   // in flight
     MonoMs retry_at_ = 0;         // after a lookup without an answer
 };
 

@@ -38,14 +38,14 @@ public:
         slot.value = make(nonce_of(index, slot.generation));
         return *slot.value;
     }
-    // Precondition: it is there.
+    // Precondition: find(nonce) is not null.
     std::unique_ptr<T> remove(std::uint64_t nonce) {
         Slot& slot = slots_[slot_of(nonce)];
         slot.advance();
         free_.push_back(slot_of(nonce));
         return std::move(slot.value);
     }
-    // Null: it is gone.
+    // Null: the connection is gone.
     [[nodiscard]] T* find(std::uint64_t nonce) const {
         const std::uint32_t index = slot_of(nonce);
         return index < slots_.size() && slots_[index].generation == generation_of(nonce) ? at(index)

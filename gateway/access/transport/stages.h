@@ -26,13 +26,13 @@ struct TlsIdentity {
     bool verified = false;   // the certificate
 };
 
-// Every connection has room for the largest of them, so none holds more than three words.
+// Every connection has space for the largest stage, so no stage holds more than three words.
 namespace stage {
 
 struct AwaitsProxyHeader {
     std::vector<char> bytes;
 };
-// Who has said nothing yet takes no place among the handshakes.
+// A client that has sent nothing yet does not count against the limit of handshakes.
 struct AwaitsClientHello {};
 struct QueuedForHandshake {
     std::vector<char> bytes;
@@ -49,20 +49,20 @@ struct AwaitsAnswer {
     std::unique_ptr<TlsIdentity> tls;
     std::shared_ptr<identity::Attempt> attempt;
 };
-// Until the protocol shows the CONNECT again.
+// The authenticator has its answer. Lasts until the protocol presents the CONNECT again.
 struct HasAnswer {
     std::unique_ptr<TlsIdentity> tls;
     std::shared_ptr<identity::Attempt> attempt;
 };
-// It is known whose CONNECT it is, and too many others are in the core.
+// The client is identified, but too many other CONNECTs are in flight in the core.
 struct QueuedForCore {};
-// Its turn has come. Until the protocol shows the CONNECT again.
+// The queued CONNECT may go on. Lasts until the protocol presents the CONNECT again.
 struct Called {};
-// The protocol has taken the CONNECT. It stays here while SCRAM runs.
+// The protocol has taken the CONNECT. The connection stays in this stage while SCRAM runs.
 struct Admitted {};
 // The core has the CONNECT, even if the client has gone meanwhile.
 struct Opening {};
-// The protocol fills it in.
+// The client is connected. The protocol fills in the fields.
 struct Online {
     std::uint64_t since_ms = 0;  // since 1970
     std::uint64_t bytes_in = 0;
@@ -91,7 +91,7 @@ struct Decision {
     auth::Denial denial = auth::Denial::kNone;  // kDenied
     std::uint32_t retry_after_s = 0;            // of a refusal; 0: trying again would not help
     identity::Grant grant;                      // given once, perhaps with kWait
-    // Of kDenied, for the history. Each may be empty.
+    // Details of kDenied for the history. Each may be empty.
     std::string_view why;   // static
     std::string device;     // that it claims to be
     std::string client_id;  // that its session would have had
@@ -125,7 +125,7 @@ struct Connect {
 };
 struct Submitted {};  // to the core
 struct Accepted {};   // by the core
-struct LoggedIn {};   // in the place of those three, by a protocol with logins of its own
+struct LoggedIn {};   // replaces Connect, Submitted and Accepted if a protocol has its own logins
 struct Over {};
 
 }  // namespace event

@@ -12,7 +12,7 @@ struct AdmissionStatus {
     std::uint64_t connects_queued = 0;  // how often a CONNECT had to wait
     std::uint64_t accept_pauses = 0;    // how often newcomers had to stay outside for a while
     std::uint64_t handshakes = 0;       // TLS handshakes begun
-    // Now.
+    // The remaining fields are current values, not totals.
     std::uint64_t half_open = 0;
     std::uint64_t connect_queue = 0;
     std::uint64_t connects_in_flight = 0;
@@ -23,9 +23,9 @@ struct AdmissionStatus {
 
 struct ChannelStatus {
     std::uint64_t tls_failed = 0;
-    std::uint64_t tls_resumed = 0;      // handshakes that went on from a session before
-    std::uint64_t tls_psk = 0;          // ... that asked for a pre-shared key
-    std::uint64_t tls_handed_over = 0;  // ... after which core/tlsrecord took over
+    std::uint64_t tls_resumed = 0;      // handshakes that resumed a TLS session
+    std::uint64_t tls_psk = 0;          // handshakes that asked for a pre-shared key
+    std::uint64_t tls_handed_over = 0;  // handshakes after which core/tlsrecord took over
     std::uint64_t tls_dismissed = 0;    // closed: not trusted any more, or of a date that is over
     std::uint64_t proxy_failed = 0;     // no PROXY header where one must be
     std::uint64_t bytes_in = 0;

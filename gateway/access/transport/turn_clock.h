@@ -13,8 +13,8 @@ class TurnClock {
 public:
     virtual ~TurnClock() = default;
     [[nodiscard]] virtual MonoMs now_ms() const = 0;
-    // Effect: a turn ends after about `delay_ms` at the latest; 0: without waiting. The wish may be
-    // forgotten in any earlier turn, so who still waits says it again at the end of each.
+    // Effect: a turn ends after about `delay_ms` at the latest; 0: without waiting. Any earlier
+    // turn may forget the request, so a caller that still waits repeats it at the end of each turn.
     virtual void wake_after(std::uint64_t delay_ms) = 0;
 };
 

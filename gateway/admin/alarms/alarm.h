@@ -67,9 +67,9 @@ inline constexpr std::string_view kMore = "*";
 // Something that is wrong at this moment.
 struct Finding {
     Kind kind{};
-    std::string node;     // that it is about; empty: the cluster
+    std::string node;     // the node concerned; empty: the cluster
     std::string subject;  // a queue, sink, rule or part; may be empty
-    // kNone: it is between the two thresholds, so it raises no alarm and lets none clear.
+    // kNone: the value is between the two thresholds, so it neither raises nor clears an alarm.
     Severity severity = Severity::kNone;
     std::string cause;
 
@@ -95,8 +95,8 @@ struct Book {
     bool operator==(const Book&) const = default;
 };
 
-// The ids of raised alarms whose cause is gone, though not yet for long enough. It is no part of
-// the book, so that a cause which comes and goes writes nothing.
+// The ids of raised alarms whose cause is gone, though not yet for long enough. They are kept
+// outside the Book, so that a cause which comes and goes writes nothing.
 using Clearing = std::set<std::string>;
 
 // Sets without losses are left out.
@@ -105,7 +105,7 @@ using LossesBySet = std::map<std::uint64_t, Losses>;
 // What one node sees.
 struct Sight {
     std::vector<Finding> findings;
-    std::vector<std::uint64_t> sets;  // that it leads and has looked into
+    std::vector<std::uint64_t> sets;  // the sets that the node leads and has examined
     LossesBySet losses{};
 };
 
@@ -114,7 +114,7 @@ struct Sight {
 [[nodiscard]] std::optional<Kind> kind_named(std::string_view name);
 [[nodiscard]] std::string_view effect_of(Kind kind);
 [[nodiscard]] std::string remedy_of(const Finding& finding);
-// Its cause in the past tense.
+// The finding's cause in the past tense.
 [[nodiscard]] std::string past_cause_of(const Finding& finding);
 
 }  // namespace causeway::alarms

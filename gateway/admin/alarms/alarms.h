@@ -43,7 +43,7 @@ public:
     Alarms(const Alarms&) = delete;
     Alarms& operator=(const Alarms&) = delete;
 
-    // In the Prometheus text format.
+    // The metrics of alarms, in the Prometheus text format.
     [[nodiscard]] std::string metrics() const;
 
 private:

@@ -20,7 +20,7 @@ struct Facts {
     std::string node;
     std::int64_t wall_s = 0;
     node::Vitals vitals;
-    // These two are of the time since the look before.
+    // mean_sync_ms and refusals_per_minute cover the time since the previous check.
     std::uint64_t mean_sync_ms = 0;
     std::uint64_t refusals_per_minute = 0;
     std::vector<FilesState> files;
@@ -42,8 +42,8 @@ struct Facts {
 [[nodiscard]] std::vector<Finding> findings_of(const Facts& facts, const Options& options);
 // Effect: if there are losses, adds the one finding that stands for them all.
 void find_losses(const LossesBySet& sets, std::vector<Finding>& findings);
-// The second in which the losses began, from the cause of that finding. It stays the same until an
-// operator clears them.
+// The second in which the losses began, read from the cause of the finding of find_losses(). It
+// stays the same until an operator clears the losses.
 [[nodiscard]] std::string_view begin_of_losses(std::string_view cause);
 
 }  // namespace causeway::alarms

@@ -23,7 +23,7 @@ namespace causeway::alarms {
 [[nodiscard]] std::string listing_of(const Book& book, const std::string& note,
                                      const Clearing& clearing = {});
 [[nodiscard]] std::string metrics_of(const Book& book, bool replicated);
-// Of every change that the book still knows, in order.
+// An announcement for every change that the book still has, in order.
 [[nodiscard]] std::vector<node::Announcement> announcements_of(const Book& book);
 
 }  // namespace causeway::alarms

@@ -14,7 +14,7 @@ struct GrowthFacts {
     std::vector<node::GrowthAdvice> advice{};
     std::uint32_t failed_tries = 0;
     MonoMs moved_at = 0;
-    MonoMs still_ms = 0;  // for so long growth has got no further
+    MonoMs still_ms = 0;  // how long growth has made no progress
 
     // Effect: replaces `progress`, and notes whether it has moved.
     void advance(node::GrowthProgress next, MonoMs now);

@@ -13,28 +13,28 @@
 
 namespace causeway::alarms {
 
-// What is seen at one moment. An alarm stays as it is while nobody can say that it is over.
+// The findings of one moment. An alarm stays unchanged while no node can say that it is over.
 struct Round {
     std::vector<Finding> findings;  // of several with one id, the first of the worst counts
     std::set<std::string> silent;   // members that have not said what they see
-    bool all_sets = true;           // the leader of every set has
+    bool all_sets = true;           // the leader of every set has reported
     MonoMs now = 0;
     std::uint64_t wall_ms = 0;
 };
 
 class Judge {
 public:
-    // More wait for the next round, so that none leaves Book::cleared before it is announced.
+    // Further alarms clear in the next round, so that none leaves Book::cleared unannounced.
     static constexpr std::size_t kClearedAtOnceMax = 16;
 
     explicit Judge(const Options& options) : options_(options) {}
 
     // The book as it should be now. A change that the caller does not keep is made again.
     [[nodiscard]] Book next(Book book, const Round& round);
-    // A round in which another node keeps the book. Should this one take over, what it has seen for
-    // long need not last as long again, but what it could not see is not taken to be over.
+    // Follows a round while another node keeps the book. If this node takes over, the time for
+    // which it has seen a finding counts, and what it could not see is not taken to be over.
     void stand_by(const Round& round) { static_cast<void>(next({}, round)); }
-    // As of the last round.
+    // The alarms that were about to clear in the last round.
     [[nodiscard]] const Clearing& clearing() const { return clearing_; }
 
 private:
@@ -51,11 +51,11 @@ private:
 
     Options options_;
     std::map<std::string, Pending> pending_;  // by id
-    std::map<std::string, Pending> before_;   // the same of the round before
+    std::map<std::string, Pending> before_;   // pending_ of the previous round
     Clearing clearing_;
 };
 
-// What a node shows while nobody keeps the book.
+// Merges the stored book with a node's own, for the node to show while no leader keeps the book.
 [[nodiscard]] Book together(const Book& stored, const Book& own);
 
 }  // namespace causeway::alarms

@@ -19,8 +19,8 @@ public:
 
     NodeWatcher(const Parts& parts, const Options& options, Sources sources, Seen seen);
 
-    // Effect: `seen` is called when the core loop has answered, with the newest of all else.
-    // `watched` are the queues that have alarms.
+    // Effect: `seen` is called when the core loop has answered, with the newest facts of the other
+    // threads. `watched` are the queues that have alarms.
     void look(const std::vector<std::string>& watched);
     [[nodiscard]] std::string metrics() const {
         return facts_.growth.metrics() + way_metrics(facts_.sets);

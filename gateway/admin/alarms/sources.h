@@ -24,7 +24,7 @@ struct SinkState {
     std::uint64_t oldest_age_ms = 0;
 };
 
-// Of the whole hub.
+// The state of the streams of the whole hub.
 struct StreamsState {
     std::vector<std::pair<std::string, std::uint64_t>> lag_of_groups{};
     std::map<std::uint64_t, std::uint64_t> bytes_of_sets{};
@@ -43,11 +43,11 @@ struct Sources {
 
     std::function<std::vector<FilesState>()> files;
     std::function<std::vector<std::string>()> suspended_rules;
-    // With the percent of their last messages.
+    // The failing rules, each with the percentage of its last messages on which it failed.
     std::function<std::map<std::string, std::uint32_t>(std::uint64_t wall_ms)> failing_rules;
     std::function<std::vector<std::string>()> sink_dead_letters;  // names of queues
     std::function<void(TakeSinks)> sinks;                         // answers later
-    std::function<StreamsState(bool in_charge)> streams;          // one node is
+    std::function<StreamsState(bool in_charge)> streams;          // one node is in charge
     std::function<CampusState()> campus;
 };
 

@@ -1,6 +1,6 @@
-// The ages and the metrics of the ways between sets. Items carry no time, so their age is counted
-// from the survey that first saw them. It is never too high, and begins anew with a new leader.
-// Pure.
+// The ages and the metrics of the peer channels between sets. Items carry no time, so their age is
+// counted from the survey that first saw them. An age is never too high, and begins anew with a new
+// leader. Pure.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@ namespace causeway::alarms {
 
 class WayAges {
 public:
-    // Effect: sets the age of each way, and forgets the ways that are empty or not among these.
+    // Effect: sets the age of each peer channel, and forgets those that are empty or not in `sets`.
     void judge(state::FiguresBySet& sets, MonoMs now);
 
 private:
@@ -27,7 +27,7 @@ private:
     std::map<std::pair<std::uint64_t, std::uint64_t>, std::vector<Seen>> seen_;
 };
 
-// Returns the length, bytes and age of each way in the Prometheus text format.
+// Returns the length, bytes and age of each peer channel in the Prometheus text format.
 [[nodiscard]] std::string way_metrics(const state::FiguresBySet& sets);
 
 }  // namespace causeway::alarms

@@ -11,8 +11,8 @@
 
 namespace causeway::api {
 
-// `log` gives that of this node; null: it keeps none. Before the loop runs, which it must not do
-// after the others have ended.
+// `log` returns this node's audit log; null: it keeps none. Call before the loop runs. The loop
+// must not run after the other arguments are destroyed.
 void add_audit_search(io::Loop& loop, Routes& routes, Questions& questions,
                       const registry::Directory& directory, std::function<audit::Log*()> log);
 

@@ -32,9 +32,9 @@ struct Canary {
 };
 
 [[nodiscard]] Canary canary_in(const control::Documents& documents);
-// With the names of the API.
+// The canary as JSON, with the field names of the API.
 [[nodiscard]] Json json_of(const Canary& canary);
-// It is refused if the document has changed since it was read.
+// The command that stores the canary. It is refused if the document changed since it was read.
 [[nodiscard]] control::PutDocument put_of(const Canary& canary);
 
 [[nodiscard]] std::vector<rules::SourceFile> sources_of(
@@ -44,8 +44,7 @@ struct Canary {
 [[nodiscard]] Result<Canary> wished_canary(const Json& wishes);
 // Effect: `wish` becomes the canary of the model's next version of rules.
 void begin_canary(Canary& wish, const control::Model& model, std::uint64_t now_ms);
-// Why the files cannot be tried beside the active ones; empty: they can. Precondition: both
-// compile.
+// Why `files` cannot be tried beside `active`; empty: they can. Precondition: both compile.
 [[nodiscard]] std::string canary_obstacle(const control::Model& model,
                                           std::span<const rules::SourceFile> active,
                                           std::span<const rules::SourceFile> files);

@@ -21,8 +21,8 @@ namespace causeway::api {
 // Effect: `work` runs on another thread, and then `done` on the API's loop. Work that is `bulk`
 // takes turns with the rest. False, and neither runs: too much waits.
 using Offload = std::function<bool(bool bulk, io::Task work, io::Task done)>;
-// On `threads` threads, which are started when the first work comes and end with the last copy of
-// the result. They are not those that check logins, so an import keeps no device waiting.
+// An Offload on `threads` threads, which start with the first work and end with the last copy of
+// the result. They are not the threads that check logins, so an import keeps no device waiting.
 [[nodiscard]] Offload offload_to_threads(io::Loop& loop, std::size_t threads);
 
 // A password that is to become a hash.
@@ -35,9 +35,9 @@ struct ClearPassword {
 };
 [[nodiscard]] ClearPassword generate_password();
 
-// Effect: `take` gets the hash, at once for a generated password at kLevelOfForeignHashes. That is
-// one of `held` if it fits, so that repeating a request changes nothing and closes no connection.
-// False, and `take` is not called: too much waits.
+// Effect: `take` gets the hash, at once for a generated password at kLevelOfForeignHashes. A hash
+// of `held` that matches is reused, so that repeating a request changes nothing and closes no
+// connection. False, and `take` is not called: too much work is queued.
 bool hash_clear_password(const ClearPassword& password, std::vector<auth::Credential> held,
                          std::uint32_t level, const Offload& offload,
                          absl::AnyInvocable<void(std::string hash)> take);

@@ -15,11 +15,12 @@ class Questions;
 // A search answers when it has looked at so many devices, even if its page is not full.
 inline constexpr std::size_t kDevicesExaminedMax = 20'000;
 
-// Effect: answers, later. Without `questions` nobody is online. Both must outlive the loop's run.
+// Effect: answers later. With null `questions` no device is online. `records` and `questions` must
+// outlive the loop's run.
 void list_devices(RecordClient& records, Questions* questions, const io::HttpRequest& request,
                   io::HttpResponder responder);
 
-// As the API shows it, without its secrets. In devices_api.cc.
+// A device as the API shows it, without its secrets. Defined in devices_api.cc.
 [[nodiscard]] Json device_json(const Record& record);
 
 }  // namespace causeway::api

@@ -16,12 +16,12 @@ namespace causeway::api {
 
 // The questions; kRulesPart may be followed by a blank and the id of a rule.
 inline constexpr std::string_view kQueuesPart = "queues";
-// The same without counts that are 0, as those of most parts are. An older node gives them anyway.
+// As kQueuesPart, but omits counts that are 0, as most are. An older node gives them anyway.
 inline constexpr std::string_view kBriefQueuesPart = "queues brief";
 inline constexpr std::string_view kRulesPart = "rules";
 inline constexpr std::string_view kRuleSetPart = "rule-set";
 
-// The counts of a queue in such an answer.
+// The counts of a queue in the answer to kQueuesPart.
 inline constexpr std::array kListedCounts = {
     std::pair(std::string_view("messages"), &QueueStatus::messages),
     std::pair(std::string_view("leased"), &QueueStatus::leased),
@@ -32,7 +32,7 @@ inline constexpr std::array kListedCounts = {
     std::pair(std::string_view("dead_lettered"), &QueueStatus::dead_lettered),
 };
 
-// How a rule set is named; nullptr: empty.
+// The rule set's version as 16 hexadecimal digits; empty for nullptr.
 [[nodiscard]] std::string hash_text(const rules::RuleSet* set);
 
 // Effect: `take` is called on `loop`, the admin loop, now or later, with JSON: "{}" for a question

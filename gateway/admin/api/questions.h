@@ -23,7 +23,7 @@ namespace causeway::api {
 
 struct NodeSays {
     std::string node;  // its name
-    // Nothing: no answer within a second. "{}": its version does not know the question.
+    // nullopt: no answer within a second. "{}": the node's version does not know the question.
     std::optional<std::string> text;
 };
 
@@ -33,8 +33,8 @@ public:
     using Reply = absl::AnyInvocable<void(std::string)>;
     using Answerer = std::function<void(std::string_view details, Reply reply)>;
 
-    // `others` gets the whole of a question whose word was not added. The loop must not run after
-    // this object has ended.
+    // `others` gets the full text of any question whose first word has no answerer from add(). The
+    // loop must not run after this object is destroyed.
     Questions(io::Loop& loop, node::Node& node, std::string node_name, Answerer others);
     Questions(const Questions&) = delete;
     Questions& operator=(const Questions&) = delete;

@@ -12,7 +12,7 @@ namespace causeway::api {
 
 using RuleNotes = std::vector<std::pair<std::string, std::string>>;
 
-// Those of audit::kRuleLists that name something.
+// The lists of audit::kRuleLists that are not empty for this change.
 [[nodiscard]] RuleNotes rule_notes(std::span<const rules::SourceFile> before,
                                    std::span<const rules::SourceFile> after);
 

@@ -1,4 +1,4 @@
-// What of products, devices, bans and tokens older programs cannot read.
+// Format level checks for the parts of products, devices, bans and tokens that older programs lack.
 #pragma once
 
 #include <cstdint>
@@ -14,13 +14,13 @@
 
 namespace causeway::api {
 
-// For the record of a device that is added now. 0: older programs could not read one.
+// The incarnation for the record of a new device. 0: older programs could not read one.
 inline std::uint64_t new_incarnation(std::uint32_t level) {
     return level < kLevelOfOffers ? 0
                                   : kFirstIncarnation + ByteReader(crypto::random_bytes(4)).u32();
 }
 
-// Each returns the refusal, or an empty text if the cluster at `level` takes it.
+// Each *_level function returns the refusal, or an empty text if `level` allows the value.
 
 inline std::string below_user_level(std::string_view what, std::uint32_t level) {
     return what.empty() || level >= kLevelOfUsers ? std::string()

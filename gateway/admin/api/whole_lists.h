@@ -22,13 +22,13 @@ namespace causeway::api {
 struct Part {
     NodeId node;
     std::string name;
-    std::optional<std::string> text;  // nullopt: nothing
-    bool refuses = false;             // and never will: see node::NodeAnswer
+    std::optional<std::string> text;  // nullopt: no answer
+    bool refuses = false;             // the node will never answer: see node::NodeAnswer
 };
 
-// {"queues": […], "missing_sets": […], "stale_sets": […]}: each queue with the sum of its sets, by
-// name. The leader's word counts, of two that say they lead that of the later term. A set whose
-// leader says nothing is stale, with the numbers of the replica that has applied most, or missing.
+// {"queues": […], "missing_sets": […], "stale_sets": […]}: each queue summed over its sets, by
+// name. The leader's numbers count; of two leaders, those of the later term. A set with a silent
+// leader is stale, with the numbers of the replica that has applied most, or else missing.
 [[nodiscard]] Json whole_queues(const std::vector<Part>& parts, const std::vector<GroupId>& sets);
 
 // {"rules": […], "missing_nodes": […]}: each rule with the sum of what the nodes counted, in the
@@ -37,7 +37,7 @@ struct Part {
 
 class WholeLists {
 public:
-    // All must outlive it.
+    // All arguments must outlive this object.
     WholeLists(io::Loop& loop, node::Node& node, const EvaluatedRules& rules)
         : loop_(loop), node_(node), rules_(rules), timer_(loop, [this] { ask_again(); }) {}
 

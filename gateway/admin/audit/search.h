@@ -9,14 +9,14 @@
 
 namespace causeway::audit {
 
-// An empty text asks for nothing.
+// What a record must match. An empty text matches every record.
 struct Filter {
-    std::string rule;  // it is, or may be, in one of kRuleLists
-    std::string who;   // a part of it
-    std::string text;  // a part of the action or of a detail
+    std::string rule;  // a rule that is, or may be, in one of the record's kRuleLists
+    std::string who;   // a substring of the record's "who"
+    std::string text;  // a substring of the action or of a detail
     std::uint64_t since_ms = 0;
     std::uint64_t until_ms = ~std::uint64_t{0};
-    bool announcements = false;  // too
+    bool announcements = false;  // also matches announcements
 };
 
 // Between two records: the number of a file and an offset in it. 0 is before the oldest record.
@@ -29,8 +29,8 @@ struct Hit {
 };
 struct Slice {
     std::vector<Hit> hits;  // newest first
-    Position rest = 0;      // what is before it was not looked at
-    bool failed = false;    // a file cannot be read, or too many ask
+    Position rest = 0;      // the records before this position were not searched
+    bool failed = false;    // a file cannot be read, or there are too many searches
 };
 
 // Effect: reads at most 2 MiB of one file. Precondition: max > 0.

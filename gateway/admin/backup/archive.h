@@ -20,7 +20,7 @@ inline constexpr std::size_t kFrameBytesMax = 32U << 20;
 inline constexpr std::string_view kEndMark = "\nend of backup\n";
 
 using Write = std::function<Result<>(std::string_view bytes)>;
-// So many bytes; fewer only at the end.
+// Reads `size` bytes; fewer only at the end of the input.
 using Read = std::function<Result<std::string>(std::size_t size)>;
 
 // Sizes and SHA-256 of parts, from their pieces.
@@ -65,7 +65,7 @@ public:
     using Take =
         std::function<Result<>(const std::string& part, std::string_view piece, bool last)>;
     // Effect: gives `take` every piece, then compares the manifest. Only success says that the
-    // backup is whole. Once.
+    // backup is whole. Call it only once.
     Result<Manifest> read_all(const Take& take);
 
 private:

@@ -10,7 +10,7 @@
 namespace causeway::backup {
 
 Result<std::string> seal(const Texts& files, std::string_view passphrase);
-// Error: the passphrase is another one, or the bytes were changed.
+// Error: the passphrase is wrong, or the bytes were changed.
 Result<Texts> unseal(std::string_view sealed, std::string_view passphrase);
 
 }  // namespace causeway::backup

@@ -1,5 +1,5 @@
 // Makes a backup: has a cluster take a cut, and copies its parts into an archive, one piece at a
-// time and no faster than it is told. Waits; for a command.
+// time and within a rate limit. It blocks, and is for the command line.
 #pragma once
 
 #include <cstdint>
@@ -14,10 +14,10 @@ class Cluster {
 public:
     virtual ~Cluster() = default;
     virtual Result<node::Cut> open(bool keep_log, const std::string& base) = 0;
-    // u64 next, then the piece.
+    // Returns the position of the next piece as a u64, followed by this piece.
     virtual Result<std::string> read(const std::string& id, const std::string& part,
                                      std::uint64_t at) = 0;
-    // If it does not arrive, the cut ends by itself and the next backup is a full one.
+    // Ends the cut. If the request is lost, the cut ends by itself and the next backup is full.
     virtual void end(const std::string& id, bool keep_log) = 0;
 };
 

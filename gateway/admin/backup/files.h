@@ -15,10 +15,10 @@ namespace causeway::backup {
 Result<Read> read_from(const std::string& path);
 Write write_to_standard_output();
 
-// A folder, made if it is not there, and locked while this lives. Its files are for their owner.
+// Creates the folder if needed, and locks it while the result lives. Its files are owner-only.
 Result<std::shared_ptr<wal::Disk>> open_folder(const std::string& path);
 
-// Error: this is root, and the data directory is that of a user who could not read root's files.
+// Error: the process runs as root, and the directory's owner could not read root's files.
 Result<> check_owner(const std::string& data_dir);
 
 inline constexpr std::string_view kPartialSuffix = ".partial";
@@ -50,8 +50,7 @@ inline constexpr std::size_t kTextsBytesMax = 256U << 20;
 
 // Every file below the folder. Errors: one cannot be read; they exceed kTextsBytesMax.
 Result<Texts> read_texts(const std::string& folder);
-// Effect: writes those that are not there. Error, and nothing is written: one is there with other
-// content.
+// Effect: writes the missing files. Error, and nothing is written: one exists with other content.
 Result<> place_texts(const std::string& folder, const Texts& texts);
 
 // The line for a person, with the remedy if the disk is full.

@@ -11,13 +11,13 @@ namespace causeway::backup {
 
 inline constexpr std::string_view kFileSuffix = ".cwb";
 
-// What the two ends of a file say; only verify() reads what is between.
+// A backup as the two ends of its file describe it; only verify() reads what is between.
 struct Stored {
     std::string path;  // "-": standard input
     std::uint64_t bytes = 0;
     Head head;
     std::string fault;  // empty: none was seen
-    // Of standard input, which is read once: the reader that stands behind the head.
+    // Only for standard input, which is read once: the reader, positioned after the head.
     std::shared_ptr<ArchiveReader> stream;
 };
 
@@ -33,13 +33,13 @@ Result<std::vector<Stored>> list(const std::string& folder);
 
 // A full backup and the increments from it up to `last`. Error: one is missing or has a fault.
 Result<std::vector<Stored>> chain_to(const Stored& last, const std::vector<Stored>& all);
-// The same of "-", of a file with those beside it, or of the newest backup of a folder.
+// The chain for `source`: "-", a file with those beside it, or the newest backup of a folder.
 Result<std::vector<Stored>> chain_of(const std::string& source);
 
 // Called with each piece that was copied or read.
 using Progress = std::function<void(const Head& head, const std::string& part, std::size_t bytes)>;
 
-// Effect: reads all of it. Errors: it is not whole, or above `level`.
+// Effect: reads the whole backup. Errors: it is not whole, or its format level is above `level`.
 Result<Manifest> verify(const Stored& backup, std::uint32_t level, const Progress& progress);
 
 }  // namespace causeway::backup

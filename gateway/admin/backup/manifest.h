@@ -1,5 +1,5 @@
-// What a backup says of itself: its head, in front of the data, and the manifest with checksums
-// behind it, as values and as JSON (docs/formats/backup.md). Pure.
+// What a backup says of itself: its head, before the data, and the manifest with checksums after
+// the data, as values and as JSON (docs/formats/backup.md). Pure.
 #pragma once
 
 #include <cstdint>
@@ -51,21 +51,21 @@ using Manifest = std::vector<PartSum>;
 std::string json_of(const node::Cut& cut);
 std::string json_of(const Head& head);
 std::string json_of(const Manifest& manifest);
-// False: it is no JSON of that shape. Keys that are missing or not known are passed over.
+// False: `text` is no JSON of that shape. Keys that are missing or not known are ignored.
 bool parse(std::string_view text, node::Cut& out);
 bool parse(std::string_view text, Manifest& out);
-// Errors: it is of a later format, malformed, or its sets do not fit together.
+// Errors: the head is of a later format or malformed, or its sets do not fit together.
 Result<Head> parse_head(std::string_view text);
 
-// The names of its parts, in their order.
+// The names of the backup's parts, in their order.
 std::vector<std::string> parts_of(const Head& head);
-// The sums over its sets, with the highest level.
+// The sums over the cut's sets, with the highest format level.
 node::CutContent totals_of(const node::Cut& cut);
-// Error: its level is above the one that the program knows.
+// Error: the backup's format level is above `known`, the highest that the program knows.
 Result<> check_level(const Head& head, std::uint32_t known);
 // Whether every log in `head` begins where that set ends in `base`.
 bool follows(const Head& head, const Head& base);
-// Whether the path stays below a folder that it is put behind.
+// Whether the path, appended to a folder, stays inside that folder.
 bool is_plain_path(std::string_view path);
 
 }  // namespace causeway::backup

@@ -13,21 +13,21 @@
 
 namespace causeway::backup {
 
-// The disk has failed. It is called on any thread, and must end the process.
+// Called on any thread when the disk has failed. It must end the process.
 using Fatal = std::function<void(const std::string& line)>;
 
 // Effect: opens the store in `directory`, or makes it. It does not flush when it is closed.
 Result<std::unique_ptr<store::Store>> open_store(const std::string& directory, const Fatal& fatal);
 
-// Every error of its own says that the disk is full.
+// A store that is being built. Every error that this class itself makes says that the disk is full.
 class NewStore {
 public:
-    // `content` names what it is to hold, for that error.
+    // `content` names what the store is to hold, for the error about a full disk.
     NewStore(std::string directory, std::string content)
         : directory_(std::move(directory)), content_(std::move(content)) {}
 
     Result<> open(const Fatal& fatal);
-    // Precondition: it is open.
+    // Precondition: open() has succeeded.
     store::Store* operator->() { return store_.get(); }
 
     // Call this before each piece that is written.

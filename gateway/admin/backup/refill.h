@@ -25,9 +25,9 @@ struct Refilled {
     bool rewritten = false;                     // the store was damaged, and is sound now
 };
 
-// After a crash it can be called again. Errors: the node runs; the damage is not that of single
-// sets; a set cannot do without this replica; there is no room for a copy of the sound sets. No
-// replica was given up then.
+// After a crash refill() can be called again. Errors: the node runs; the damage is not that of
+// single sets; a set cannot do without this replica; the disk is too full for a copy of the sound
+// sets. After an error no replica was given up.
 Result<Refilled> refill(const RefillOptions& options);
 
 }  // namespace causeway::backup

@@ -20,14 +20,14 @@ public:
     // `files` is the locked `data_dir`.
     Replacement(const std::string& data_dir, wal::Disk& files) : data_(data_dir), files_(files) {}
 
-    // An earlier one was committed, and is not finished.
+    // Whether an earlier replacement was committed and is not finished.
     [[nodiscard]] bool is_committed() const;
     // Effect: makes an empty folder for the new data, and returns its path. Errors: the old data of
     // an earlier replacement is still there; a part of the old data could not be moved.
     Result<std::string> begin();
-    // Effect: that folder is gone.
+    // Effect: removes the folder that begin() made.
     void abandon();
-    // Effect: decides for the new data. Precondition: it is durable, and no file of either is open.
+    // Effect: commits to the new data. Precondition: it is durable; no old or new file is open.
     Result<> commit();
     // Effect: moves what is not in its place yet.
     Result<> finish();

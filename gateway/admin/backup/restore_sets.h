@@ -13,7 +13,7 @@
 
 namespace causeway::backup {
 
-// What a group's log goes on behind: a snapshot at `index` that the nodes 1 … `nodes` all have.
+// The origin of a group's new log: a snapshot at `index` that the nodes 1 … `nodes` all have.
 std::string origin_at(std::uint64_t index, std::size_t nodes);
 
 class SetsRestorer {
@@ -23,12 +23,12 @@ public:
         : store_(std::move(directory), "the backup"), last_(last), nodes_(nodes) {}
 
     Result<> open(const Fatal& fatal) { return store_.open(fatal); }
-    // Effect: takes the next piece of the set's state, or of a log that goes on behind what it has.
+    // Effect: takes the next piece of the set's state, or of a log that continues that state.
     Result<> add(const node::CutSet& set, std::string_view piece, bool last);
     // Effect: the sets are ready for a new cluster, and durable. Error: one does not hold what the
     // backup says.
     Result<> finish(std::optional<std::uint64_t> offset_leap);
-    // After finish(). Nothing: there is one set, and it has never split.
+    // The slot map, valid after finish(). nullopt: there is one set, and it has never split.
     [[nodiscard]] const std::optional<SlotMap>& slots() const { return slots_; }
 
 private:
@@ -40,7 +40,7 @@ private:
     const node::Cut& last_;
     std::size_t nodes_;
     std::optional<SlotMap> slots_;
-    // Of the set whose turn it is.
+    // These three belong to the set that is being restored.
     std::unique_ptr<state::SnapshotInstaller> installer_;
     std::unique_ptr<state::Kv> kv_;
     std::unique_ptr<state::Machine> machine_;

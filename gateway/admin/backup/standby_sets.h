@@ -17,9 +17,9 @@ struct OfflinePromotion {
     std::uint64_t wills_wait_until_ms = 0;
 };
 
-// Effect: a set that stands by performs what it has staged, up to the cut at most, and is then
-// promoted by force. `commit` is called after each step. It still stands by if it has no whole
-// table. Errors: those of `commit`.
+// Effect: a set that follows the other campus applies what it has staged, up to the cut at most,
+// and is then promoted by force. `commit` is called after each step. A set without a whole table is
+// not promoted. Errors: those of `commit`.
 Result<> promote_offline(GroupId id, state::Machine& set, OfflinePromotion& promotion,
                          absl::FunctionRef<Result<>()> commit);
 

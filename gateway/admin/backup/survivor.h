@@ -25,24 +25,24 @@ public:
                                                   const Fatal& fatal);
 
     [[nodiscard]] NodeId id() const { return id_; }
-    // Of its data directory, as the control state names it.
+    // The UUID of the node's data directory, as the control state names it.
     [[nodiscard]] const std::string& uuid() const { return uuid_; }
     // The newest control state that the node has.
     [[nodiscard]] const control::Machine& control() const { return control_; }
     // False: the node never had a replica of the set, has erased it, or has got nothing of it yet.
     [[nodiscard]] bool holds(GroupId set) const;
 
-    // Where its log of the group ends. Of a majority of the voters, the one whose log ends latest
-    // has every entry that was committed («Raft thesis §3.6.1»).
+    // Where the node's log of the group ends. Of a majority of the voters, the one whose log ends
+    // latest has every entry that was committed («Raft thesis §3.6.1»).
     [[nodiscard]] std::pair<Term, Index> end_of(GroupId group) const;
 
     // Effect: `to` has the table of the set as the node last stored it.
     Result<> copy_table(GroupId set, NewStore& to) const;
-    // Effect: `machine`, which is loaded from that copy, has performed and committed the rest of
-    // the set's log. `kv` is its table.
+    // Effect: `machine`, loaded from the copy that copy_table() made, has applied and committed the
+    // rest of the set's log. `kv` is its table.
     Result<> perform_log(GroupId set, state::Machine& machine, const state::Kv& kv,
                          const NewStore& in) const;
-    // Effect: a mirror performs what the node has of its parent's log, up to the split at most.
+    // Effect: a mirror applies what the node has of its parent's log, up to the split at most.
     Result<> follow_parent(state::Machine& mirror, const state::Kv& kv, const NewStore& in) const;
 
 private:

@@ -26,13 +26,13 @@ public:
     [[nodiscard]] const Survivor& own() const { return *all_.front(); }
     [[nodiscard]] const Survivor& of_control() const;
     [[nodiscard]] const control::Model& model() const { return of_control().control().model(); }
-    // Null: none holds the set.
+    // The survivor with the newest replica of the set. Null: none holds the set.
     [[nodiscard]] const Survivor* of_set(GroupId set) const;
 
     [[nodiscard]] bool includes(const control::Node& node) const;
-    // Its number in the newest control state; 0: it is no member any more.
+    // The survivor's node id in the newest control state; 0: it is no member any more.
     [[nodiscard]] NodeId id_of(const Survivor& one) const;
-    // They are a majority of the group's recorded voters.
+    // Whether the survivors are a majority of the group's recorded voters.
     [[nodiscard]] bool are_majority_of(GroupId group) const;
 
 private:

@@ -15,7 +15,7 @@ namespace causeway::campus {
 
 class CampusApi {
 public:
-    // All must outlive it. `holds_sets`: the node has the role core, and so watches the lag.
+    // The references must outlive this. `holds_sets`: the node is a core node, so watches the lag.
     CampusApi(io::Loop& loop, node::Node& node, api::Routes& routes, bool holds_sets);
 
     // What the leader of the control group said about a second ago.
@@ -31,7 +31,7 @@ private:
 
     io::Loop& loop_;
     node::Node& node_;
-    io::Timer timer_;  // It rests while the campus is alone.
+    io::Timer timer_;  // Does not run while there is no second campus.
     bool asking_ = false;
     Status status_;
     MonoMs heard_at_ = 0;

@@ -18,7 +18,7 @@ namespace causeway::console {
 // are alive. They must be safe in a header.
 using Origins = std::function<void(absl::AnyInvocable<void(std::vector<std::string>)>)>;
 
-// Before the loop runs.
+// Call before the loop runs.
 void add_routes(api::Routes& routes, Origins origins);
 
 }  // namespace causeway::console

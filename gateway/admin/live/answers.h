@@ -13,7 +13,7 @@ namespace causeway::live {
 using api::compact_json;
 using api::Json;
 
-// Null, 0 and "" where the member is missing or of another type.
+// These read a member of `object`. They return null, 0 or "" if it is missing or of another type.
 [[nodiscard]] const Json& member(const Json& object, const std::string& name);
 [[nodiscard]] std::uint64_t count_in(const Json& object, const std::string& name);
 [[nodiscard]] double real_in(const Json& object, const std::string& name);

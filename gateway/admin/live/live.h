@@ -1,4 +1,4 @@
-// What a person who watches the hub is fed with: signing in, the stream, the overview and the log
+// Live data for people who watch the hub: signing in, the event stream, the overview and the log
 // (docs/live.md). Admin loop, which must not run after this object or one of its parts has ended.
 #pragma once
 
@@ -38,7 +38,7 @@ public:
 
     // Effect: answers its paths of the API, which browsers reach at `url`. Before the loop runs.
     void serve(api::Api& api, api::Routes& routes, std::string url);
-    // Effect: takes the sign-outs from the documents. Call it before their tokens count.
+    // Effect: takes the sign-outs from the documents. Call before the documents' tokens are in use.
     void read(const control::Documents& documents);
     // Effect: `take` is called within a second with the URLs of the other nodes, fit for a header.
     void origins(absl::AnyInvocable<void(std::vector<std::string>)> take);

@@ -22,7 +22,7 @@ public:
     // Effect: `take` gets figures_of() the last seconds, or {"stalled": true} if a thread does not
     // answer within the time of a question.
     void read(absl::AnyInvocable<void(Json)> take);
-    // As charts_of() takes them.
+    // This node's samples, in the form that charts_of() takes.
     [[nodiscard]] std::string samples() const;
 
 private:

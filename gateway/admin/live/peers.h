@@ -17,7 +17,7 @@ public:
     Peers(const Peers&) = delete;
     Peers& operator=(const Peers&) = delete;
 
-    // Names this process: no other has or had the same.
+    // An id of this process that no other process has or had.
     [[nodiscard]] const std::string& run() const { return run_; }
     [[nodiscard]] const std::string& name() const { return questions_.node_name(); }
     // Empty: this node has no API.
@@ -25,12 +25,12 @@ public:
     void set_url(std::string url) { url_ = std::move(url); }
 
     struct Found {
-        std::map<std::string, std::string> urls;  // of the others; of a silent one the last known
-        std::set<std::string> runs;               // of those that answer, this one too
+        std::map<std::string, std::string> urls;  // of other nodes; last known if one is silent
+        std::set<std::string> runs;               // run() of this node and all that answer
     };
     // Effect: `take` is called later, within a second.
     void find(absl::AnyInvocable<void(const Found&)> take);
-    // The same, but callers share a question that is under way. For requests without a token.
+    // As find(), but callers share a question that is in flight. For requests without a token.
     void find_together(absl::AnyInvocable<void(const Found&)> take);
 
 private:

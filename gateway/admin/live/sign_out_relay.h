@@ -1,5 +1,5 @@
 // Makes a sign-out known: at once to the nodes that answer, and through a document of the control
-// group to those that are away or start again. Admin loop.
+// group to those that are offline or restart. Admin loop.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
-// GET /v1/stream (docs/live.md). While a stream is open there is a round every two seconds: each
-// watched path is asked once for all who have the same rights. Nothing is kept for a slow reader:
-// it gets the answer of a later round, and a count of the messages that it missed. Admin loop.
+// GET /v1/stream (docs/live.md). While an event stream is open there is a round every two seconds:
+// each watched path is fetched once for all readers with the same rights. Nothing is kept for a
+// slow reader: it gets a later round's answer, and a count of the messages it missed. Admin loop.
 #pragma once
 
 #include <cstddef>
@@ -42,7 +42,7 @@ private:
         bool interrupted = false;
         MonoMs second = 0;
         std::uint64_t in_second = 0;
-        // Not told yet.
+        // What the reader has not been told yet.
         std::uint64_t dropped = 0;
         std::string_view why_dropped;
         std::string why_interrupted;
@@ -74,7 +74,7 @@ private:
     void on_answer(const Askers& askers, std::uint64_t question, const std::string& target,
                    const io::HttpResponse& response);
     static void send_log(Stream& stream, Watch& watch, const Json& page);
-    // To the streams with these ids and those between.
+    // Sends the list of nodes to the event streams with ids from `first` to `last`.
     void tell_of_nodes(std::uint64_t first, std::uint64_t last);
 
     io::Loop& loop_;

@@ -1,4 +1,4 @@
-// What a stream asks for, whether it may, and the text of its events (docs/live.md). Pure.
+// What an event stream asks for, whether it may, and the text of its events (docs/live.md). Pure.
 #pragma once
 
 #include <cstdint>
@@ -18,14 +18,14 @@ struct Selection {
     bool retained = false;
     std::uint64_t messages_per_s_max = 0;
     std::string log;        // the target for the log, without limit and cursor; empty: none
-    std::string first_log;  // with them
+    std::string first_log;  // the target for the log, with limit and cursor
 };
 
 // The error says which parameter is wrong.
 [[nodiscard]] Result<Selection> wishes_of(const io::HttpRequest& request);
-// Why the messages or the log are not for `who`; empty: they are. Watches meet the guard.
+// Why `who` may not read the messages or the log; empty: it may. The guard checks the watches.
 [[nodiscard]] std::string forbidden(const Selection& wishes, const access::Principal& who);
-// Equal only for those who would get the same answer.
+// A key that is equal only for readers who would get the same answer for `target`.
 [[nodiscard]] std::string sharing_key(const std::string& target, const access::Principal& who);
 // A GET with the credentials of `from`.
 [[nodiscard]] io::HttpRequest get_of(const std::string& target, io::HttpRequest from = {});

@@ -1,5 +1,5 @@
-// The subscriptions of streams. Each tap is a session of the core that ends with it and takes
-// messages at QoS 0, so nothing is ever stored for it. It has no clock and no I/O; admin loop.
+// The MQTT subscriptions of event streams. Each tap is a session of the core that ends with the tap
+// and takes messages at QoS 0, so nothing is stored for it. No clock and no I/O; admin loop.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 
 namespace causeway::live {
 
-// None of these may call Taps.
+// The callbacks of Taps. None of them may call back into Taps.
 class TapEvents {
 public:
     virtual ~TapEvents() = default;
@@ -41,7 +41,7 @@ public:
 
 private:
     struct Tap {
-        std::uint64_t owner = 0;  // 0: it left before the session was open
+        std::uint64_t owner = 0;  // 0: the owner left before the session was open
         std::string client_id;
         std::vector<std::string> filters;
         bool retained = false;

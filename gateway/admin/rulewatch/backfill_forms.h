@@ -18,7 +18,7 @@ struct BackfillWish {
     streaming::Offset to = 0;
 };
 
-// The error of these two is the answer to give.
+// The error of backfill_wish() and of backfill_version() is the HTTP response to send.
 [[nodiscard]] tl::expected<BackfillWish, io::HttpResponse> backfill_wish(const api::Json& body);
 // The fingerprint of the job's rule in `active`, which may be null.
 [[nodiscard]] tl::expected<std::uint64_t, io::HttpResponse> backfill_version(

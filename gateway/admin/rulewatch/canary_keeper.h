@@ -25,8 +25,8 @@ public:
     };
     explicit CanaryKeeper(Uses uses);
 
-    // Effect: this node has made that version of the cluster's rules its active one. The node is
-    // told so as soon as the canary beside it is in the router, too.
+    // Effect: notes that this node has activated `version` of the cluster's rules. The Node is told
+    // as soon as the router also has the canary that runs beside that version.
     void activated(std::uint64_t version);
     void answer(const io::HttpRequest& request, io::HttpResponder responder);
 
@@ -45,9 +45,9 @@ private:
     api::Canary canary_;
     std::uint64_t active_ = 0;
     std::uint64_t trying_ = 0;  // the version that the router has, or is about to get
-    std::string fault_;         // why it does not
+    std::string fault_;         // why the router does not have it
     bool loading_ = false;
-    std::uint64_t untold_ = 0;  // the active version, while the node does not know that it is
+    std::uint64_t untold_ = 0;  // an active version of which the Node was not told yet
     bool judging_ = false;
     io::Timer timer_;
 };

@@ -13,7 +13,7 @@
 
 namespace causeway::rulewatch {
 
-// What one node says. `version` is the one that it tries; `fault` is why it cannot.
+// One node's canary counts. `version` is the one that it tries; `fault` is why it cannot.
 [[nodiscard]] std::string own_canary_counts(std::uint64_t version, const std::string& fault,
                                             const router::CanaryCounts& counts);
 // {"messages", "rules": [{"id", "active": {…}, "canary": {…}}], "missing_nodes", "faults"}
@@ -25,7 +25,7 @@ struct CanaryVerdict {
     Kind kind = Kind::kGoOn;
     std::string reason;
 };
-// What the counts speak for, also for a canary that is left to a person.
+// The verdict that the counts support, even for a canary that a person decides on.
 [[nodiscard]] CanaryVerdict judge_canary(const api::Canary& canary, const api::Json& counts,
                                          std::uint64_t now_ms);
 

@@ -22,9 +22,9 @@ public:
     static constexpr std::size_t kKeptMax = 200;
     static constexpr std::size_t kLinesMax = 20;  // in a minute, and one of each rule
 
-    // Returns the line for the log; empty: enough was said lately.
+    // Records the failure and returns its log line; empty: the log's rate limit is reached.
     std::string note(const router::FailedRule& failed, MonoMs now, std::uint64_t wall_ms);
-    // Newest first; of all rules if `rule` is empty.
+    // The kept failures, newest first; of all rules if `rule` is empty.
     [[nodiscard]] Json newest(const std::string& rule, std::size_t limit) const;
 
 private:
@@ -42,7 +42,7 @@ private:
     std::uint64_t version_ = 0;           // of the rule set that `said_` is about
     std::map<std::uint32_t, Said> said_;  // by rule
     MonoMs minute_ends_ = 0;
-    std::size_t lines_ = 0;  // in that minute
+    std::size_t lines_ = 0;  // logged in the current minute
 };
 
 // Each node says {"failures", "suspended", "failing"}. `strings`: excerpts show the strings of the

@@ -30,26 +30,25 @@ struct OwnSinks {
     std::function<void(const std::string& sink)> retry_now;
 };
 
-// Effect: the router, the sinks and the queues serve this set as a canary, too. Null: none any
-// more.
+// Effect: the router, sinks and queues also serve this rule set as a canary. Null ends the canary.
 using TryCanary = std::function<void(std::shared_ptr<const rules::RuleSet>, std::uint32_t share)>;
 
 class RuleWatch {
 public:
-    // Before the node runs. `warn` takes lines for the program's log.
+    // Construct before the node runs. `warn` takes lines for the program's log.
     RuleWatch(io::Loop& loop, router::RulesRouter& router,
               std::function<void(const std::string&)> warn);
     ~RuleWatch();
     RuleWatch(const RuleWatch&) = delete;
     RuleWatch& operator=(const RuleWatch&) = delete;
 
-    // Before the loop runs.
+    // Call before the loop runs.
     void attach(node::Node& node, std::function<SetClient&()> sets, api::Routes& routes,
                 api::Questions& questions, OwnSinks sinks, TryCanary try_canary);
-    // Effect: this node has made that version of the cluster's rules its active one, and may lead
-    // sets. After attach().
+    // Effect: notes that this node has activated `version` of the cluster's rules, and may lead
+    // sets. Call after attach().
     void activated(std::uint64_t version);
-    // After the node has stopped, and before it is destroyed.
+    // Call after the node has stopped, and before it is destroyed.
     void detach();
 
 private:

@@ -4,7 +4,7 @@
 //   1. When all nodes have the same first key, it logs the agreement on it.
 //   2. When all nodes seal with that key, it sweeps until a pass finds nothing to do.
 //   3. It has every node scrub its disk up to where that pass has read.
-//   4. It sweeps once more, for a value that was under way, and logs that all is finished.
+//   4. It sweeps once more, for a value that was in flight, and logs that all is finished.
 //
 // Only the agreement is durable, so the next leader begins again at step 2.
 //
@@ -27,7 +27,7 @@ namespace causeway::sealing {
 
 class Keeper {
 public:
-    // All must outlive it.
+    // Everything that is referred to here must outlive the Keeper.
     struct Parts {
         io::Loop& loop;
         node::Node& node;
@@ -60,7 +60,7 @@ private:
     void ask(const std::vector<std::uint64_t>& scrub_upto, absl::AnyInvocable<void(Reports)> take);
     void show(io::HttpResponder responder);
 
-    // Each of these ends in rest(), so only one of them is under way.
+    // look(), lead(), on_swept() and agree() end in rest(), so only one is in progress at a time.
     void look();
     void lead(const control::Model& stored, const Reports& nodes);
     void on_swept(const control::Model& stored, const Swept& swept);

@@ -15,10 +15,10 @@ namespace causeway::sealing {
 struct NodeReport {
     std::string name;
     bool answers = false;
-    std::vector<std::string> keys;       // the ids of those it was given
+    std::vector<std::string> keys;       // the ids of the keys that the node was given
     std::string seals_with;              // the agreed key, as far as it has heard
-    bool scrubbed = false;               // as far as the question asked it to
-    std::string scrub_waits;             // why not
+    bool scrubbed = false;               // the disk is scrubbed as far as was asked
+    std::string scrub_waits;             // why the disk is not scrubbed yet
     std::vector<std::string> steps;      // what the cluster is doing, if this node leads that
     std::vector<std::string> leftovers;  // folders of DATA that the hub neither reads nor seals
 };
@@ -38,7 +38,7 @@ enum class State : std::uint8_t {
 
 struct Progress {
     State state = State::kOff;
-    std::optional<keyring::Agreement> next;  // All nodes are ready for this one.
+    std::optional<keyring::Agreement> next;  // The agreement for which all nodes are ready.
     std::vector<std::string> waits;          // Lines for a person, with the remedy if there is one.
 };
 // `level` is the format level in force, and `nodes` has every member.

@@ -18,7 +18,7 @@ namespace causeway::sealing {
 
 struct Swept {
     std::uint64_t stale = 0;  // values that were not sealed with the agreed key
-    std::string fault;        // Why some of them may still not be, for a person.
+    std::string fault;        // Why some values may still be stale, for a person.
     // How far each group had applied when it was read, by its id. 0: there is no such set.
     std::vector<std::uint64_t> indexes;
 
@@ -29,8 +29,8 @@ class Sweep final : public SubmitterEvents {
 public:
     Sweep(io::Loop& loop, node::Node& node) : loop_(loop), node_(node) {}
 
-    // Effect: `done` is called once, now or later. `stored` is of Node::stored_view().
-    // Precondition: no pass is under way.
+    // Effect: `done` is called once, now or later. `stored` comes from Node::stored_view().
+    // Precondition: no pass is in progress.
     void start(const control::Model& stored, std::function<void(const Swept&)> done);
     // Values that were stored again since the process began.
     [[nodiscard]] std::uint64_t rewritten() const { return rewritten_; }
@@ -49,7 +49,7 @@ private:
     void go_on();
     void propose_some();
     void read_page();
-    // Each returns the name behind which the next page begins, or nothing at the end.
+    // Both return the name after which the next page begins, or an empty one at the end.
     std::string take_records(const RecordsFound& found);
     std::string take_queues(const RecordsFound& found);
     // Effect: `value` is sealed with the agreed key. False: it was already, or cannot be opened.
@@ -60,7 +60,7 @@ private:
 
     io::Loop& loop_;
     node::Node& node_;
-    std::unique_ptr<Submitter> submitter_;  // Made for the first pass: it has a stream to each set.
+    std::unique_ptr<Submitter> submitter_;  // Made at the first pass: it opens command channels.
     io::TurnHook hook_;
     std::uint64_t rewritten_ = 0;
     std::uint64_t last_token_ = 0;

@@ -31,7 +31,7 @@ struct Context;
 
 class ClientsApi {
 public:
-    // All must outlive it.
+    // Everything that is referred to here must outlive the ClientsApi.
     struct Parts {
         io::Loop& loop;
         node::Node& node;
@@ -41,9 +41,9 @@ public:
         std::function<std::shared_ptr<const rules::RuleSet>()> active_rules;  // null: none
         std::function<SetClient&()> sets;  // of the API, and called only for its requests
     };
-    // Before the loop runs.
+    // Construct before the loop runs.
     explicit ClientsApi(const Parts& parts);
-    // After the loop and the node have stopped.
+    // Destroy after the loop and the node have stopped.
     ~ClientsApi();
 
 private:

@@ -10,7 +10,7 @@
 
 namespace causeway::sessions {
 
-// Of one question or answer. They keep it below what api::Questions carries, whatever the ids are.
+// Limits of one question or answer, so that api::Questions can carry it whatever the ids are.
 inline constexpr std::size_t kRowsAskedMax = 1'024;
 inline constexpr std::size_t kIdBytesAskedMax = std::size_t{512} * 1024;
 
@@ -18,11 +18,11 @@ inline constexpr std::size_t kIdBytesAskedMax = std::size_t{512} * 1024;
 template <typename Row>
 struct ConnectedPage {
     std::vector<Row> rows;
-    bool more = false;  // behind the last row
+    bool more = false;  // there are rows after the last one
 };
 
-// In the order of ids, with the newest connection of each. It ends where a part with more ends, so
-// that the next page skips nobody.
+// Merges pages in the order of client ids, with the newest connection of each id. The result ends
+// where the first part that has more rows ends, so that the next page skips no client.
 template <typename Row>
 [[nodiscard]] ConnectedPage<Row> merge_connected(std::vector<ConnectedPage<Row>> parts,
                                                  std::size_t limit) {

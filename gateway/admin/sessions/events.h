@@ -12,15 +12,15 @@ namespace causeway::sessions {
 
 using Events = std::vector<history::Event>;
 
-// Newest first, with the repeats that different loops of a node have seen as one.
+// Sorts events newest first, and merges the repeats that different loops of a node have seen.
 [[nodiscard]] Events folded(Events events);
-// The same for the events of one client. Its connections stand in their true order whatever the
-// nodes' clocks say, and a takeover says by whom.
+// As folded(), for the events of one client. Its connections stand in their true order whatever the
+// nodes' clocks say, and a takeover names the connection that took over.
 [[nodiscard]] Events story_of(Events events);
 
-// As the API shows it.
+// An event as the API shows it.
 [[nodiscard]] nlohmann::json event_in_words(const history::Event& event);
-// Between nodes. Reading throws nlohmann's exceptions.
+// The form in which nodes exchange events. unpack_events() throws nlohmann's exceptions.
 [[nodiscard]] nlohmann::json pack_events(const Events& events);
 void unpack_events(const nlohmann::json& packed, const std::string& node, Events& out);
 

@@ -22,9 +22,9 @@ class Handles {
 public:
     explicit Handles(std::size_t bytes_max = 16U << 20) : bytes_max_(bytes_max) {}
 
-    // handle_of(), which text_of() then knows.
+    // Returns handle_of(text), and remembers the text for text_of().
     std::string show(std::string_view text);
-    // Nothing: it is no handle, or one that was not shown here lately.
+    // nullopt: `handle` is no handle, or one that was not shown here lately.
     [[nodiscard]] std::optional<std::string> text_of(std::string_view handle) const;
 
 private:

@@ -1,5 +1,5 @@
 // One page of a list that all sets hold a part of. Each set is first asked for little more than its
-// share. What lies behind the place where any of them stopped is left for a further round. Pure.
+// share. Rows after the point where any set stopped are left for a further round. Pure.
 #pragma once
 
 #include <cstddef>

@@ -18,7 +18,7 @@ class Gateway;
 
 namespace causeway::sessions {
 
-// An empty text stands for any.
+// Selects connected clients. An empty text matches any value.
 struct ConnectedQuery {
     std::string node;
     std::string product;
@@ -38,14 +38,14 @@ public:
     // that was asked for, which need not be UTF-8.
     using Done = absl::AnyInvocable<void(nlohmann::json)>;
 
-    // Effect: this node answers the others. The loop must not run after any of the three has ended.
+    // Effect: this node answers the others. The loop must not run after any argument is destroyed.
     Presence(io::Loop& loop, api::Questions& questions, net::Gateway& gateway);
 
     // {"connections"}: one or null for each id.
     void connections(std::vector<std::string> ids, Done done);
     // {"connections", "more"}, in the order of ids. Long ids make a page shorter.
     void connected(const ConnectedQuery& query, Done done);
-    // Effect: closes its connection with 0x98. {"kicked"}: there was one.
+    // Effect: closes the client's connection with 0x98. {"kicked"} says whether it had one.
     void kick(const std::string& id, Done done);
     // {"client_id", "events"}
     void history(const std::string& id, Done done);

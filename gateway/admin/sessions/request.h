@@ -44,16 +44,16 @@ struct Request {
     void answer();
     void refuse(int status, std::string_view why) { responder.respond(api::error(status, why)); }
 
-    // These three return false when they have refused the request.
-    // Effect: notes the sets that are missing.
+    // take_some(), take_all() and take() return false when they have refused the request. Effect:
+    // take_some() notes the missing sets in the answer; take_all() refuses if there are any.
     bool take_some(const Reading& reading);
     bool take_all(const Reading& reading);
-    // kOk and kNotFound pass.
+    // Refuses the request unless the result is kOk or kNotFound.
     bool take(const Steered& steered);
 
     // Effect: the answer has a cursor, unless `stopped_at` is empty.
     void set_next(std::string_view stopped_at);
-    // Of an answer of Presence.
+    // Notes in the answer the nodes that `said`, an answer of Presence, names as missing.
     void note_missing_nodes(const api::Json& said);
 };
 using SharedRequest = std::shared_ptr<Request>;

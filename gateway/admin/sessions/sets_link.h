@@ -12,7 +12,7 @@
 
 namespace causeway::sessions {
 
-// Of a page, `parts` has that page alone.
+// The answers of the sets. After read_page(), `parts` holds only the merged page.
 using Reading = Gathered<steer::View>;
 
 struct Steered {
@@ -23,7 +23,7 @@ struct Steered {
 
 class SetsLink {
 public:
-    // Each is called once, now or later.
+    // A Read or Done callback is called once, now or later.
     using Read = std::function<void(Reading&)>;
     using Done = std::function<void(const Steered&)>;
 

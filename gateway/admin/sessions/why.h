@@ -37,8 +37,8 @@ struct Evidence {
     auth::DeviceLookup device;                         // of device_in_question()
     std::vector<std::string> missing_nodes;
     std::uint64_t forgotten_ms = 0;  // events up to then may have been pushed out
-    std::string youngest_node;       // that started last
-    std::uint64_t started_ms = 0;    // and when
+    std::string youngest_node;       // the node that started last
+    std::uint64_t started_ms = 0;    // when youngest_node started
 };
 
 struct Explanation {

@@ -14,7 +14,7 @@
 
 namespace causeway::streamwatch {
 
-// Of streams, and of pairs of a group and a stream. The largest count.
+// The most streams, and the most pairs of a group and a stream, in metrics. The largest are kept.
 inline constexpr std::size_t kSeriesMax = 500;
 
 struct Census {

@@ -1,5 +1,5 @@
-// Sends this node's steps to an OTLP collector, one request at a time. What waits behind that
-// request stays in the ring, which bounds it. Admin loop.
+// Sends this node's steps to an OTLP collector, one request at a time. Steps that wait for a later
+// request stay in the ring, which bounds them. Admin loop.
 #pragma once
 
 #include <cstdint>

@@ -12,7 +12,7 @@
 
 namespace causeway::tracing {
 
-// The node that asks is the first witness.
+// Asks all nodes. The first Witness in the result is the node that asks.
 using AskAll =
     std::function<void(const Question&, absl::AnyInvocable<void(std::vector<Witness>)> take)>;
 

@@ -16,7 +16,7 @@
 namespace causeway::tracing {
 
 inline constexpr std::size_t kStepsOfMessageMax = 1024;
-// No further message is added to an answer that has so many.
+// No further message is added to an answer that has this many steps.
 inline constexpr std::size_t kStepsOfAnswerMax = 2048;
 
 // Steps are timed by the steady clock, so that setting the wall clock changes no delay.
@@ -32,11 +32,11 @@ struct RingCounts {
     std::uint64_t steps = 0;
     std::uint64_t overwritten = 0;
     std::uint64_t cut = 0;
-    std::uint64_t unexported = 0;  // of those two, what the collector was still owed
+    std::uint64_t unexported = 0;  // steps overwritten or cut before they were exported
     std::uint64_t passed_over = 0;
 };
 
-// A message with steps that the collector is owed: those behind the number `after`.
+// A message with steps that are still to be exported: those numbered above `after`.
 struct Owed {
     Record record;
     std::uint64_t after = 0;
@@ -57,7 +57,7 @@ public:
 
     void select(trace::Selection selection);
     [[nodiscard]] Testimony answer(const Question& question) const;
-    // Effect: they are no longer owed. Only messages that have had no step for `rest_us`.
+    // Effect: returns unexported steps and marks them exported, of messages idle for `rest_us`.
     [[nodiscard]] std::vector<Owed> take_owed(std::int64_t rest_us, std::size_t steps_max);
     [[nodiscard]] RingCounts counts() const;
 
@@ -79,9 +79,9 @@ private:
     std::int64_t started_us_;
     std::atomic<std::uint64_t> passed_over_{0};
 
-    mutable std::mutex mutex_;  // of all below
+    mutable std::mutex mutex_;  // guards all members below
     std::unordered_map<std::uint64_t, Kept> kept_;
-    // By the numbers of their first and their last step.
+    // The kept messages by the numbers of their first and their last step.
     std::map<std::uint64_t, Kept*> by_first_;
     std::map<std::uint64_t, Kept*> by_last_;
     std::uint64_t exported_ = 0;

@@ -28,7 +28,7 @@ struct Trace {
     std::string by{};
 };
 
-// Both the document and the API's answer.
+// A trace as JSON, both for its document and for the API's answer.
 [[nodiscard]] std::string trace_json(const Trace& trace);
 [[nodiscard]] control::PutDocument put_trace(const Trace& trace, std::uint64_t expected);
 
@@ -39,9 +39,9 @@ public:
 
     // The newest first.
     [[nodiscard]] std::vector<Trace> traces(MonoMs now) const;
-    // What ends and erases traces. Every node may propose it, since it names their revisions.
+    // Commands that end and erase traces. Any node may propose them, since they name revisions.
     [[nodiscard]] std::vector<control::Command> due(MonoMs now) const;
-    // When one of the two has another result; nothing: never.
+    // When the result of traces() or due() changes next; nullopt: never.
     [[nodiscard]] std::optional<MonoMs> next_change(MonoMs now) const;
 
 private:

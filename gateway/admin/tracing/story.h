@@ -16,7 +16,7 @@ struct Sighting {
     std::string node;
     std::uint64_t number = 0;  // in that node's ring
     std::int64_t at_us = 0;
-    bool replayed = false;  // then the time is that of the event
+    bool replayed = false;  // if set, at_us is the time of the Event
 };
 
 // A step, once, however many replicas have recorded it.
@@ -35,7 +35,7 @@ struct Gap {
 };
 
 struct Story {
-    // Never empty. First those of the message itself, then those of each of its copies.
+    // Never empty. The events of the message itself come first, then those of each of its copies.
     std::vector<Event> events;
     std::int64_t began_us = 0;
     std::int64_t ended_us = 0;
@@ -43,15 +43,15 @@ struct Story {
     std::vector<std::string> notes;
 
     [[nodiscard]] const trace::Mark& mark() const { return events.front().step.mark; }
-    // Null: there is none of that kind.
+    // Null: the story has no event of that kind.
     [[nodiscard]] const Event* first(trace::StepKind kind) const;
     [[nodiscard]] std::int64_t delay_us(const Event& event) const {
         return event.cause ? event.at_us - events[*event.cause].at_us : 0;
     }
 };
 
-// How far a clock is ahead that showed `theirs_us` between our question and its answer. It is 0
-// unless that proves the clocks to differ.
+// How far another node's clock is ahead, given that it showed `theirs_us` between our question and
+// its answer. The result is 0 unless these times prove that the clocks differ.
 [[nodiscard]] std::int64_t clock_ahead_us(std::int64_t theirs_us, std::int64_t asked_us,
                                           std::int64_t answered_us);
 

@@ -13,9 +13,9 @@ namespace causeway::tracing {
 [[nodiscard]] std::string_view name_of(trace::StepKind kind);
 [[nodiscard]] std::string_view name_of(trace::Branch branch);
 [[nodiscard]] std::string_view name_of(trace::Outcome outcome);
-// It is the same on every replica.
+// A text that identifies the step, and is the same on every replica.
 [[nodiscard]] std::string identity_of(const trace::Step& step);
-// "0.25 ms", "1.50 s". Precondition: it is not negative.
+// A delay as "0.25 ms" or "1.50 s". Precondition: `delay_us` is not negative.
 [[nodiscard]] std::string delay_text(std::int64_t delay_us);
 
 // Each appends JSON on one line.

@@ -24,7 +24,7 @@ struct Filter {
     std::vector<std::string> trace_ids{};  // 16 bytes each
 
     [[nodiscard]] bool names_ids() const { return !messages.empty() || !trace_ids.empty(); }
-    // Then only the node that received a message can tell whether it is meant.
+    // Whether only the node that received a message can tell if it matches the filter.
     [[nodiscard]] bool needs_beginning() const {
         return trace != 0 || !client.empty() || !topic.empty();
     }
@@ -39,7 +39,7 @@ using Cursor = std::vector<Place>;
 
 enum class Ask : std::uint8_t {
     kNewest,   // the messages that began before the cursor, newest first
-    kChanged,  // those with a step behind the cursor, oldest change first
+    kChanged,  // the messages with a step after the cursor, oldest change first
     kSteps,    // the steps of Filter::messages
 };
 
@@ -82,11 +82,11 @@ struct Testimony {
     std::vector<Record> records{};
 };
 
-// A node as the one that asked sees it.
+// One node's answer, as the node that asked sees it.
 struct Witness {
     std::string node;
     std::optional<Testimony> said{};
-    std::int64_t ahead_us = 0;  // its clock, of ours
+    std::int64_t ahead_us = 0;  // how far the node's clock is ahead of ours
 };
 
 [[nodiscard]] std::string encode(const Question& question);

@@ -26,7 +26,7 @@ public:
     [[nodiscard]] std::size_t running() const { return ring_.selection().wanted.size(); }
 
 private:
-    // Effect: `then` runs when in_force_ is as the node knows it.
+    // Effect: `then` runs once in_force_ reflects the format level that the node knows.
     void learn_level(io::Task then);
     void await_level();
     void refresh();
@@ -38,7 +38,7 @@ private:
     Ring& ring_;
     trace::Selection standing_;
     Schedule schedule_;
-    bool in_force_ = false;  // kLevelOfInsight
+    bool in_force_ = false;  // the cluster has reached kLevelOfInsight
     std::size_t starting_ = 0;
     MonoMs level_pause_ms_ = 0;
     MonoMs propose_at_ = 0;

@@ -17,21 +17,21 @@ namespace causeway::coap {
 
 using Datagrams = std::vector<std::string>;
 
-// Of two times, of which 0 is none.
+// The earlier of two times, where 0 means no time.
 [[nodiscard]] constexpr MonoMs sooner(MonoMs a, MonoMs b) {
     return a == 0 || (b != 0 && b < a) ? b : a;
 }
 
-// Our confirmable messages. One is under way at a time.
+// The confirmable messages that the hub sends. One is in flight at a time.
 class Confirmables {
 public:
     explicit Confirmables(std::uint64_t seed)
         : random_(seed), next_id_(static_cast<std::uint16_t>(random_.next())) {}
 
     [[nodiscard]] std::uint16_t take_id() { return next_id_++; }
-    // Effect: it gets its type and its id. `tag` comes back from on_reply().
+    // Effect: gives the message its type and id, and queues it. on_reply() returns `tag`.
     void send(Message message, std::uint64_t tag, MonoMs now, Datagrams& out);
-    // An ACK or a Reset. Returns the tag of its message; nothing: it is for none.
+    // Takes an ACK or a Reset. Returns the tag of the message it answers; nullopt: there is none.
     std::optional<std::uint64_t> on_reply(std::uint16_t id, MonoMs now, Datagrams& out);
     // False: the client has not answered the last try.
     [[nodiscard]] bool on_timer(MonoMs now, Datagrams& out);
@@ -66,12 +66,12 @@ public:
 
     explicit Exchanges(Confirmables& confirmables) : confirmables_(confirmables) {}
 
-    // Nothing: the request is not to be performed. It is a repeat, which gets what it got before,
-    // or too many have no response. `hash` is of its datagram.
+    // nullopt: the request is not to be handled, because it is a repeat, which gets its earlier
+    // answer, or because too many requests have no response. `hash` is the hash of its datagram.
     std::optional<Number> begin(const Message& request, std::uint64_t hash, MonoMs now,
                                 Datagrams& out);
-    // Effect: in the ACK if none was sent yet. Once for each number. The `last` one is not
-    // repeated.
+    // Effect: sends the response, piggybacked on the ACK if none was sent yet. Call once for each
+    // number. With `last`, the response is not retransmitted.
     void respond(Number number, Message response, MonoMs now, Datagrams& out, bool last = false);
     // Effect: requests that have waited too long get an empty ACK, which promises nothing.
     void on_timer(MonoMs now, Datagrams& out);
@@ -92,7 +92,7 @@ private:
 
     Confirmables& confirmables_;
     std::deque<Exchange> all_;
-    std::deque<std::uint64_t> hashes_;  // of the same, close together for the search
+    std::deque<std::uint64_t> hashes_;  // one for each of all_, packed for a quick search
     Number first_ = 0;
     std::vector<Number> unanswered_;  // ascending
 };

@@ -12,7 +12,7 @@ namespace causeway::coap {
 
 enum class Type : std::uint8_t { kConfirmable, kNonConfirmable, kAck, kReset };
 
-// Of 205 for 2.05. Statuses of HTTP that CoAP has mean the same.
+// The code for a status such as 205, which is 2.05. HTTP statuses that CoAP has mean the same.
 [[nodiscard]] constexpr std::uint8_t code_of(int status) {
     return static_cast<std::uint8_t>(status / 100 * 32 + status % 100);
 }
@@ -24,7 +24,7 @@ inline constexpr std::uint8_t kChanged = code_of(204);
 inline constexpr std::uint8_t kContent = code_of(205);
 inline constexpr std::uint8_t kContinue = code_of(231);
 
-// Those with an odd number are critical: a request with an unknown one is refused.
+// Options with an odd number are critical: a request with an unknown critical one is refused.
 enum class Option : std::uint16_t {
     kUriHost = 3,
     kEtag = 4,
@@ -65,11 +65,11 @@ struct Message {
     [[nodiscard]] bool is_request() const {
         return code != kEmpty && code < code_of(100) && type <= Type::kNonConfirmable;
     }
-    // The first of them. Null: there is none.
+    // The value of the first option with this number. Null: there is none.
     [[nodiscard]] const std::string* find(Option option) const;
-    // Nothing: there is none, or it has more than four bytes.
+    // The option's value as an integer. nullopt: it is absent, or has more than four bytes.
     [[nodiscard]] std::optional<std::uint32_t> number(Option option) const;
-    // Behind those with the same number.
+    // Adds the option after those with the same number.
     void add(Option option, std::string_view value);
     void add(Option option, std::uint32_t number);
 
@@ -79,8 +79,7 @@ struct Message {
 // Nothing: the datagram is malformed.
 [[nodiscard]] std::optional<Message> decode(std::string_view datagram);
 [[nodiscard]] std::string encode(const Message& message);
-// For a datagram that cannot be taken: a Reset if it is confirmable, else nothing («RFC 7252»
-// §4.2).
+// The reply to an unusable datagram: a Reset if it is confirmable, else none («RFC 7252» §4.2).
 [[nodiscard]] std::string rejection_of(std::string_view datagram);
 
 }  // namespace causeway::coap
