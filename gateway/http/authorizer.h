@@ -1,5 +1,5 @@
-// The port by which routes learn who asks and whether they may, and by which changes get into the
-// audit log. gateway/admin/api has its adapter. Any loop may call it.
+// The interface by which routes authenticate and authorize callers, and by which changes get into
+// the audit log. gateway/admin/api implements it. Any loop may call it.
 #pragma once
 
 #include <optional>
@@ -15,13 +15,13 @@ class Authorizer {
 public:
     virtual ~Authorizer() = default;
 
-    // Effect: calls `go` for somebody who has the right, at once or as change() does; else answers.
+    // Effect: calls `go` if the caller has the right, at once or as change() does; else refuses.
     virtual void admit(Call call, const Right& right, Handler go) = 0;
     // Effect: calls `go` on the call's loop when the audit log has the change that `call.who` may
     // make. Its answer is recorded before it is sent. 503 if the log cannot be written.
     virtual void change(Call call, Handler go) = 0;
-    // Who asks in SQS's protocol, where a signature counts too. A refusal is counted and recorded,
-    // and the caller answers it.
+    // Authenticates a request in SQS's protocol, where a signature counts too. A refusal is counted
+    // and recorded, and the caller of this function answers it.
     virtual sqs::Or<access::Principal> recognize_signed(
         const io::HttpRequest& request, const sqs::Or<std::optional<sqs::Signature>>& signature,
         std::string_view peer) = 0;

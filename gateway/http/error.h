@@ -16,9 +16,9 @@ struct Error {
     std::string text;
 
     [[nodiscard]] static Error invalid(std::string why);
-    // `level` is the one that the request needs.
+    // `level` is the format level that the request needs.
     [[nodiscard]] static Error of(CallError error, std::uint32_t level);
-    // Another revision of `name` is there than the request expects.
+    // `name` has another revision than the request expects.
     [[nodiscard]] static Error conflict(std::string_view name);
 
     [[nodiscard]] io::HttpResponse response() const;
@@ -26,7 +26,7 @@ struct Error {
     void put(std::string_view before, std::string& out) const;
 };
 
-// Of a body that is JSON already.
+// A response for a body that is JSON already.
 [[nodiscard]] io::HttpResponse json_answer(std::string body, int status = 200);
 
 }  // namespace causeway::api

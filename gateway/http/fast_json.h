@@ -27,12 +27,12 @@ struct JsonView {
 
 inline constexpr std::size_t kJsonValuesMax = 200'000;
 
-// The texts live until this thread's next call. Mind that answering a request may let the next one
-// in. An empty text is {}. Errors: a sentence about "the body".
+// The result's strings live until this thread's next call, which answering a request may trigger.
+// An empty text reads as {}. Errors: a sentence about "the body".
 [[nodiscard]] tl::expected<JsonView, std::string> view_json(
     std::string_view text, std::size_t values_max = kJsonValuesMax);
 
-// Each appends `before` as it is, and then the value. What is not UTF-8 becomes U+FFFD.
+// Each put_ function appends `before` as it is, and then the value. Invalid UTF-8 becomes U+FFFD.
 void put_text(std::string_view before, std::string_view text, std::string& out);
 // For a text that is known to be UTF-8.
 void put_utf8(std::string_view before, std::string_view text, std::string& out);

@@ -22,16 +22,16 @@ namespace causeway::api {
 
 struct PastTime {
     std::uint64_t at_ms = 0;
-    std::uint64_t ago_ms = 0;  // unless 0, it was given in this way
+    std::uint64_t ago_ms = 0;  // not 0: the time was given as this long ago
 };
 
-// A member that is absent, null or wrong reads as nothing. The first that is wrong is described in
-// `problem`, which must outlive this, as must `object`.
+// A member that is absent, null or wrong reads as nothing. The first wrong member is described in
+// `problem`. `problem` and `object` must outlive this reader.
 class JsonFields {
 public:
     using Keys = std::initializer_list<std::string_view>;  // at most 64
 
-    // `place` is the object's own, such as "messages[3]"; empty: the body.
+    // `place` is the path of the object, such as "messages[3]"; empty: the object is the body.
     JsonFields(const JsonView& object, std::string place, std::string& problem);
     // Effect: refuses other keys, and those that stand twice.
     JsonFields& only(Keys keys) { return only_of({keys.begin(), keys.size()}); }
@@ -41,7 +41,7 @@ public:
     void refuse(std::string_view key, std::string_view what);
 
     [[nodiscard]] const JsonView* find(std::string_view key) const;
-    // Also if it is null.
+    // Whether the object has the key, even with the value null.
     [[nodiscard]] bool names(std::string_view key) const { return object_.find(key) != nullptr; }
     [[nodiscard]] bool failed() const { return !problem_.empty(); }
 
@@ -52,10 +52,10 @@ public:
     bool flag(std::string_view key);
     bool switched_on(std::string_view key);  // a flag in a query
     std::span<const JsonView> list(std::string_view key, std::size_t min, std::size_t max);
-    // Of 1 to `bytes_max` bytes each.
+    // A list of strings of 1 to `bytes_max` bytes each.
     std::vector<std::string_view> texts(std::string_view key, std::size_t max,
                                         std::size_t bytes_max);
-    // Of an object whose keys are the caller's choice, and have 1 to 256 bytes.
+    // The members of an object whose keys the client chooses. Keys have 1 to 256 bytes.
     std::span<const JsonView> members(std::string_view key, std::size_t max);
     JsonFields inner(std::string_view key);
     // Milliseconds since 1970, RFC 3339, or a time before `now_ms` such as "1h30m".

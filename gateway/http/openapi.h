@@ -20,13 +20,13 @@ namespace causeway::api {
 
 class Routes;
 
-// Of the members of an object, from behind its brace.
+// The keys in the shape of an object. `members` is the text after its opening brace.
 [[nodiscard]] std::vector<std::string_view> keys_of(std::string_view members);
 // The key of the first member of an object that is a list.
 [[nodiscard]] std::string_view first_list_of(std::string_view shape);
 [[nodiscard]] bool is_media_type(std::string_view shape);
 
-// `registration` is the table of that listener, or null.
+// `registration` is the route table of the listener at which devices register, or null.
 [[nodiscard]] std::string openapi_text(const Routes& routes, const Routes* registration,
                                        std::string_view version);
 

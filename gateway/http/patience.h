@@ -9,8 +9,8 @@ namespace causeway::api {
 
 inline constexpr std::uint64_t kProbePatienceMs = 5'000;
 
-// `handler`, but a call that it has not answered after `wait_ms` gets `late`. Its calls are on
-// `loop`, and it must be destroyed before that.
+// Wraps `handler`: a call that it has not answered after `wait_ms` gets the response `late`. The
+// result is called on `loop`, and must be destroyed before `loop` is.
 Handler with_patience(io::Loop& loop, std::uint64_t wait_ms, io::HttpResponse late,
                       Handler handler);
 

@@ -1,5 +1,5 @@
-// A request of an app on its way to the answer. Queues, streams and shadows derive theirs from it.
-// Its loop only.
+// An app's HTTP request until it is answered. Queues, streams and shadows derive their requests
+// from this class. Its loop only.
 #pragma once
 
 #include <forward_list>
@@ -17,14 +17,14 @@ class Request {
 public:
     Request(Authorizer& authorizer, Call call);
 
-    // Both refuse keys that the route lacks. The texts of the body live only until this or another
-    // request is read or answered.
+    // body() and query() refuse keys that the route lacks. The strings of the body live only until
+    // this or another request is read or answered.
     JsonFields body();
     JsonFields query();
 
     void respond(io::HttpResponse response) { responder.respond(std::move(response)); }
     void refuse(const Error& error) { respond(error.response()); }
-    // Effect: answers 400 if something that was read is wrong, and says whether.
+    // Effect: answers 400 if something that was read is wrong. Returns whether it has answered.
     bool refuse_problem();
     // Effect: counts and records that the caller was refused, and returns what to answer.
     Error forbidden(std::string why);

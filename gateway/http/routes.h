@@ -28,7 +28,7 @@ struct Right {
     bool change = false;    // the audit log has it before it is made; messages are no changes
     bool own_page = false;  // no page of another origin may ask
     bool secrets = false;   // not for tokens that any user of the machine could have made
-    // The bits of a right on the queue or topic, whose definition the handler has to look up.
+    // The bits of a right needed on the queue or topic, whose definition the handler must look up.
     std::uint8_t held = 0;
 };
 inline constexpr Right kAnybody{access::Need::kNothing};
@@ -52,7 +52,7 @@ struct Call {
 };
 using Handler = std::function<void(Call& call)>;
 
-// For a method that takes the call, the request and the responder, or only the responder.
+// Makes a Handler of a method that takes the call, the request and responder, or the responder.
 template <typename Object, typename Method>
 Handler by(Object object, Method method) {
     return [object, method](Call& call) {
@@ -66,7 +66,7 @@ Handler by(Object object, Method method) {
     };
 }
 
-// Its texts are literals. openapi.h explains how shapes and their limits are written.
+// A row's strings are literals. openapi.h explains how shapes and their limits are written.
 // Every list takes `limit`. Where a GET has `max`, that is another name for it. A bare `limit` in
 // the query is not seen by the handler: the table cuts the first list of the answer.
 struct Row {
@@ -118,17 +118,17 @@ public:
     void define(std::string_view name, std::string_view shape) {
         shapes_[name] = {std::string(shape)};
     }
-    // The same for an object with these settings, which have their defaults, and with `more`
+    // Defines the shape of an object with `settings`, which hold their defaults, and `more`
     // members.
     void define(std::string_view name, std::span<const Setting> settings, std::string_view more);
 
-    // Null: none. A word in a path goes before a {name}.
+    // The request's route; null: none. A literal path segment takes precedence over a {name}.
     [[nodiscard]] const Route* find(const io::HttpRequest& request) const;
     // Effect: the route's handler gets the call if the authorizer lets it in. Without a route, the
     // authorizer is asked for the right of the nearest one, so that strangers learn nothing from
     // 404 or 405.
     void serve(Authorizer& authorizer, Call call);
-    // The same for a call that the program makes itself, in the name of `call.who`.
+    // Like serve() without the authorizer, for a call that the program itself makes as `call.who`.
     void handle(Call call) const;
 
     [[nodiscard]] const std::vector<Route>& all() const { return routes_; }

@@ -10,7 +10,7 @@
 
 namespace causeway::api {
 
-// All but the Custom settings.
+// The JSON has all settings but the Custom ones.
 [[nodiscard]] Json json_of_table(std::span<const Setting> table);
 // Effect: the setting gets the value that `body` has under its key. Null stands for the value of
 // `usual`, which is the same row of the defaults. A Custom setting stays as it is.

@@ -1,4 +1,4 @@
-// The system's clock and chance, for those who answer requests. Any thread.
+// The system's clock, for request handlers. Any thread.
 #pragma once
 
 #include <cstddef>

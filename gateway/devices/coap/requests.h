@@ -35,12 +35,12 @@ struct Request {
     Block wanted{};                  // of the response
     std::uint32_t announced_bytes = 0;
     std::string token{};
-    std::string tags{};  // its options Request-Tag, each behind its size
+    std::string tags{};  // its Request-Tag options, each prefixed with its size
 };
 // Effect: the payload is moved out.
 tl::expected<Request, translation::Refusal> request_of(Message& message);
 
-// With its reason as the payload.
+// The response has the refusal's reason as its payload.
 [[nodiscard]] Message response_to(const translation::Refusal& refusal);
 // The Content-Format of a media type; nothing: it has none that is known here.
 [[nodiscard]] std::optional<std::uint32_t> format_of(std::string_view content_type);

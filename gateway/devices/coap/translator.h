@@ -1,7 +1,7 @@
-// The datagrams of one CoAP client as an MQTT 5.0 client
+// Translates the datagrams of one CoAP client to MQTT 5.0
 // (docs/decisions/0054-http-for-devices.md). Its first request becomes a CONNECT, a POST or PUT a
-// PUBLISH at QoS 1, and an observation a SUBSCRIBE. A response is sent when their answer comes.
-// Pure.
+// PUBLISH at QoS 1, and an observation a SUBSCRIBE. A response is sent when the session has
+// answered that packet. Pure.
 #pragma once
 
 #include <cstddef>
@@ -22,9 +22,9 @@ public:
     // A client that is silent for so long is forgotten, or pinged if it observes. Its requests
     // cannot be repeated any more by then.
     static constexpr MonoMs kIdleMs = 300'000;
-    // The same for one that speaks DTLS and does not observe, since a handshake costs it much.
+    // The idle limit of a DTLS client that does not observe: longer, since handshakes are costly.
     static constexpr MonoMs kSecureIdleMs = 3'600'000;
-    // A client that DTLS has proven is logged in after so long even without a request.
+    // A client that DTLS has authenticated is logged in after this time even without a request.
     static constexpr MonoMs kLoginMs = 2'000;
     using Output = translation::Output;
 
@@ -66,21 +66,21 @@ private:
         Block wanted{};
     };
 
-    // Of these three, nothing: the response comes later.
+    // These three functions return nullopt if the response comes later.
     std::optional<Message> perform(Message& message, Exchanges::Number exchange, MonoMs now,
                                    Output& out);
     std::optional<Message> publish(Request& request, Exchanges::Number exchange, MonoMs now,
                                    Output& out);
     std::optional<Message> observe(const Request& request, Exchanges::Number exchange, MonoMs now,
                                    Output& out);
-    // Effect: observations go on, and the states that they need are asked for.
+    // Effect: advances the observations, and requests the states that they need.
     void go_on(MonoMs now, Output& out);
     // False: the address is logged in as somebody else.
     bool log_in(const translation::Login& login, Output& out);
     void take(const mqtt::Packet& packet, MonoMs now, Output& out);
     void on_connack(const mqtt::Connack& connack, MonoMs now, Output& out);
     void conclude(std::uint16_t packet_id, mqtt::ReasonCode code, MonoMs now, Output& out);
-    // Effect: every request without a response gets this one, and no other is taken.
+    // Effect: every unanswered request gets this response, and no further request is accepted.
     void end_with(const Message& response, Output& out);
     [[nodiscard]] std::uint16_t take_packet_id();
     [[nodiscard]] MonoMs idle_at() const;
@@ -95,13 +95,13 @@ private:
     Download download_;
     std::optional<translation::Login> login_;  // nothing: no CONNECT was made yet
     std::vector<Waiting> waiting_;
-    // A client must not be asked for more blocks before it is let in.
+    // Responses held until CONNACK: a client must not be asked for more blocks before its login.
     std::vector<std::pair<Exchanges::Number, Message>> behind_login_;
     std::optional<shadow::Answer> answer_;  // for the next PUBACK
     MonoMs heard_at_ = 0;
     MonoMs idle_ms_ = is_secure_ ? kSecureIdleMs : kIdleMs;
     MonoMs keep_alive_ms_ = 0;  // that the session demands; 0: none
-    MonoMs pinged_at_ = 0;      // the session
+    MonoMs pinged_at_ = 0;      // when the session was last pinged
     std::uint16_t last_packet_id_ = 1;
     bool is_proven_ = false;
     bool is_online_ = false;

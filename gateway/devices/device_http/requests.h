@@ -30,12 +30,12 @@ tl::expected<Login, Refusal> login_of(std::string_view authorization);
 tl::expected<Messages, Refusal> messages_of(io::HttpRequest& request);
 
 io::HttpResponse response_to(const Refusal& refusal);
-// Precondition: it refuses. `has_login`: the request had an Authorization header.
+// Precondition: the CONNACK refuses. `has_login`: the request had an Authorization header.
 io::HttpResponse response_to(const mqtt::Connack& connack, bool has_login);
-// `fates`: of a request's messages. `only_reads`: as its one message has it.
+// `fates`: the outcomes of a request's messages. `only_reads`: that flag of its only message.
 io::HttpResponse response_to(std::span<const translation::Fate> fates, bool batch, bool only_reads);
 
-// Of a Content-Encoding.
+// `encoding` is the value of a Content-Encoding header.
 [[nodiscard]] bool is_gzip(std::string_view encoding);
 // Effect: a body that is packed with gzip is unpacked.
 tl::expected<void, Refusal> unpack(io::HttpRequest& request, std::size_t bytes_max);

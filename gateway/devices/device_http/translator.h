@@ -20,7 +20,7 @@ class Translator final : public translation::Translator {
 public:
     // The session ends a connection that is silent for one and a half times as long.
     static constexpr std::uint16_t kKeepAliveS = 50;
-    // From the oldest message without a response on. Packet ids stay distinct within it.
+    // Counted from the oldest message without a response, so that packet ids stay distinct.
     static constexpr std::size_t kUnderWayMax = 16'384;
     using Output = translation::Output;
 
@@ -37,7 +37,7 @@ public:
 
 private:
     struct Due {
-        std::size_t messages = 0;  // 0: it gets `last_`
+        std::size_t messages = 0;  // 0: the response is `last_`
         bool batch = false;
         bool keep_alive = false;
         bool only_reads = false;
@@ -55,8 +55,8 @@ private:
     std::size_t held_bytes_ = 0;
     std::optional<std::string> authorization_;  // of the first request
     std::deque<Due> due_;
-    std::deque<std::optional<translation::Fate>> fates_;  // of their messages
-    std::uint64_t responded_ = 0;                         // messages before those
+    std::deque<std::optional<translation::Fate>> fates_;  // of the messages in due_
+    std::uint64_t responded_ = 0;                         // messages before fates_
     std::optional<shadow::Answer> answer_;                // for the next PUBACK
     Refusal last_;
     bool reads_ = true;

@@ -9,14 +9,14 @@
 
 namespace causeway::dialect {
 
-// False: only the hub publishes there.
+// False: only the hub may publish to this address.
 [[nodiscard]] bool is_request(const shadow::Address& address, shadow::Dialect dialect);
 
 struct Asked {
     shadow::Address address;
     std::string_view payload;
     std::string_view mark{};  // of a traced message
-    bool waits = false;       // for the answer in the result of its publish
+    bool waits = false;       // the device awaits the answer in the result of its publish
 };
 // An encoded RouteOutput. What cannot be read, or is not the device's to ask, becomes a request
 // that is rejected. Precondition: is_request().

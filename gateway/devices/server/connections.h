@@ -1,6 +1,6 @@
-// The MQTT connections of one loop, between their sessions and the core: performs what a session
-// asks for, and gives it its results, deliveries and timers. A connection lives here from accept to
-// the last result owed to it. Loop thread.
+// The MQTT connections of one loop, between their sessions and the core: carries out what a session
+// asks for, and gives it its results, deliveries and timers. A connection lives here from accept
+// until the last result owed to it. Loop thread.
 #pragma once
 
 #include <cstddef>
@@ -22,10 +22,10 @@ namespace causeway::net {
 
 class Connections final : public FanOut::Host, Connection::Host {
 public:
-    // The references outlive it. `released` is called whenever a connection is gone.
+    // The references must outlive this object. `released` is called whenever a connection is gone.
     Connections(io::Loop& loop, const ShardOptions& options, ShardStatus& status,
                 QueueConsumers& queues, io::Task released);
-    // Once, before the first connection.
+    // Call once, before the first connection.
     void attach(Submitter& submitter) {
         submitter_ = &submitter;
         shared_.effects.run.core = &submitter;
@@ -34,10 +34,10 @@ public:
 
     void add(transport::Lobby::Guest guest);
     [[nodiscard]] const transport::Slots<Connection>& slots() const { return slots_; }
-    // Null: it is closed or gone.
+    // Null: the connection is closed or gone.
     [[nodiscard]] Connection* find_open(std::uint64_t nonce) const;
-    // Effect: calls `event(session, effects)`, performs the effects, and releases the connection if
-    // that was its end.
+    // Effect: calls `event(session, effects)`, applies the effects, and releases the connection if
+    // it has ended.
     template <typename Event>
     void step(Connection& connection, Event event) {
         event(connection.session(), shared_.effects);
@@ -46,11 +46,11 @@ public:
     }
     [[nodiscard]] const Roster& roster() const { return shared_.roster; }
     [[nodiscard]] history::History& past() { return shared_.history; }
-    // Effect: nobody is read any more; each connection is closed with kServerShuttingDown when all
-    // that it sent was taken and its publishes are answered.
+    // Effect: no socket is read any more. Each connection is closed with kServerShuttingDown once
+    // all that it sent has been handled and its publishes are answered.
     void stop_reading();
     [[nodiscard]] bool reads() const { return shared_.reads; }
-    // Of slots, timers and the history.
+    // The memory used by slots, timers and the history.
     [[nodiscard]] std::size_t table_bytes() const {
         return slots_.memory_bytes() + timers_.memory_bytes() + shared_.history.memory_bytes();
     }
@@ -77,7 +77,7 @@ private:
 
     void arm_timer(Connection& connection);
     void on_timer(std::uint64_t nonce);
-    // Reads on if the connection waited for its session alone.
+    // Resumes reading if the connection was waiting only for its session.
     void resume_if_ready(Connection& connection);
     // While shutting down: ends the connection if nothing is to be done for it any more.
     void end_if_done(Connection& connection);

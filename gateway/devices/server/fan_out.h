@@ -1,15 +1,15 @@
-// Deliveries of the core to connections. A message may be for all of them: a turn of the loop hands
-// out a bounded number, the rest waits here, so that the others are read in between. Loop thread.
+// Hands the core's deliveries to connections. One message may go to all of them, so a turn of the
+// loop hands out a bounded number. The rest waits here while sockets are read. Loop thread.
 //
-// What waits is handed out in rounds, connection by connection: all that a round has for one goes
-// out with one write. Message by message, each turn would write one message to each of its
-// connections, and a busy topic would cost a system call a delivery.
+// Waiting deliveries are handed out in rounds, connection by connection, so all that a round has
+// for one connection goes out in one write. Going message by message, a busy topic would cost one
+// system call for each delivery.
 //
-// While any wait, all that comes goes behind them: each connection gets its deliveries in the order
-// of its stream. Results and takeovers do not wait. A result may so be told before a delivery that
-// the core made earlier, which MQTT allows for each of them (PUBLISH may precede SUBACK, and may
-// follow UNSUBACK); what was for a connection that is gone or taken over meanwhile is dropped with
-// it, as if it had left before: its inbox has it.
+// While any deliveries wait, new ones queue after them, so each connection gets its deliveries in
+// the order of its command channel. Results and takeovers do not wait. A result may thus overtake
+// an earlier delivery, which MQTT allows (PUBLISH may precede SUBACK, and may follow UNSUBACK).
+// Deliveries for a connection that has closed or been taken over meanwhile are dropped, as if it
+// had left earlier: its inbox still has them.
 #pragma once
 
 #include <cstddef>
@@ -26,8 +26,8 @@ public:
     class Host {
     public:
         virtual ~Host() = default;
-        // Effect: gives the delivery to its connection, if that is still there. `messages`: what
-        // Delivery::message counts in. `set_now`: the time of the set that it came from.
+        // Effect: gives the delivery to its connection, if that is still there. Delivery::message
+        // is an index into `messages`. `set_now`: the time of the set that the delivery came from.
         virtual void hand_out(const Delivery& delivery, const std::vector<Message>& messages,
                               SetMs set_now) = 0;
     };
@@ -36,9 +36,9 @@ public:
     FanOut(std::size_t output_bytes_max, transport::TurnClock& clock, Host& host)
         : output_bytes_max_(output_bytes_max), clock_(clock), host_(host) {}
 
-    // Effect: hands out the deliveries that this turn has room for, and keeps the others.
+    // Effect: hands out as many deliveries as this turn allows, and keeps the others.
     void take(const StreamOutputs& outputs);
-    // Effect: hands out a share of those that wait. At the end of every turn.
+    // Effect: hands out a share of the waiting deliveries. Call at the end of every turn.
     void end_turn();
 
 private:
@@ -48,7 +48,7 @@ private:
         std::vector<Message> messages;
         std::vector<Delivery> deliveries;
     };
-    // One of a round.
+    // One delivery of a round.
     struct Due {
         std::uint32_t place = 0;  // the slot of its connection
         std::uint32_t outputs = 0;
@@ -62,7 +62,7 @@ private:
 
     [[nodiscard]] bool any_late() const { return !due_.empty() || !late_.empty(); }
     void begin_round();
-    // Effect: hands out of those that wait until one of the limits is reached.
+    // Effect: hands out waiting deliveries until one of the limits of `share` is reached.
     void hand_out_late(TurnShare share);
 
     std::size_t output_bytes_max_;

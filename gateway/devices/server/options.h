@@ -20,10 +20,10 @@ using ListenerTls = transport::ListenerTls;
 struct ShardOptions {
     session::Limits limits;
     std::uint32_t connections_max = 1'000'000;  // of this loop
-    // The first clients wait in the kernel until the core takes their CONNECTs, so long at most.
+    // The longest that the first clients wait in the kernel for the core to take their CONNECTs.
     std::uint32_t core_wait_ms = 2'000;
-    std::uint32_t output_bytes_max = 8U << 20;  // half as much again for answers
-    std::uint32_t tls_handshakes_per_turn = 4;  // that go on in one turn of the loop
+    std::uint32_t output_bytes_max = 8U << 20;  // answers may exceed it by half
+    std::uint32_t tls_handshakes_per_turn = 4;  // that advance in one turn of the loop
     std::uint32_t history_events_max = 4'096;
     AdmissionOptions admission;
     AuthOptions auth;
@@ -36,7 +36,7 @@ struct GatewayOptions {
     // connections_max, half_open_max and accept_rate_max are of the whole gateway.
     ShardOptions shard;
     std::vector<ListenerOptions> listeners;
-    std::uint32_t listen_backlog = 4096;  // of those that the configuration makes
+    std::uint32_t listen_backlog = 4096;  // of the listeners in the configuration
 };
 
 }  // namespace causeway::net

@@ -1,5 +1,4 @@
-// Puts QueueConsumers on a loop: gives it its timer, its way into the core and its clients. Loop
-// thread.
+// Runs QueueConsumers on a loop: supplies its timer, core access and clients. Loop thread.
 #pragma once
 
 #include <atomic>
@@ -17,12 +16,12 @@ namespace causeway::net {
 
 class QueueFeed final : QueueConsumers::Host {
 public:
-    // The slot in the tags of its commands; no connection has it.
+    // The slot in the tags of this object's commands; no connection has that slot.
     static constexpr std::uint32_t kSlot = ~0U;
 
-    // `waiters`: as of QueueConsumers.
+    // `waiters` is passed on to QueueConsumers.
     QueueFeed(io::Loop& loop, std::uint32_t output_bytes_max, std::atomic<std::size_t>& waiters);
-    // Once, before the loop runs.
+    // Call once, before the loop runs.
     void attach(Submitter& submitter, Connections& connections) {
         submitter_ = &submitter;
         connections_ = &connections;
@@ -30,7 +29,7 @@ public:
     }
 
     [[nodiscard]] QueueConsumers& consumers() { return consumers_; }
-    // Effect: sends what was acknowledged, and sets the timer. At the end of every turn.
+    // Effect: sends the clients' acknowledgements, and sets the timer. Call as each turn ends.
     void end_turn();
     // Effect: leases no more messages.
     void stop() { stopped_ = true; }

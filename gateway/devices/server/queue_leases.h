@@ -1,6 +1,6 @@
 // The commands by which QueueConsumers takes and ends leases, in the form that each set knows. A
-// set is asked with those of kLevelOfQueues until it calls one invalid, and then with the older
-// ones for a while. No clock or socket of its own; the loop's thread only.
+// set gets the commands of kLevelOfQueues until it rejects one as invalid, and then the older
+// commands for a while. No clock or socket of its own; the loop's thread only.
 #pragma once
 
 #include <cstdint>
@@ -28,7 +28,7 @@ public:
     };
     struct Answer {
         std::vector<session::LeasedMessage> messages;  // views into the question and the detail
-        MonoMs due_in = 0;       // something may come by itself then; 0: nothing will
+        MonoMs due_in = 0;       // until a message may become available; 0: none will
         bool ask_again = false;  // the set did not know the command
     };
 
@@ -36,7 +36,7 @@ public:
     // A queue that nobody has sent to yet reads as empty.
     Answer read(const Question& question, ResultCode code, std::string_view detail, MonoMs now);
 
-    // Effect: take_commands() removes the message if it is `done`, and else gives it back.
+    // Effect: the next take_commands() removes the message if `done`, and otherwise releases it.
     void end(session::QueueDelivery delivery, bool done);
     std::vector<std::pair<GroupId, std::string>> take_commands();
 
@@ -44,7 +44,7 @@ public:
         std::string_view queue;  // in the detail
         std::string command;
     };
-    // Of the answer to one of those: what a split has left for the queue's home.
+    // Reads the answer to a command of take_commands(): what a split has moved to the queue's home.
     [[nodiscard]] static std::optional<Moved> moved(std::string_view detail);
 
 private:

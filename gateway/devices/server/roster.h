@@ -13,32 +13,32 @@ namespace causeway::net {
 
 class Connection;
 
-// "PRODUCT/NAME"; empty: it is no device's.
+// The key "PRODUCT/NAME" of the connection's device; empty: the client is no device.
 [[nodiscard]] std::string_view device_of(Connection& connection);
 
 class Roster {
 public:
-    // Its client id, device and epoch must stay the same from the one call to the other.
+    // A connection's client id, device and epoch must not change between add() and remove().
     void add(Connection& connection);
     void remove(Connection& connection);
 
-    // Null: it is not connected here. During a takeover, the newer of the two.
+    // Null: the client is not connected here. During a takeover, returns the newer connection.
     [[nodiscard]] Connection* find(std::string_view client_id) const;
-    // The first `limit` whose ids begin with `prefix` and come behind `after`, one for each id.
-    // `product`: only its devices, and whoever has an id below "PRODUCT/"; empty: any client.
+    // The first `limit` connections whose ids begin with `prefix` and sort after `after`, one for
+    // each id. `product`: only its devices, and clients with an id below "PRODUCT/"; empty: any.
     [[nodiscard]] std::vector<Connection*> page(std::string_view product, std::string_view prefix,
                                                 std::string_view after, std::size_t limit) const;
     // The first `limit` connections of the device with this key, whatever their ids.
     [[nodiscard]] std::vector<Connection*> of_device(std::string_view key, std::size_t limit) const;
 
 private:
-    // In front of all connections of this id.
+    // A search key that sorts before all connections with this client id.
     struct Place {
         std::string_view owner;  // the product or the device, if the order has one
         std::string_view client_id;
     };
     enum class By : std::uint8_t { kId, kProduct, kDevice };
-    // By product or device if asked for, by id, and then the newest first.
+    // Sorts by product or device if `by` says so, then by client id, and then the newest first.
     struct Order {
         using is_transparent = void;
         By by;

@@ -1,5 +1,4 @@
-// What happens to an MQTT session that Recheck comes to: it gets its new rights, or is closed. Loop
-// thread.
+// Gives an MQTT session that Recheck visits its new rights, or closes it. Loop thread.
 #pragma once
 
 #include <cstddef>
@@ -31,7 +30,7 @@ public:
 
 private:
     void check_nobody(Connection& connection);
-    // Null `device`: by what is kept of it.
+    // If `device` is null, the rights follow from what is kept about the device.
     void apply_rights(Connection& connection, std::shared_ptr<const auth::Device> device);
 
     Connections& connections_;

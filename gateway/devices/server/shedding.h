@@ -1,4 +1,4 @@
-// Sends the clients of one loop away, a few at a time, so that they connect to another gateway.
+// Disconnects the clients of one loop, a few at a time, so that they connect to another gateway.
 // Their sessions stay, and their wills are published. Loop thread.
 #pragma once
 

@@ -20,14 +20,14 @@ struct ShardStatus : transport::AdmissionStatus, transport::ChannelStatus {
     std::uint64_t refused_full = 0;
     std::uint64_t websocket_refused = 0;  // ended before CONNACK: no upgrade, or bad frames
     std::uint64_t paused = 0;         // how often reading stopped because the core did not keep up
-    std::uint64_t paused_unread = 0;  // ... because the client left what it was sent unread
+    std::uint64_t paused_unread = 0;  // how often it stopped because a client did not read
     std::uint64_t sent_twice = 0;     // Submitter::sent_twice()
     LatencyCounts publish_latency;
     LatencyCounts login_latency;
-    // Now.
+    // Gauges: the current values.
     std::uint64_t lobby = 0;
     std::uint64_t connections = 0;
-    std::uint64_t connection_bytes = 0;  // in memory, without TLS and what is on the way
+    std::uint64_t connection_bytes = 0;  // in memory, without TLS and data in flight
     std::uint64_t table_bytes = 0;       // of slots, timers and the history
     std::uint64_t unavailable = 0;       // 1: some set cannot be reached from this loop
 };

@@ -1,6 +1,6 @@
-// Times the logins and publishes of one loop. Neither makes a connection larger, and no publish
-// reads the clock for itself: it takes the time at which its socket was read along in the token of
-// its command, and the answers of a turn end together, when they are written. Loop thread.
+// Times the logins and publishes of one loop, without making a connection larger or reading the
+// clock for each publish. A publish carries the time at which its socket was read in its command's
+// token, and all answers of a turn share one end time, when they are written. Loop thread.
 #pragma once
 
 #include <cstdint>
@@ -18,27 +18,27 @@ namespace causeway::net {
 
 class Stopwatch {
 public:
-    // Both outlive it.
+    // `loop` and `status` must outlive this object.
     Stopwatch(io::Loop& loop, ShardStatus& status)
         : status_(status), hook_(loop.at_turn_end([this] { end_turn(); })) {}
     Stopwatch(const Stopwatch&) = delete;
     Stopwatch& operator=(const Stopwatch&) = delete;
 
-    // Effect: the packets that follow begin now. Returns the time, as Loop::now_ms() does.
+    // Effect: the packets that follow are timed from now. Returns the time, as Loop::now_ms() does.
     MonoMs begin_packets() {
         packets_us_ = io::boot_us();
         return packets_us_ / 1000;
     }
 
-    // The token of a command as it goes to the core, and as the session knows it.
+    // stamped() adds the time to a command's token for the core; plain() gives the session's token.
     [[nodiscard]] std::uint64_t stamped(std::uint64_t token) const {
         return is_publish(token) ? token | ((packets_us_ << kStampShift) & kStampBits) : token;
     }
     [[nodiscard]] static std::uint64_t plain(std::uint64_t token) {
         return is_publish(token) ? token & ~kStampBits : token;
     }
-    // Effect: if the stamped token is that of a publish, this is counted at the end of the turn,
-    // once for each message that its result is for.
+    // Effect: if the stamped token is that of a publish, its latency is counted at the end of the
+    // turn, once for each message that the result covers.
     void answered(std::uint64_t token, std::string_view detail) {
         if (is_publish(token)) {
             answered_.insert(answered_.end(),
@@ -47,7 +47,7 @@ public:
         }
     }
 
-    // A CONNECT that has waited is shown again, and keeps its first time.
+    // A CONNECT that has waited comes here again, and keeps its first start time.
     void begin_login(std::uint64_t nonce) { logins_.try_emplace(nonce, packets_us_); }
     // Effect: counts the login if it has begun and is `accepted`, and forgets it.
     void end_login(std::uint64_t nonce, bool accepted) {
@@ -65,7 +65,7 @@ private:
     static constexpr unsigned kStampShift = session::kPublishTokenBits;
     static constexpr std::uint64_t kStampBits = std::uint64_t{0xFFFF'FFFF} << kStampShift;
     static_assert(session::what_of(kStampBits) == kStampBits);
-    static constexpr std::size_t kLoginsKept = 1024;  // places, after a storm of connections
+    static constexpr std::size_t kLoginsKept = 1024;  // capacity kept after a connection storm
 
     static bool is_publish(std::uint64_t token) {
         return session::ticket_of(token) == session::Ticket::kPublish;
@@ -83,7 +83,7 @@ private:
 
     ShardStatus& status_;
     std::uint64_t packets_us_ = 0;
-    std::vector<std::uint32_t> answered_;  // at most the commands that the loop has under way
+    std::vector<std::uint32_t> answered_;  // at most the commands that the loop has in flight
     absl::flat_hash_map<std::uint64_t, std::uint64_t> logins_;  // when each began, by its nonce
     io::TurnHook hook_;
 };

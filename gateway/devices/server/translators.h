@@ -19,17 +19,17 @@
 
 namespace causeway::net {
 
-// While the loop keeps too much of first packets that are not complete, only small ones may wait.
+// While a loop holds too many bytes of incomplete first packets, only those up to this size wait.
 inline constexpr std::uint32_t kEarlySmall = 16U << 10;
 
-// Effect: the listener's clients speak "http" or "coap". `proves_addresses` is for UDP in the
-// clear, and without it only some requests need the proof.
+// Effect: the listener's clients speak "http" or "coap". `proves_addresses` applies to UDP without
+// DTLS; if it is unset, only some requests must prove their source address.
 void set_protocol(std::string_view name, std::optional<bool> proves_addresses,
                   transport::ListenerOptions& options);
 
 class Translators {
 public:
-    // A device's clients on this loop that may leave without a word.
+    // How many clients that may leave silently (CoAP) one device may have on this loop.
     static constexpr std::size_t kSilentMax = 8;
 
     // `due` is called with the nonce of a connection whose on_timer() is wanted.
@@ -38,8 +38,8 @@ public:
     void add(const transport::Channel& channel, std::uint32_t packet_bytes_max, std::uint64_t seed);
     void remove(std::uint64_t nonce);
 
-    // Precondition of all up to ends(): the channel has one. Its client is sent what is due, and
-    // the first two return the packets for its session.
+    // Precondition of the functions before ends(): the channel has a translator. Its client is sent
+    // the replies that are due. take() and on_timer() return the packets for its session.
     [[nodiscard]] std::string take(transport::Channel& channel, std::string_view bytes);
     [[nodiscard]] std::string on_timer(transport::Channel& channel);
     void answer(transport::Channel& channel, std::string_view packets);
@@ -48,18 +48,18 @@ public:
     void end_input(const transport::Channel& channel);
     [[nodiscard]] std::size_t queued_bytes(const transport::Channel& channel) const;
 
-    // Of any connection. True: it has had its last response, and `out` ends its session.
+    // For any connection. True: its last response has been sent, and `out` ends its session.
     [[nodiscard]] bool ends(std::uint64_t nonce, session::Session& session, session::Effects& out) {
         return !all_.empty() && end_if_over(nonce, session, out);
     }
-    // The connections of one device. Effect: those beyond kSilentMax end soon, the lowest first. So
-    // do those that have been silent for long, since the device has come anew.
+    // `nonces`: the connections of one device. Effect: those beyond kSilentMax end soon, the lowest
+    // rank() first. Long-silent ones end too, since the device has connected again.
     void bound(const std::vector<std::uint64_t>& nonces);
 
 private:
     struct Entry {
         std::unique_ptr<translation::Translator> translator;
-        std::string packets{};  // for the session, which was making its own step
+        std::string packets{};  // for the session, which was busy with a step of its own
         io::TimerWheel::Id timer{};
         MonoMs timer_at = 0;  // 0: none is armed
     };

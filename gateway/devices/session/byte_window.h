@@ -1,9 +1,9 @@
-// How many bytes of messages at QoS 1 and 2 one client may have unacknowledged. What it has been
-// sent lies in the network and in its own buffers, where no answer of the hub can pass it. Pure.
+// How many bytes of messages at QoS 1 and 2 one client may have unacknowledged. Those bytes wait in
+// the network and in the client's buffers, where no answer of the hub can overtake them. Pure.
 //
-// A fixed window is the operator's. One that adapts is kStartBytes plus what the client has
-// acknowledged, of which half is forgotten every kHalfLifeMs. So it doubles with each round trip of
-// a fast client, and holds at most a second's more for a slow one. It also doubles for each
+// The operator may fix the window. An adaptive window is kStartBytes plus the bytes that the client
+// has acknowledged, which decay by half every kHalfLifeMs. So it doubles with each round trip of a
+// fast client, and adds at most a second's worth for a slow one. It also doubles for each
 // kPatienceMs without an acknowledgement, because some clients acknowledge only whole batches.
 //
 // A client that pauses and then acknowledges much at once has waited for itself, not for its link.
@@ -31,17 +31,17 @@ public:
     static constexpr std::uint32_t kBatchBytesMin = kStartBytes / 2;
     static constexpr std::uint64_t kBatchWeight = 4;
 
-    // Effect: the window is `bytes_max`, or adapts. At first it is kWidest.
+    // Effect: the window is `bytes_max`, or adapts if that is kAdapting. It starts as kWidest.
     void set(std::uint32_t bytes_max) { fixed_ = bytes_max; }
     [[nodiscard]] bool adapts() const { return fixed_ == kAdapting; }
     [[nodiscard]] std::uint64_t in_flight() const { return in_flight_; }
 
-    // A message that is larger than the window goes alone.
+    // A message that is larger than the window is sent when nothing else is in flight.
     [[nodiscard]] bool takes(std::uint32_t bytes, MonoMs now) const {
         return in_flight_ == 0 || in_flight_ + bytes <= size() ||
                (adapts() && now >= opens_at(bytes));
     }
-    // When it takes such a message although no acknowledgement comes; 0: never.
+    // When the window admits a message of `bytes` even without an acknowledgement; 0: never.
     [[nodiscard]] MonoMs opens_at(std::uint32_t bytes) const {
         const auto doublings =
             static_cast<MonoMs>(std::bit_width((in_flight_ + bytes - 1) / size()));

@@ -1,6 +1,6 @@
-// What the parts of one connection's machine share: who the client is, what CONNECT has settled,
-// and the ways to send, submit and end. The parts get it as an argument, so that none of them needs
-// a pointer back and an idle connection stays small. Inside this module.
+// What the parts of one connection's state machine share: who the client is, what CONNECT has
+// settled, and the functions to send, submit and end. The parts get it as an argument, so none
+// needs a pointer back and an idle connection stays small. Inside this module.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@
 
 namespace causeway::session {
 
-// Who is there, as far as the transport knows.
+// What the transport knows about the client.
 struct Peer {
     std::string host;         // address without port
     bool may_connect = true;  // the listener lets this peer in
@@ -35,34 +35,34 @@ struct Peer {
 // What a client that has proven who it is may do. The driver hands it over before the CONNECT.
 struct Admission {
     std::unique_ptr<auth::Access> access;  // null: everything
-    std::string client_id;                 // instead of CONNECT's; empty: that
+    std::string client_id;                 // replaces the id in CONNECT, unless empty
     std::unique_ptr<AuthMethods> methods;  // that this client may use; null: those of the limits
-    // Beside those of the limits; the lower counts. 0: none.
+    // The client's own rate limits. The lower of these and those in Limits applies. 0: none.
     std::uint32_t publish_rate_max = 0;
     std::uint32_t publish_bytes_rate_max = 0;
     MonoMs expires_at = 0;  // the connection ends then; 0: it need not
     // The session ends with its connection, whatever the client asks for.
     bool ends_with_connection = false;
-    // As Opener has them (core/message/command.h).
+    // These have the same meaning as in Opener (core/message/command.h).
     bool user = false;
     bool own_id = false;
     bool refuse_when_full = false;
     std::uint32_t sessions_max = 0;
     std::uint64_t incarnation = 0;
     std::string device{};  // core/message/device_facts.h; empty: it is no registered device
-    Offers offers{};       // It stands here because only a device has any.
+    Offers offers{};       // kept here because only a device has offers
 };
 
 enum class Phase : std::uint8_t { kNew, kAuthenticating, kOpening, kOnline, kEnded };
 
 // What a subscription to a queue is for this client.
 enum class QueueUse : std::uint8_t {
-    // Its home was below kLevelOfQueues at CONNECT. It may have either queues or an inbox.
+    // The client's home was below kLevelOfQueues at CONNECT. It may have queues or an inbox.
     kUndecided,
     kRefused,
     kWithoutInbox,
-    // From that level on.
-    kOfConnection,  // the session begins and ends with it, so the core need not know
+    // The remaining values apply from kLevelOfQueues on.
+    kOfConnection,  // the session lasts just for this connection, so the core need not know
     kOfSession,
 };
 
@@ -80,8 +80,8 @@ struct Terms {
 
 // The connection's commands to the core.
 struct Commands {
-    std::uint32_t due = 0;     // They have no result yet.
-    bool crowded = false;      // Too many have none.
+    std::uint32_t due = 0;     // commands without a result yet
+    bool crowded = false;      // Too many commands lack a result.
     bool behind_will = false;  // OPEN was answered kLater, and not again yet.
     bool stale = false;        // The core has detached the session already, so no CLOSE is due.
     bool readable_changed = false;  // The core is yet to be told what the client may read.
@@ -92,7 +92,7 @@ struct PendingFilters {
     std::vector<std::optional<mqtt::ReasonCode>> codes;  // nullopt: the core decides
     std::vector<std::string> queues;  // of a SUBSCRIBE, unless a later packet has decided
 };
-// What the core goes on with by itself, to be checked again when permissions change.
+// A will and shared subscriptions, which the core acts on alone. Rechecked when permissions change.
 struct LeftWill {
     std::string topic;
     std::uint8_t qos = 0;
@@ -102,7 +102,7 @@ struct SharedFilter {
     std::string filter;
     std::uint8_t qos = 0;
 };
-// A client has this from its first queue on.
+// The state of a client that consumes queues. It is made with the first subscription to one.
 struct Consumer {
     explicit Consumer(std::uint64_t random) : flight(random) {}
 
@@ -118,13 +118,13 @@ struct Traced {
 };
 // What few connections need, or only for a moment: an idle one has none (drop_idle_extras).
 struct Extras {
-    std::vector<std::string> aliases;       // the client's, by topic alias - 1
-    std::vector<std::string> sent_aliases;  // ours to it
+    std::vector<std::string> aliases;       // the client's topic aliases, by alias - 1
+    std::vector<std::string> sent_aliases;  // the hub's topic aliases for the client
     std::unique_ptr<HeldBack> held;         // null: nothing waits
     std::vector<PendingFilters> subscribes;
     std::vector<PendingFilters> unsubscribes;
     std::unique_ptr<Consumer> consumer;
-    std::vector<SharedFilter> shared;  // asked for on this connection, by who has permissions
+    std::vector<SharedFilter> shared;  // subscribed on this connection, if it has permissions
     std::vector<Receiving> receiving;  // sorted by packet id
     std::string assigned_client_id;    // until CONNACK
     std::string auth_method;           // of CONNECT
@@ -133,7 +133,7 @@ struct Extras {
     std::unique_ptr<AuthExchange> exchange;
     std::vector<Traced> traced;
     std::uint8_t auth_steps = 0;
-    // When what was published is paid for at the limit's rate, in microseconds.
+    // When the publishes so far will be paid for at the rate limit, in microseconds.
     std::uint64_t paid_messages_us = 0;
     std::uint64_t paid_bytes_us = 0;
 
@@ -173,7 +173,7 @@ struct Context {
     void submit_close(CloseReason reason, std::optional<std::uint32_t> expiry, Effects& out);
     // One more command waits for its result.
     void count_command();
-    // So many may wait. Then the client is not read until half of them have their results.
+    // How many commands may await results. At that, reading pauses until half have their results.
     [[nodiscard]] std::uint32_t commands_max() const;
 
     // Ends the connection with DISCONNECT (5.0) and the reason. The will is published.
@@ -191,7 +191,7 @@ struct Context {
     std::string client_id{};
     std::string username{};
     std::unique_ptr<Admission> admission{};  // null: a client that needs none
-    std::unique_ptr<LeftWill> will{};        // null: there is none, or it may be anything
+    std::unique_ptr<LeftWill> will{};        // null: there is none, or any will is allowed
     std::unique_ptr<Extras> rare{};
     Tally tally{};
     Commands commands{};

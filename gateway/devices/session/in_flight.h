@@ -17,16 +17,16 @@ struct Outstanding {
     std::uint32_t bytes = 0;  // in the ByteWindow
 };
 
-// Its numbers span less than kPacketIds.
+// The numbers of the deliveries in it span less than kPacketIds.
 class InFlight {
 public:
     Outstanding& add(std::uint64_t n, std::uint8_t qos);
-    // Null: none has this packet id.
+    // Null: no delivery in flight has this packet id.
     Outstanding* find(std::uint16_t packet_id);
     void erase(const Outstanding& item);
 
     [[nodiscard]] std::size_t size() const { return items_.size() - head_; }
-    // Both are 0 if there is none.
+    // oldest() and newest() are 0 if nothing is in flight.
     [[nodiscard]] std::uint64_t oldest() const { return size() == 0 ? 0 : items_[head_].n; }
     [[nodiscard]] std::uint64_t newest() const { return size() == 0 ? 0 : items_.back().n; }
 

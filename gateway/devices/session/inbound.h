@@ -36,14 +36,14 @@ public:
     [[nodiscard]] std::string_view topic_of(const Context& c, const mqtt::Publish& packet) const;
     // How many publishes have no PUBACK or PUBREC yet.
     [[nodiscard]] std::uint32_t unanswered() const { return unanswered_; }
-    // The client is above its publish rate, and is not read until then. 0: it is not.
+    // A client that is above its publish rate is not read until this time. 0: it is within it.
     [[nodiscard]] MonoMs held_until() const { return held_until_; }
     void resume() { held_until_ = 0; }
     // Effect: forgets the unanswered publishes, and returns their number.
     std::uint32_t end() { return std::exchange(unanswered_, 0); }
 
 private:
-    // Counts a publish at the client's rate.
+    // Charges a publish against the client's rate limit.
     void pay(Context& c, const mqtt::Publish& packet, Effects& out);
     bool resolve_alias(Context& c, const mqtt::Publish& packet, std::string_view& topic,
                        Effects& out);
@@ -53,7 +53,7 @@ private:
     void pass_on(Context& c, const mqtt::Publish& packet, std::string_view topic,
                  const std::optional<trace::Mark>& mark, Effects& out,
                  std::string_view request = {});
-    // False: it is an ordinary publish, and nothing was done.
+    // Handles a publish for a shadow or command. False: it is an ordinary one; nothing was done.
     bool take_request(Context& c, const mqtt::Publish& packet, std::string_view topic,
                       const std::optional<trace::Mark>& mark, Effects& out);
     // For a publish at QoS 1 whose body is in `out`. False: its set takes no runs.

@@ -1,8 +1,8 @@
-// Which request a device's connection may write next (INV-stopped-request). A request that is
-// delivered to the device itself only gives the connection a place in its order of deliveries. When
-// that place comes up, it asks the device's set, and writes what that offers. So a request is as
-// fresh as one answer, however long it has waited, and requests arrive in the order of their
-// making. Pure; part of a session.
+// Decides which command request a device's connection may write next (INV-stopped-request). A
+// request delivered to the device itself is only a placeholder ("place") in its delivery order.
+// When the place comes up, the connection asks the device's set, and writes the request that the
+// set offers. So a request is as fresh as that answer, however long it has waited, and requests
+// arrive in the order in which they were made. Pure; part of a session.
 #pragma once
 
 #include <cstdint>
@@ -18,21 +18,21 @@ namespace causeway::session {
 class Offers {
 public:
     enum class Use : std::uint8_t {
-        kMessage,  // It is delivered like any other.
-        kNone,     // It is a wake-up for another client.
+        kMessage,  // Deliver the message like any other.
+        kNone,     // The message is a wake-up for another client.
         kAll,      // Call take_all().
-        kPlace,    // Hold it, and ask() when it is the first.
+        kPlace,    // Hold the message as a place, and ask() when it is the first.
     };
     // `device`: the client's key; empty: it is no device.
     [[nodiscard]] static Use use_of(const Message& message, std::string_view device,
                                     const shadow::FeaturesOf& features_of);
 
-    // Effect: if the filter has all requests of the device, places stand for any of them.
-    // `replays`: and those that the connection got are offered again.
+    // Effect: if the filter matches all of the device's requests, a place stands for any of them.
+    // With `replays`, the requests that the connection already got are then offered again.
     void subscribes(std::string_view filter, std::string_view device, bool replays);
     void take_all() { takes_all_ = true; }
     void held(const Message& place);
-    // The question for the first place, which points into that. Nothing: it is under way.
+    // The query to the set for the first place; it points into `place`. Nullopt: one is in flight.
     [[nodiscard]] std::optional<shadow::Request> ask(const Message& place, MonoMs now);
 
     struct Answer {

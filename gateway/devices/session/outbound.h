@@ -1,5 +1,5 @@
 // What a client is sent, and its acknowledgements. deliver.cc has the packets, and requests.cc the
-// places of commands.
+// placeholders for command requests (offers.h).
 #pragma once
 
 #include <cstdint>
@@ -22,10 +22,10 @@ struct Context;
 struct Held {
     Delivery delivery;
     Message message;
-    SetMs set_now = 0;  // both when it came
+    SetMs set_now = 0;  // set_now and since: when the delivery came
     MonoMs since = 0;
     std::unique_ptr<QueueDelivery> source;  // null: from a subscription
-    // A place for a request (offers.h) becomes one of the last two with the set's answer.
+    // A placeholder for a request (offers.h) becomes kOffer or kVoid when the set answers.
     enum class Kind : std::uint8_t { kMessage, kPlace, kOffer, kVoid };
     Kind kind = Kind::kMessage;
 
@@ -36,7 +36,7 @@ struct HeldBack {
     std::deque<Held> deliveries;
     std::size_t bytes = 0;
     std::size_t qos0_count = 0;  // of subscriptions
-    bool lacks_bytes = false;    // the first waits for the ByteWindow
+    bool lacks_bytes = false;    // the first delivery waits for the ByteWindow
 };
 
 class Outbound {
@@ -49,7 +49,7 @@ public:
     void on_pubcomp(Context& c, const mqtt::Pubcomp& packet, Effects& out);
     // The core has noted the client's PUBREC of number n.
     void noted(Context& c, std::uint64_t n, ResultCode code, Effects& out);
-    // The device's set has answered the question about the first held place.
+    // The device's set has answered the query for the first held placeholder (offers.h).
     void offered(Context& c, std::string_view detail, MonoMs now, Effects& out);
     void limit_inflight(Context& c, std::uint32_t bytes_max);
     void allow_aliases(std::uint16_t count) { client_alias_maximum_ = count; }
@@ -77,14 +77,14 @@ private:
     // Sends at QoS 1 or 2, under the core's number or the next of this connection.
     void send_numbered(Context& c, const Delivery& delivery, const Message& message,
                        const Arrival& at, Effects& out);
-    // Whether that may be done now, if nothing waits in front of the delivery.
+    // Whether send_numbered() may send the delivery now, provided that none waits before it.
     [[nodiscard]] bool may_send(const Context& c, const Delivery& delivery) const;
     [[nodiscard]] bool has_bytes_for(const Context& c, const Message& message, MonoMs now) const;
     void send_waited(Context& c, const Held& one, MonoMs now, Effects& out);
     void send_pubrel(Context& c, std::uint16_t packet_id, mqtt::ReasonCode code, Effects& out);
     // Names a known topic by its alias, and gives a new topic one as long as there are any.
     void choose_alias(Context& c, mqtt::PublishHead& head);
-    // False: it is an ordinary delivery, and nothing was done.
+    // Holds a placeholder (offers.h). False: it is an ordinary delivery, and nothing was done.
     bool hold_place(Context& c, const Delivery& delivery, const Message& message,
                     const Arrival& arrival, Effects& out);
     void ask_for_inbox(const Context& c, const Message& message, Effects& out) const;

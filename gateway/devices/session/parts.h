@@ -1,5 +1,5 @@
-// The parts of a connection's machine that have no members in an idle connection. What they keep
-// for a time is in Extras. Inside this module; session.h explains those that the driver calls.
+// The parts of a connection's state machine that have no members in an idle connection. Extras has
+// their temporary state. Inside this module; session.h explains those that the driver calls.
 #pragma once
 
 #include <algorithm>
@@ -13,11 +13,11 @@
 
 namespace causeway::session {
 
-// In the token of a request, in the place of a packet id.
+// Stands for the packet id in the token of a request that was published at QoS 0.
 inline constexpr std::uint64_t kRequestAtQos0 = 0;
 
-// The core's message expiry interval, where 0 means none. 0 on the wire is the least there is: for
-// whoever is there now.
+// Converts a message expiry interval to the core's, where 0 means none. On the wire 0 means "only
+// for current subscribers", so it becomes the shortest interval, 1 s.
 inline std::uint32_t expiry_of(std::optional<std::uint32_t> wire_s) {
     return wire_s ? std::max<std::uint32_t>(*wire_s, 1) : 0;
 }
@@ -51,12 +51,12 @@ void send_suback(Context& c, mqtt::Suback& packet, Effects& out);
 
 // permissions.cc: what a client may do, and what it may do no more.
 void on_policy(Context& c, std::shared_ptr<const auth::Policy> policy, Effects& out);
-// For a publish or a will.
+// Whether the client's permissions allow this publish or will.
 [[nodiscard]] bool may_publish(const Context& c, std::string_view topic, std::uint8_t qos,
                                bool retain);
 // The client has left a will that it may not publish.
 [[nodiscard]] bool will_denied(const Context& c);
-// Its views are of the admission and of `readable`, which it fills.
+// The result has views into the client's Admission and into `readable`, which this fills.
 [[nodiscard]] Opener opener(const Context& c, std::string& readable);
 // Effect: the core is told what the client may read now, if that has changed.
 void tell_readable(Context& c, Effects& out);
@@ -73,17 +73,17 @@ void on_queue_message(Context& c, const LeasedMessage& leased, MonoMs now, Effec
 // `lasts`: the session began before this connection or may end after it. `detail`: of its OPEN.
 void open_queues(Context& c, bool lasts, std::string_view detail, Effects& out);
 void check_queues_again(Context& c, Effects& out);
-// Both return nullopt if the core decides.
+// subscribe_queue() and unsubscribe_queue() return nullopt if the core decides.
 std::optional<mqtt::ReasonCode> subscribe_queue(Context& c, const mqtt::Subscription& subscription,
                                                 std::uint32_t identifier,
                                                 causeway::Subscribe& command,
                                                 PendingFilters& pending, Effects& out);
 std::optional<mqtt::ReasonCode> unsubscribe_queue(Context& c, std::string_view filter,
                                                   Effects& out);
-// So many SUBSCRIBEs were `overtaken` by this one. `record` is a SessionQueues.
+// `overtaken`: how many earlier SUBSCRIBEs still await results. `record` is a SessionQueues.
 void queues_subscribed(Context& c, const PendingFilters& pending, std::size_t overtaken,
                        std::string_view record, Effects& out);
-// For queues and other deliveries together. Precondition: the client has a Consumer.
+// The free window that queues and other deliveries share. Precondition: the client has a Consumer.
 [[nodiscard]] std::size_t shared_window_left(const Context& c);
 void send_queue_message(Context& c, Held& one, Effects& out);
 void queue_message_answered(Context& c, const mqtt::Puback& packet, Effects& out);
@@ -94,10 +94,10 @@ void return_queue_messages(Context& c, Effects& out);
 
 // requests.cc: the dialect of a device's product.
 void translate_names(const Context& c, mqtt::Packet& packet, Effects& out);
-// Nothing: the message is sent as it is. One without a topic is not sent at all.
+// Nullopt: the message is sent unchanged. A result without a topic is not sent at all.
 [[nodiscard]] std::optional<Message> in_dialect(const Context& c, const Message& message);
 
-// steps.cc: tracing. Each but the first does nothing for a message that is not traced.
+// steps.cc: tracing. All but mark_publish() do nothing for a message that is not traced.
 std::optional<trace::Mark> mark_publish(Context& c, const mqtt::Publish& packet,
                                         std::string_view topic, Effects& out);
 void trace_refusal(Context& c, const std::optional<trace::Mark>& mark, std::string_view why,

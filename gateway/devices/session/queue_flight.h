@@ -1,8 +1,8 @@
 // The messages of queues that one client was sent and has not answered, and their packet ids.
 //
-// The id of any other delivery follows from its number and cannot be chosen (packet_id_of). So
-// these take ids that no such number can have now, and that lie far from the next numbers. Should
-// the numbers reach one all the same, that delivery must wait: see uses(). Pure.
+// The packet id of any other delivery follows from its number (packet_id_of). So queue messages
+// take ids that no such number can have now, far from the next numbers. If the numbers still reach
+// one of these ids, that delivery must wait: see uses(). Pure.
 #pragma once
 
 #include <cstddef>
@@ -18,8 +18,8 @@ namespace causeway::session {
 
 class QueueFlight {
 public:
-    // A client may answer on this connection what it got on the last. By `random` that is unlikely
-    // to be the id of another message.
+    // A client may acknowledge on this connection a message that it got on the previous one.
+    // `random` makes it unlikely that another message now has that packet id.
     explicit QueueFlight(std::uint64_t random) : turn_(random >> 32U) {}
 
     // The client may hold the ids of these numbers, though this connection has not sent them.
@@ -42,7 +42,7 @@ public:
     [[nodiscard]] bool lapses(std::string_view queue, MonoMs now) const;
 
 private:
-    // How many numbers behind `last_` have an id that the client cannot hold for another number.
+    // How many numbers after `last_` have an id that the client cannot hold for another number.
     [[nodiscard]] std::uint64_t gap(std::uint64_t oldest) const;
 
     std::map<std::uint16_t, QueueDelivery> sent_;

@@ -31,8 +31,8 @@ private:
     [[nodiscard]] MonoMs partial_deadline(const Context& c) const;
 
     MonoMs last_packet_at_;
-    MonoMs partial_since_ = 0;  // The beginning of a packet came then. 0: no packet is incomplete.
-    MonoMs unread_since_ = 0;   // The client leaves so much unread that it is not read. 0: it is.
+    MonoMs partial_since_ = 0;  // when an incomplete packet began; 0: there is none
+    MonoMs unread_since_ = 0;   // since when the client is paused for not reading; 0: it is not
 };
 
 }  // namespace causeway::session

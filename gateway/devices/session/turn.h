@@ -21,7 +21,7 @@ public:
     [[nodiscard]] bool finds_room(const Context& c, const Submitter& core) const;
     void on_split(Context& c, GroupId parent, GroupId child, const Submitter& core);
     [[nodiscard]] bool waits() const { return out_of_turn_ || barriers_due_ != 0; }
-    // Effect: the next packet is kept until a result has come, or is kept no longer.
+    // Effect: with `waits`, the next packet is held until a result has come; otherwise it is freed.
     void wait_for_result(bool waits) { out_of_turn_ = waits; }
     void barrier_passed() { --barriers_due_; }
 
@@ -37,7 +37,7 @@ public:
 
 private:
     UnderWay& under_way();
-    // False: the packet would pass one that is in flight, and nothing was noted.
+    // False: the packet would overtake one that is in flight, and nothing was noted.
     bool note_under_way(Context& c, const mqtt::Packet& packet, const Submitter& core);
     void submit_barriers(Context& c, const Submitter& core, Effects& out);
     bool settle_standby(Context& c, Submitter& core);

@@ -1,7 +1,7 @@
-// What one connection may still have under way between its home and other sets, and so which of its
-// next packets would pass an earlier one (INV-in-turn, docs/decisions/0042). Inside one set the
-// leader keeps the order. Here three ways meet: a publish at QoS 0 or 1 goes straight to the set of
-// its topic, one at QoS 2 and a subscription go there through the home, and messages come back.
+// What one connection may have in flight between its home and other sets, and so which of its next
+// packets would overtake an earlier one (INV-in-turn, docs/decisions/0042). Inside one set the
+// leader keeps the order. Across sets there are three paths: a publish at QoS 0 or 1 goes straight
+// to its topic's set, one at QoS 2 and a subscription go through the home, and messages come back.
 //
 // Sets and topics are kept as bits of their hashes, so it may ask for a barrier that is not needed,
 // but misses none. Pure.
@@ -21,7 +21,7 @@ public:
     static constexpr Sets kAllSets = 0xFFFF;
     static Sets bit_of(GroupId set) { return static_cast<Sets>(1U << set.value() % 16U); }
 
-    // Each says whether the packet may go now, and if so notes it. `sets` are not the home.
+    // Whether the packet may go now; if so, it is noted. Arguments of type Sets exclude the home.
     bool publish(Sets set, std::string_view topic, std::uint8_t qos) {
         const std::uint64_t bit = bit_of(topic);
         if (qos == 2 ? (returning_ & bit) != 0 : (outward_ & bit) != 0 && (forwarded_ & set) != 0) {
@@ -47,13 +47,13 @@ public:
     }
     [[nodiscard]] bool has_asked() const { return asked_ != 0; }
 
-    // Effect: what is under way to or from the parent may be so for the child.
+    // Effect: whatever is in flight to or from the parent is assumed to be so for the child too.
     void split(Sets parent, Sets child) {
         for (Sets* sets : {&forwarded_, &published_, &asked_}) {
             *sets |= (*sets & parent) != 0 ? child : Sets{0};
         }
     }
-    // Effect: as if there had been such packets for every topic of these sets.
+    // Effect: assume() acts as if packets of these kinds had gone to every topic of these sets.
     struct Kinds {
         bool direct = false;     // QoS 0 or 1
         bool forwarded = false;  // QoS 2
@@ -71,8 +71,8 @@ public:
         asked_ |= kinds.filters ? sets : Sets{0};
     }
 
-    // Effect: the next barrier is sent, and counts as passed. First one goes from the home to these
-    // sets. Then one goes from each of those to the home.
+    // Effect: take_barriers() returns the next barriers to send, and counts them as passed. First
+    // they go from the home to `sets`, and on the next call from each of `sets` to the home.
     struct Barriers {
         Sets sets = 0;
         bool from_home = false;
@@ -94,11 +94,11 @@ private:
         return std::uint64_t{1} << hash64(topic) % 64U;
     }
 
-    std::uint64_t outward_ = 0;    // topics that something from the home is on its way to
+    std::uint64_t outward_ = 0;    // topics with something in flight from the home
     std::uint64_t returning_ = 0;  // topics that were published to directly, and filters asked for
-    Sets forwarded_ = 0;           // to which the home has something
-    Sets published_ = 0;           // from which a message of this client may come
-    Sets asked_ = 0;               // from which retained messages may come
+    Sets forwarded_ = 0;           // sets with something in flight from the home
+    Sets published_ = 0;           // sets from which a message of this client may come
+    Sets asked_ = 0;               // sets from which retained messages may come
 };
 
 }  // namespace causeway::session

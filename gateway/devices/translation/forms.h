@@ -20,7 +20,7 @@ inline constexpr std::string_view kBadTopic =
     "the topic must be 1 to 65,535 bytes of UTF-8 without + and #";
 inline constexpr std::string_view kUnknownOutcome = "the outcome is unknown: the hub may have it";
 
-// MQTT takes it as a string.
+// Whether `text` is valid as an MQTT string.
 [[nodiscard]] bool is_text(std::string_view text);
 
 struct Login {
@@ -29,10 +29,10 @@ struct Login {
 
     friend bool operator==(const Login&, const Login&) = default;
 };
-// Its views are of the login. The hub assigns its client id, unless a signature covers one.
+// The CONNECT has views into `login`. The hub assigns its client id, unless a signature covers one.
 [[nodiscard]] mqtt::Connect connect_of(const Login& login);
 
-// Its texts are valid for MQTT.
+// A message whose strings are valid for MQTT.
 struct Message {
     std::string topic{};
     std::string payload{};
@@ -43,9 +43,9 @@ struct Message {
 };
 // One "name=value" of a query. False: it is unknown, or its value is wrong.
 bool read_option(std::string_view option, Message& message);
-// What a GET of the topic asks. Nothing: it is neither a shadow nor a device's commands.
+// The request that a GET of the topic stands for; nullopt: it names no shadow or device's commands.
 [[nodiscard]] std::optional<Message> reading_of(std::string_view topic);
-// At QoS 1. Its views are of the message.
+// A PUBLISH at QoS 1, with views into `message`.
 [[nodiscard]] mqtt::Publish publish_of(const Message& message, std::uint16_t packet_id);
 
 // What became of a message.
@@ -53,13 +53,13 @@ struct Fate {
     mqtt::ReasonCode code{};
     std::optional<shadow::Answer> answer{};  // to a request for a shadow or about a command
 };
-// Nothing: it is a delivery, and not the answer for the next PUBACK.
+// The answer that belongs to the next PUBACK; nullopt: `publish` is an ordinary delivery.
 [[nodiscard]] std::optional<shadow::Answer> answer_in(const mqtt::Publish& publish);
-// Nothing: it was stored. `only_reads`: as the message has it.
+// Nullopt: the message was stored. `only_reads`: Message::only_reads.
 [[nodiscard]] std::optional<Refusal> refusal_of(const Fate& fate, bool only_reads);
-// Precondition: it refuses. `has_login`: the client has shown a user name or a password.
+// Precondition: the CONNACK refuses. `has_login`: the client has sent a user name or a password.
 [[nodiscard]] Refusal refusal_of(const mqtt::Connack& connack, bool has_login);
-// In seconds; 0: it does not say.
+// In seconds; 0: the CONNACK names no time.
 [[nodiscard]] std::uint32_t retry_after_of(const mqtt::Connack& connack);
 
 }  // namespace causeway::translation

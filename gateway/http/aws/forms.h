@@ -18,14 +18,14 @@ using Json = nlohmann::json;
 
 enum class Form : std::uint8_t { kJson, kQuery };
 
-// Whether it is kPath, or a path below that.
+// Whether `path` is kPath or lies below it.
 [[nodiscard]] bool is_own_path(std::string_view path);
-// So is a request to such a path, to /ACCOUNT/NAME, or to "/" unless it asks for the console.
+// SQS gets requests to kPath and below, to /ACCOUNT/NAME, and to "/" unless they want the console.
 [[nodiscard]] bool is_for_sqs(std::string_view method, std::string_view path,
                               std::string_view query);
 [[nodiscard]] Form form_of(const Http& http);
 
-// Discarded: it is no JSON, or has far more parts than any request.
+// Returns a discarded value if `text` is not JSON, or has far more parts than any request.
 [[nodiscard]] Json small_json(std::string_view text);
 
 // An object with the parameters, and the action as "Action". From the Query form, numbers come as
@@ -39,7 +39,7 @@ struct Reply {
     Pairs headers;
 };
 
-// A result that is null is that of an action which has none.
+// `result` is JSON null for an action that has no result.
 [[nodiscard]] Reply reply_of(Form form, std::string_view action, const Or<Json>& result,
                              const std::string& request_id);
 

@@ -62,7 +62,7 @@ struct Problem {
 template <typename T>
 using Or = tl::expected<T, Problem>;
 
-// The parts make one sentence.
+// `parts` are joined into the one sentence of the Problem.
 template <typename... Parts>
 [[nodiscard]] tl::unexpected<Problem> refuse(const Code& code, const Parts&... parts) {
     std::string text;

@@ -14,7 +14,7 @@ namespace causeway::sqs {
 
 inline constexpr std::string_view kPath = "/sqs";
 inline constexpr std::string_view kAccount = "000000000000";
-// A full batch with all its attributes has about 400.
+// A full batch with all its attributes has about 400 parameters.
 inline constexpr std::size_t kParametersMax = 1'000;
 
 using Pairs = std::vector<std::pair<std::string, std::string>>;
@@ -27,7 +27,7 @@ struct Http {
     const Pairs& headers;
     std::string_view body;
 
-    // The first of this name, whatever its case; empty if there is none.
+    // The first header of this name, whatever its case; empty if there is none.
     [[nodiscard]] std::string_view header(std::string_view name) const;
 };
 
@@ -40,23 +40,23 @@ struct Site {
     [[nodiscard]] std::string arn_of(std::string_view queue) const;
 };
 
-// Host, region and account say nothing. Empty: it names no queue.
+// The queue that a URL or ARN names; empty: none. Host, region and account are ignored.
 [[nodiscard]] std::string_view queue_of_url(std::string_view url);
 [[nodiscard]] std::string_view queue_of_arn(std::string_view arn);
 
-// Returns what stands before the first `separator`, or all, and leaves what is behind it.
+// Returns what stands before the first `separator`, or all of `text`, and leaves the rest in it.
 std::string_view cut(std::string_view& text, char separator);
-// Of "a=1&b=2", decoded. None: an escape is broken, or there are more than kParametersMax.
+// Decodes "a=1&b=2". Nullopt: an escape is broken, or there are more than kParametersMax pairs.
 [[nodiscard]] std::optional<Pairs> pairs_of(std::string_view query);
 [[nodiscard]] std::optional<std::uint64_t> whole_number(std::string_view text);
-// Whatever their case.
+// Compares without regard to case.
 [[nodiscard]] bool same_letters(std::string_view a, std::string_view b);
 // From 1 to `size_max` letters, digits and characters of `others`.
 [[nodiscard]] bool is_word(std::string_view text, std::size_t size_max,
                            std::string_view others = "-_");
 // UTF-8 with only the characters of «XML 1.0 §2.2». SQS carries no other text, in either form.
 [[nodiscard]] bool is_text(std::string_view bytes);
-// With a question mark for each byte that is not printable ASCII.
+// Replaces each byte that is not printable ASCII with a question mark.
 [[nodiscard]] std::string printable(std::string_view bytes);
 // What a client sent, in quotes and short enough for an error.
 [[nodiscard]] std::string cited(std::string_view text);

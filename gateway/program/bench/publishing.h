@@ -1,5 +1,5 @@
-// When the publishers of a worker send: in closed loop, where an acknowledgement or room in the
-// socket lets the next message go, or in open loop, where the schedule does. Worker's loop.
+// Decides when a worker's publishers send: in closed loop, when an acknowledgement comes or the
+// socket can be written; in open loop, when the schedule says. Worker's loop.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ namespace causeway::bench {
 
 class Publishing {
 public:
-    // The loop, the plan and the outcome outlive it, and so does each client that is added.
+    // The loop, the plan, the outcome and each added client must outlive this object.
     Publishing(io::Loop& loop, const Plan& plan, std::uint32_t process, Outcome& outcome);
 
     // Effect: the client is a publisher. Returns its index.
@@ -35,7 +35,7 @@ public:
     // Effect: stops at once, and counts what was not sent or not answered.
     void give_up();
 
-    // Empty until begin().
+    // The window is empty until begin().
     [[nodiscard]] const Window& window() const { return window_; }
     [[nodiscard]] bool running() const { return running_; }
 

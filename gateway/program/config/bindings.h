@@ -19,8 +19,8 @@ struct Binding {
 // The listeners, the API, registration and the links to other nodes, as far as they are used.
 [[nodiscard]] std::vector<Binding> bindings_of(const Config& config);
 
-// One line on the first two that cannot both listen; empty: there are none. Names of hosts are
-// compared as they are written.
+// One line on the first two bindings that conflict; empty: there are none. Host names are compared
+// as they are written.
 [[nodiscard]] std::string port_given_twice(std::span<const Binding> bindings);
 
 }  // namespace causeway::root

@@ -7,7 +7,7 @@
 
 namespace causeway::root {
 
-// Effect: `section` has the first fault of what was read from it.
+// Effect: records in `section` the first fault of the options that were read from it.
 void check_cluster(Section& section, const node::NodeOptions& out, const certs::PeerTlsConfig& tls);
 
 // Effect: settles whether this node is a founder, and which, or joins. Returns the fault, or an

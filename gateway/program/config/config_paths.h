@@ -1,5 +1,4 @@
-// The paths in a configuration: which keys are some, and from where a relative one leads. Main
-// thread.
+// Which keys of a configuration are paths, and how relative ones are resolved. Main thread.
 #pragma once
 
 #include <cstdint>
@@ -20,12 +19,12 @@ struct ConfigPath {
     PathKind kind = PathKind::kFile;
     std::string* path = nullptr;  // in the configuration
 };
-// Every one, also those that are empty.
+// Every path of the configuration, also the empty ones.
 std::vector<ConfigPath> paths_of(Config& config);
 
-// Effect: relative paths lead from `beside`, the folder of the configuration file. One that leads
-// to something from `here`, the working directory, leads there, and config.warnings has a line for
-// it: hubs run whose paths were written so. Both folders are full paths.
+// Effect: resolves relative paths from `beside`, the folder of the configuration file. A path that
+// exists relative to `here`, the working directory, is resolved from there, with a line in
+// config.warnings, because some hubs rely on that. Both folders are full paths.
 void resolve_paths(Config& config, const std::filesystem::path& beside,
                    const std::filesystem::path& here);
 
@@ -36,8 +35,8 @@ struct ConfigOptions {
     std::string rules_dir;
 };
 
-// Effect: reads the file, or begins with default_config(). The variables go before that, and the
-// command line before both. Errors: one line that says what to mend.
+// Effect: reads the file, or begins with default_config(). Environment variables override that, and
+// the command line overrides both. Errors: one line that says what to fix.
 Result<Config> load_config(const ConfigOptions& options,
                            const Environment& environment = config_variables());
 

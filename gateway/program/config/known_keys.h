@@ -18,12 +18,11 @@ class KnownKeys {
 public:
     KnownKeys();
 
-    // Whether it is a section, a list, a key, or lies inside of a key's value, as a permission
-    // does.
+    // Whether `key` is a section, a list or a key, or lies inside a key's value, like a permission.
     [[nodiscard]] bool has(std::string_view key) const;
     // The key that was most likely meant by one that is not known.
     [[nodiscard]] std::string nearest(std::string_view key) const;
-    // Those that are no section. Each list has the one item [0].
+    // All keys that are not sections. Each list has the one item [0].
     [[nodiscard]] const std::vector<std::string>& all() const { return keys_; }
 
 private:

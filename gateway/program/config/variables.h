@@ -37,7 +37,7 @@ public:
 
     // Whether a variable gives the key, or the section or list that it is in.
     [[nodiscard]] bool sets(std::string_view key) const { return setter_of(key) != nullptr; }
-    // The text that they give a key such as "api.bind"; empty: none.
+    // The text that the variables give a key such as "api.bind"; empty: none.
     [[nodiscard]] std::string text_of(std::string_view key) const;
 
     struct Variable {

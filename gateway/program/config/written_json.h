@@ -13,7 +13,7 @@ namespace causeway::root {
 
 struct WrittenJson {
     nlohmann::json value;
-    std::string repeated_key;  // the path of the first that stands twice; its last value counts
+    std::string repeated_key;  // the path of the first duplicate key; its last value counts
 };
 
 // Errors, as "FILE:LINE:COLUMN: what is wrong and what to do": it is not JSON, is nested more than

@@ -20,7 +20,7 @@ namespace causeway::migrate {
 using Json = nlohmann::ordered_json;
 using Permissions = std::vector<auth::Permission>;
 
-// Effect: `more` decides after `list`. Neighbours that differ only in their topics become one.
+// Effect: appends `more`, so `list` has precedence. Neighbours that differ only in topics merge.
 void append(Permissions& list, const Permissions& more);
 [[nodiscard]] auth::Permission publish_and_subscribe(bool allow, std::vector<std::string> topics);
 // As near to "everything" as permissions come, since no filter covers all topics with "$".
@@ -70,9 +70,9 @@ public:
     void add_user(std::map<std::string, User>& users, const std::string& name, User user);
 
     ProductDraft& add_product();
-    // Without a host it is every address. `listener` gets "bind", and "plaintext" if it needs that.
+    // An empty `host` means every address. `listener` gets "bind", and "plaintext" if it needs it.
     void add_listener(const Place& place, Json listener, std::string host, std::uint16_t port);
-    // The path that the configuration can name. The same bytes are added only once.
+    // Returns the path by which the configuration names the file. Equal bytes are added only once.
     std::string add_file(const std::string& name, const std::string& bytes);
 
     // Everything is checked as the hub will check it. A user that would be refused is left out.

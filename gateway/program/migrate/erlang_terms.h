@@ -34,7 +34,7 @@ struct Term {
 
 // Whether the bytes begin like Mnesia's backup of a table.
 [[nodiscard]] bool is_table(std::string_view bytes);
-// Its rows, each a tuple that begins with the table's name. Errors: it is damaged or cut short.
+// The table's rows, each a tuple that begins with its name. Errors: it is damaged or cut short.
 [[nodiscard]] Result<std::vector<Term>> read_table(std::string_view bytes);
 
 }  // namespace causeway::migrate

@@ -52,7 +52,7 @@ struct MosquittoConf {
 
 [[nodiscard]] MosquittoConf read_mosquitto_conf(Draft& draft, const std::string& path);
 
-// Effect: takes the limits out of the scopes, and sets the hub's. Before the listeners are taken.
+// Effect: takes the limits out of the scopes, and sets the hub's. Call before taking the listeners.
 void carry_limits(Draft& draft, MosquittoConf& conf);
 // Effect: each setting that is left gets its note, unless it asks for what the hub does anyway.
 void note_the_rest(Draft& draft, const Scope& scope);

@@ -34,9 +34,9 @@ struct Acl {
     std::vector<AclLine> patterns;
 
     [[nodiscard]] Permissions of_product(Draft& draft) const;
-    // What comes before those of the product.
+    // The user's own permissions, which are checked before those of the product.
     [[nodiscard]] Permissions of_user(Draft& draft, const std::string& name) const;
-    // `named`: they may send a user name, which nobody checks.
+    // `named`: anonymous clients may send a user name, which nobody checks.
     [[nodiscard]] Permissions of_anonymous_clients(Draft& draft, bool named) const;
 };
 

@@ -20,18 +20,18 @@ public:
     // `now_s`: seconds since 1970. `kept` outlives this.
     Result<> open(const Config& config, std::int64_t now_s, KeptFiles& kept);
 
-    // Null: in the clear.
+    // api() and registration() are null if that listener has no TLS.
     [[nodiscard]] std::shared_ptr<certs::SslContext> api() const;
     [[nodiscard]] std::shared_ptr<certs::SslContext> registration() const;
     [[nodiscard]] bool any() const { return api_ || registration_; }
 
-    // What is new; null: nothing.
+    // The contexts that refresh() has renewed; null: unchanged.
     struct Fresh {
         std::shared_ptr<certs::SslContext> api;
         std::shared_ptr<certs::SslContext> registration;
     };
-    // Effect: certificates, CAs and revocation lists that changed, or all, are read again. An error
-    // leaves those in force and is told in the log once.
+    // Effect: reads again the certificates, CAs and revocation lists that changed, or all with
+    // `always`. After an error the previous ones stay in force, and the error is logged once.
     Fresh refresh(std::int64_t now_s, bool always);
     [[nodiscard]] std::vector<Standing> standings() const;
     // What an operator should see to.

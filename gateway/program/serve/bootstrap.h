@@ -22,8 +22,8 @@ namespace causeway::root {
 
 class Bootstrap {
 public:
-    // Effect: begins when the loop runs, and tries each step until it is done. All but `file` must
-    // outlive it.
+    // Effect: begins when the loop runs, and tries each step until it is done. All arguments but
+    // `file` must outlive this object.
     Bootstrap(io::Loop& loop, api::Api& api, const api::ApiParts& parts, const BootstrapFile& file);
 
     [[nodiscard]] bool done() const { return done_; }
@@ -31,8 +31,8 @@ public:
 private:
     struct Step {
         io::HttpRequest request;
-        std::string product{};                 // that it stores
-        std::optional<access::Token> token{};  // the same; no request can name a token's hash
+        std::string product{};                 // the product that the step stores
+        std::optional<access::Token> token{};  // the token to store; no request can name its hash
     };
 
     void go_on();

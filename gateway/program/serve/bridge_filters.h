@@ -22,12 +22,12 @@ public:
     // A file that is missing or damaged counts as empty.
     explicit BridgeFilters(const std::string& data_dir);
 
-    // Effect: notes the filters of `ways`. Returns the others that the sink has had.
+    // Effect: notes the filters of `ways`. Returns the other filters that the sink has had.
     std::vector<std::string> note(const std::string& sink, std::span<const rules::TopicWay> ways);
-    // Effect: the sink has only those of `ways`.
+    // Effect: forgets all of the sink's filters except those of `ways`.
     void settle(const std::string& sink, std::span<const rules::TopicWay> ways);
 
-    // Empty: none is known.
+    // The name of the sink's session that this node has last seen; empty: none is known.
     [[nodiscard]] std::string session(const std::string& sink) const;
     void note_session(const std::string& sink, const std::string& name);
 

@@ -28,28 +28,28 @@ public:
     Bridges(const Bridges&) = delete;
     Bridges& operator=(const Bridges&) = delete;
 
-    // All of them outlive close().
+    // All arguments must live until close() has returned.
     void attach(node::Node& node, const Config& config, shadow::FeaturesOf features_of,
                 trace::Recorder* recorder);
     // Effect: the bridges are those of `set`. One that has not changed keeps its connection.
     void use(std::shared_ptr<const rules::RuleSet> set, rules::SinkReach reach);
-    // Effect: their secrets are read again.
+    // Effect: the bridges' secrets are read again.
     void refresh();
-    // Effect: these sinks take nothing in, and all others do. None does before the first call.
+    // Effect: these sinks take no messages in, and all others do. Before the first call, none does.
     void pause(std::set<std::string> sinks);
     void retry_now(const std::string& sink);
     // The sending half of a bridge with one_connection. Any thread.
     [[nodiscard]] std::unique_ptr<rules::Destination> sender_for(
         const rules::DestinationOptions& options);
 
-    // Effect: each of `sinks` that has `in` maps gets what there is to say about them.
+    // Effect: adds its bridge's status to each of `sinks` that has `in` maps.
     void add_health(std::vector<rules::SinkHealth>& sinks, MonoMs now) const;
     [[nodiscard]] std::string metrics() const;
 
     void start();
     // Effect: the connections are closed, and the thread has ended.
     void stop();
-    // Effect: the node may go. After it has stopped.
+    // Effect: the node may then be destroyed. Call after it has stopped.
     void close();
 
 private:

@@ -18,7 +18,7 @@ namespace causeway::root {
 class BrokerWatch {
 public:
     using Changed = std::function<void(const kafka::Topology&)>;
-    // `alone` has only this node.
+    // `alone` is a topology with only this node.
     BrokerWatch(io::Loop& loop, node::Node& node, api::Questions& questions,
                 const kafka::Topology& alone, Changed changed);
 
@@ -33,7 +33,7 @@ private:
     Changed changed_;
     kafka::Topology known_;
     kafka::Topology told_;
-    std::set<NodeId> heard_;  // over a link
+    std::set<NodeId> heard_;  // the nodes that are heard over a link
     MonoMs ask_at_ = 0;
     bool asking_ = false;
     io::Timer timer_;

@@ -1,5 +1,5 @@
-// The configuration file after the start has read it: whether the next start would take it. A hub
-// that runs would otherwise hide a mistake until the machine starts at night. Main thread.
+// Watches whether the next start would accept the configuration file. A running hub would otherwise
+// hide a mistake until the machine restarts at night. Main thread.
 #pragma once
 
 #include <string>

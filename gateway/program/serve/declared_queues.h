@@ -8,7 +8,7 @@
 
 namespace causeway::root {
 
-// Those of `set`, and those that only `canary` declares, which may be null.
+// The queues of `set`, and those that only `canary` declares. `canary` may be null.
 std::vector<node::QueueDeclaration> declared_queues(const rules::RuleSet& set,
                                                     const rules::RuleSet* canary);
 

@@ -26,7 +26,7 @@ public:
     void tell_refusals(MonoMs now);
 
 private:
-    // Returns `wanted`, or one of so many `parts` of the limit if that is less.
+    // Returns `wanted`, or the limit divided by `parts` if that is less.
     [[nodiscard]] int share(std::uint64_t wanted, int parts) const;
 
     int limit_;

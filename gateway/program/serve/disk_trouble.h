@@ -1,5 +1,5 @@
-// What the hub tells the operator to do when its files make it end, at the start or later, and
-// the status with which it ends.
+// The advice for the operator, and the exit status, when trouble with its files makes the hub exit,
+// at the start or later.
 #pragma once
 
 #include <string>

@@ -10,7 +10,7 @@
 
 namespace causeway::root {
 
-// What this node asks with. Error: its certificate, key or CA cannot be used.
+// The options with which this node asks to join. Error: its certificate, key or CA cannot be used.
 Result<node::JoinOptions> join_options(const Config& config);
 
 // Effect: a node with seeds and a new data directory asks them until it is a member, and answers

@@ -1,7 +1,7 @@
 // Copies of the files that the hub last ran with: rules, certificates with their keys, lists, keys
-// of tokens. While it runs, a file that is broken leaves the one before it in force; the next start
-// finds that one here. In the data directory, for its owner only. They are sealed while
-// the hub seals its secrets. Main thread.
+// of tokens. When a file breaks, a running hub keeps its previous version in force, and the next
+// start finds that version here. The copies are in the data directory, for its owner only, and are
+// sealed while the hub seals its secrets. Main thread.
 //
 // A copy is written when its file changes, not at every start, and each is whole. Of several that
 // belong together a crash can leave an old one beside a new one: they are refused like broken
@@ -38,12 +38,12 @@ public:
     [[nodiscard]] std::optional<std::vector<std::string>> copies_of(
         const std::vector<std::string>& files);
 
-    // The same of the files that a configuration names.
+    // Like keep(), for the files that a configuration names.
     Result<> keep_named(const std::vector<std::string*>& files);
-    // Effect: `files` name their copies. False: there are none, and they are as they were.
+    // Effect: points the paths in `files` at their copies. False: there are none; nothing changed.
     [[nodiscard]] bool take_copies(const std::vector<std::string*>& files);
 
-    // The same of the rule files of `dir`, as they were read.
+    // Keeps copies of the rule files of `dir`, with the content that `sources` has.
     Result<> keep_rules(const std::string& dir, const std::vector<rules::SourceFile>& sources);
     [[nodiscard]] std::optional<std::vector<rules::SourceFile>> rules_of(const std::string& dir);
 
@@ -54,9 +54,9 @@ public:
     void seal_anew();
 
 private:
-    // Effect: writes `bytes` if the copy of this name has others.
+    // Effect: writes `bytes` as the copy of this name, unless the copy has them already.
     Result<> write(const std::string& name, const std::string& bytes);
-    // nullopt: there is none, or it cannot be opened.
+    // nullopt: there is no copy of this name, or it cannot be opened.
     [[nodiscard]] std::optional<std::string> read_copy(const std::string& name) const;
     // A path at which the copy can be read in the clear; empty: there is none.
     [[nodiscard]] std::string path_of_copy(const std::string& name);
@@ -70,7 +70,7 @@ private:
     bool enabled_;
     const keyring::Keyring* keys_;
     std::map<std::string, InMemory> in_memory_;
-    std::set<std::string> used_;  // names in it
+    std::set<std::string> used_;  // the names in folder_ that were asked for
 };
 
 // Effect: the log says why a copy was not made.

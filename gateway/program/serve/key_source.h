@@ -9,7 +9,7 @@
 
 namespace causeway::root {
 
-// It is read if the configuration names no source.
+// The environment variable that is read if the configuration names no source.
 inline constexpr const char* kSealingVariable = "CAUSEWAY_SEALING_KEY";
 
 // Empty: no source is named. An error is one line that begins with the source and has no key in it.

@@ -31,7 +31,7 @@ public:
 
     // Any thread.
     [[nodiscard]] bool has_begun() const { return begun_; }
-    // What it is doing; empty: it has not begun.
+    // What the leaving node is doing now; empty: it has not begun to leave.
     [[nodiscard]] const std::string& progress() const { return progress_; }
 
 private:
@@ -51,8 +51,8 @@ private:
     bool signalled_ = false;
     bool asking_ = false;
     bool sheds_ = false;
-    MonoMs noticed_at_ = 0;  // Balancers have had their time.
-    MonoMs led_until_ = 0;   // It waits no longer for others to lead.
+    MonoMs noticed_at_ = 0;  // By then balancers have had time to notice.
+    MonoMs led_until_ = 0;   // The end of the wait for other nodes to lead.
     MonoMs deadline_ = 0;
     MonoMs tell_at_ = 0;
     ShedPace pace_;

@@ -1,5 +1,5 @@
-// What a start needs and this process may not use, such as data that was left by a start as root:
-// no other try helps until somebody mends it. Asked when a start has failed; main thread.
+// Finds what a start needs but this process has no right to use, such as data left by a start as
+// root. No retry helps until somebody fixes it. Called when a start has failed; main thread.
 #pragma once
 
 #include <string>
@@ -8,11 +8,11 @@
 
 namespace causeway::root {
 
-// One line that names it and says what to do; empty: nothing is missing. Looks at files without
-// opening them; a port that it may use is taken for a moment.
+// One line that names the missing right and says what to do; empty: none is missing. Looks at files
+// without opening them, and briefly binds a port that it may use.
 std::string missing_rights(const Config& config);
 
-// The same for the data directory alone.
+// Like missing_rights(), for the data directory alone.
 std::string missing_rights_to_data(const std::string& data_dir);
 
 }  // namespace causeway::root

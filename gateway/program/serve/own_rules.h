@@ -1,5 +1,5 @@
-// The rules in this machine's files: read at the start and when they change. A set with an error is
-// refused as a whole and the one before it stays, over a restart, too. Main thread.
+// The rules in this machine's files, read at the start and when they change. A rule set with an
+// error is refused as a whole, and the previous one stays, even over a restart. Main thread.
 #pragma once
 
 #include <cstdint>
@@ -19,26 +19,26 @@ class OwnRules {
 public:
     using Set = std::shared_ptr<const rules::RuleSet>;
 
-    // `dir`: empty: there are none. `kept` outlives this.
+    // An empty `dir` means that there are no rule files. `kept` must outlive this object.
     OwnRules(std::string dir, KeptFiles& kept) : dir_(std::move(dir)), kept_(kept) {}
 
     [[nodiscard]] const std::string& dir() const { return dir_; }
-    // Effect: reads the files; if they are not good, the copies of the last that were. Null: there
-    // is no folder. Errors, one line: neither is good. `ran_before`: a hub that ran, maybe without
-    // the rules in linked folders, goes on without them rather than not at all.
+    // Effect: reads the files, or if they are invalid, the copies of the last valid ones. Null:
+    // there is no folder. Errors, one line: neither is valid. `ran_before`: a hub that has run,
+    // maybe without the rules in linked folders, starts without them rather than not at all.
     Result<Set> open(bool ran_before = false);
-    // Effect: reads the files if they changed since, or `always`. What is wrong goes to the log.
-    // Null: nothing new is good.
+    // Effect: reads the files if they have changed, or `always`. Errors go to the log. Null: there
+    // is no new valid rule set.
     Set read_again(bool always);
-    // Whether the files are as they were at the call before: a change that is still being made, as
-    // by `git pull`, is no set.
+    // Whether the files are unchanged since the previous call. A change that is still in progress,
+    // as by `git pull`, must not be read as a rule set.
     [[nodiscard]] bool are_still();
     [[nodiscard]] Standing standing() const;
-    // The files of the last set that was good.
+    // The files of the last valid rule set.
     [[nodiscard]] const std::vector<rules::SourceFile>& sources() const { return sources_; }
-    // The same, named below the folder.
+    // Like sources(), with paths relative to the folder.
     [[nodiscard]] std::vector<rules::SourceFile> named_sources() const;
-    // Effect: `changed` is called whenever a good set follows another.
+    // Effect: `changed` is called whenever a valid rule set follows another.
     using Files = std::span<const rules::SourceFile>;
     void on_change(std::function<void(Files before, Files after)> changed) {
         changed_ = std::move(changed);
@@ -55,10 +55,10 @@ private:
 
     std::string dir_;
     KeptFiles& kept_;
-    std::uint64_t fingerprint_ = 0;   // 0: they could not be read
+    std::uint64_t fingerprint_ = 0;   // 0: the files could not be read
     std::uint64_t seen_ = 0;          // by are_still()
-    std::vector<std::string> paths_;  // of the files of the last set that was good
-    std::uint64_t version_ = 0;       // of the last that was good
+    std::vector<std::string> paths_;  // of the files of the last valid rule set
+    std::uint64_t version_ = 0;       // of the last valid rule set
     bool emptied_ = false;            // there were files, and no rule file is left
     std::string fault_;
     std::vector<rules::SourceFile> sources_;

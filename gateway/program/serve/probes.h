@@ -13,14 +13,14 @@
 
 namespace causeway::root {
 
-// Why the node wants no new clients although it could serve them; empty: it does.
+// Why the node wants no new clients although it could serve them; empty: it wants them.
 using Withdrawn = std::function<std::string()>;
 
 using TakeHindrances = absl::AnyInvocable<void(const std::vector<std::string>& lines)>;
-// Effect: says later why the node is not as good as any, whether it has withdrawn or not.
+// Effect: calls back later with the reasons why the node is not ready, leaving Withdrawn aside.
 using CheckReadiness = std::function<void(TakeHindrances)>;
 
-// Effect: `routes` answers both. Before the loop runs; all must live as long as it does.
+// Effect: adds both probes to `routes`. Call before the loop runs; arguments must live as long.
 CheckReadiness add_probes(io::Loop& loop, api::Routes& routes, node::Node& node,
                           net::Gateway& gateway, const ApiServer& api, Withdrawn withdrawn);
 

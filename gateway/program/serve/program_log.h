@@ -28,8 +28,8 @@ void print_refusal(LogFormat format, const std::string& why);
 // The newest lines that were written. After start_log().
 const live::LogRing& recent_log();
 
-// Effect: says in the log how many lines it lost since the last call, once there is room again.
-// Main thread.
+// Effect: logs how many lines were lost since the last call, once the log's queue is not full. Main
+// thread.
 void tell_lost_lines();
 
 // Effect: returns when the last line is written, or after 2 s if standard output takes none. Any

@@ -1,5 +1,5 @@
-// Tells who waits for the hub where it listens (DATA/ports.json) and that it serves ("ready" in the
-// log, and to systemd), each when it is true. Admin loop.
+// Announces where the hub listens (DATA/ports.json) and that it serves ("ready" in the log, and to
+// systemd), each as soon as it is true. Admin loop.
 #pragma once
 
 #include <cstdint>
@@ -12,20 +12,20 @@
 
 namespace causeway::root {
 
-// So long the first clients wait for the core. Of a cluster's, another node may serve them.
+// How long the first clients wait for the core. Shorter in a cluster, where another node may serve.
 [[nodiscard]] std::uint32_t core_wait_ms(const Config& config);
 
 class Readiness {
 public:
-    // Both must outlive it.
+    // `loop` and `config` must outlive this object.
     Readiness(io::Loop& loop, const Config& config);
 
-    // Effect: what the run before has told is not there any more.
+    // Effect: removes the ports.json of the previous run.
     void clear();
     // Effect: remembers where everything listens, for start(). `api`: null: there is none.
     void note_ports(const net::Gateway& gateway, const ApiServer* api);
-    // Effect: tells it when clients are served or, at the latest, when they no longer wait. The
-    // gateway runs; both must live as long as the loop runs.
+    // Effect: announces the hub once clients are served, or at the latest after core_wait_ms(). The
+    // gateway must be running, and both arguments must live as long as the loop runs.
     void start(net::Gateway& gateway, const ApiServer* api);
 
 private:
@@ -35,7 +35,7 @@ private:
     io::Loop& loop_;
     const Config& config_;
     std::string file_;
-    std::string ports_;  // what it will hold
+    std::string ports_;  // the text of ports.json
     net::Gateway* gateway_ = nullptr;
     const ApiServer* api_ = nullptr;
     MonoMs late_at_ = 0;

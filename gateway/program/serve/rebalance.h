@@ -1,7 +1,7 @@
-// Evens out the clients of the gateways (docs/balancers.md). The node that is asked tells all their
-// mean. A gateway that has as many turns unready, so that balancers choose the others, and one that
-// has more sends the surplus away. Each watches the others by itself, and ends when none could take
-// its clients. Admin loop.
+// Evens out the clients of the gateways (docs/balancers.md). The node that is asked tells every
+// gateway the mean number of clients. A gateway at the mean turns unready, so that balancers choose
+// others, and one above it disconnects its surplus. Each gateway watches the others by itself, and
+// stops when none could take its clients. Admin loop.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ namespace causeway::root {
 
 class Rebalance {
 public:
-    // All must live as long as the loop runs.
+    // All parts must live as long as the loop runs.
     struct Parts {
         io::Loop& loop;
         const Config& config;
@@ -39,10 +39,10 @@ public:
     [[nodiscard]] std::string hindrance() const;
 
 private:
-    // What all gateways are told. One without a rate ends a rebalance.
+    // What all gateways are told. A plan whose `per_s` is 0 ends a rebalance.
     struct Plan {
         std::uint64_t mean = 0;
-        std::uint64_t per_s = 0;  // of each that sheds
+        std::uint64_t per_s = 0;  // clients that each shedding gateway disconnects a second
     };
     struct Share {
         std::string node;
@@ -65,9 +65,9 @@ private:
     Parts parts_;
     Plan plan_;
     CheckReadiness check_ = [](TakeHindrances take) { take({}); };
-    std::uint64_t lacking_ = 0;  // The fewest clients that all together have lacked of the mean.
-    MonoMs ends_at_ = 0;         // unless that falls
-    MonoMs full_since_ = 0;      // 0: it has fewer clients than the mean
+    std::uint64_t lacking_ = 0;  // The lowest total so far of the shortfalls from the mean.
+    MonoMs ends_at_ = 0;         // postponed whenever lacking_ falls
+    MonoMs full_since_ = 0;      // 0: this gateway has fewer clients than the mean
     MonoMs judge_at_ = 0;
     std::uint64_t may_shed_ = 0;  // Clients that always come back here are not chased for ever.
     bool counting_ = false;

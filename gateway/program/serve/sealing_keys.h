@@ -15,13 +15,13 @@ namespace causeway::root {
 
 class SealingKeys {
 public:
-    // `config` must outlive it.
+    // `config` must outlive this object.
     explicit SealingKeys(const Config& config) : config_(config) {}
 
     // Effect: the ring has the keys, and follows the agreement in the data directory, which is only
     // read. Errors, one line: the keys cannot be read, or do not open that data.
     Result<> open();
-    // Whether open() failed for a command, whose service may be back soon.
+    // Whether open() failed in running the key command, whose service may be back soon.
     [[nodiscard]] bool may_open_later() const {
         return !read_ && !config_.sealing.key_command.empty();
     }
@@ -44,7 +44,7 @@ private:
     Keys read_;
     std::future<Keys> command_;
     bool run_command_ = false;
-    bool from_regular_file_ = false;  // What came through a pipe is gone.
+    bool from_regular_file_ = false;  // Keys from a pipe cannot be read again.
     std::string fault_;
 };
 

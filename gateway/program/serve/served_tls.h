@@ -1,6 +1,5 @@
-// The TLS that something here serves with: certs::ServerTls, and how it stays there when its files
-// are broken or past their date. While it runs it goes on with what it has; a start finds copies of
-// that. Main thread.
+// A certs::ServerTls that keeps working when its files are broken or expired. A running hub goes on
+// with what it has loaded, and a start uses the kept copies of those files. Main thread.
 #pragma once
 
 #include <cstdint>
@@ -32,12 +31,11 @@ public:
     [[nodiscard]] const std::shared_ptr<certs::SslContext>& context() const {
         return tls_.context();
     }
-    // Effect: what changed is taken, else fault() says why not. `always`: whatever the dates say.
+    // Effect: loads changed files, or fault() says why not. `always`: whatever the dates say.
     Change refresh(std::int64_t now_s, bool always);
     // Why a start would not take the files as they are; empty: it would.
     [[nodiscard]] const std::string& fault() const { return fault_; }
-    // When the first of its certificates ends, in seconds since 1970; the largest number: it has
-    // none.
+    // When the first certificate expires, in seconds since 1970; the largest number: there is none.
     [[nodiscard]] std::int64_t ends_s() const { return ends_s_; }
     // A line for each thing that an operator should see to.
     [[nodiscard]] std::vector<std::string> warnings(std::int64_t now_s) const {

@@ -1,4 +1,4 @@
-// How many clients a node sends away at each tick. Pure.
+// How many clients a node disconnects at each tick. Pure.
 #pragma once
 
 #include <algorithm>

@@ -29,17 +29,16 @@ namespace causeway::root {
 
 class Sinks {
 public:
-    // `admin` outlives it.
+    // `admin` must outlive this object.
     Sinks(io::Loop& admin, std::string node_name, bool parks);
 
-    // Effect: drains what each set of the node owes, from start() on. The
-    // node outlives close().
+    // Effect: from start() on, drains the outboxes of the node's sets. The node outlives close().
     void attach(node::Node& node, std::uint64_t seed, trace::Recorder* recorder = nullptr);
     // Effect: sinks are those of `set` from now on; `reach` is what they may name. A `canary` adds
     // those that only it has.
     void use(const std::shared_ptr<const rules::RuleSet>& set, rules::SinkReach reach,
              const rules::RuleSet* canary = nullptr);
-    // Effect: they are made anew if a file that they read has changed, or `always`.
+    // Effect: the sinks are made again if a file that they read has changed, or `always`.
     void refresh(bool always);
 
     // Effect: `done` runs when every sink loop has turned.
@@ -56,13 +55,13 @@ public:
     }
 
     void start();
-    // Effect: what is in flight is cut and still owed; the threads have ended.
+    // Effect: deliveries in flight are aborted and stay owed; the threads have ended.
     void stop();
-    // Effect: the node may go. After stop().
+    // Effect: the node may then be destroyed. Call after stop().
     void close();
 
     [[nodiscard]] Standing standing() const;
-    // They follow the sinks in all but attach().
+    // Sinks passes its calls on to the bridges, except attach().
     [[nodiscard]] Bridges& bridges() { return bridges_; }
     [[nodiscard]] std::string metrics() const;
 

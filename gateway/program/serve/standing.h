@@ -19,9 +19,9 @@ struct Standing {
     static constexpr std::int64_t kNoEnd = std::numeric_limits<std::int64_t>::max();
 };
 
-// Of each part that has a fault one line for everybody.
+// One line without paths, fit for anybody to see, for each part that has a fault.
 std::vector<std::string> problems_of(const std::vector<Standing>& standings);
-// The metrics of all, in the Prometheus text format.
+// The metrics of all parts, in the Prometheus text format.
 std::string standing_metrics(const std::vector<Standing>& standings);
 
 }  // namespace causeway::root

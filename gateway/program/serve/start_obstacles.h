@@ -15,10 +15,10 @@ struct Obstacle {
     bool certain = true;
 };
 
-// The log, the store and the audit log are not read.
+// Does not read the replicated log, the store or the audit log.
 [[nodiscard]] std::vector<Obstacle> start_obstacles(const Config& config);
 
-// Effect: the line of a start that has failed gets its remedy. Returns the exit status for that.
+// Effect: adds the remedy to the error line of a failed start. Returns the exit status to use.
 int add_remedy(const Config& config, int status, std::string& line);
 
 // `cluster.sets`. Where that is 0: as many as the data has, or for new data as fit this machine.

@@ -9,7 +9,7 @@ namespace causeway::root {
 
 class SysPublisher {
 public:
-    // Both must outlive it.
+    // `loop` and `config` must outlive this object.
     SysPublisher(io::Loop& loop, const Config& config)
         : loop_(loop), config_(config), timer_(loop, [this] { publish(); }) {}
 

@@ -15,20 +15,20 @@ namespace causeway::root {
 
 class Upkeep {
 public:
-    // Both outlive it.
+    // `config` and `rules` must outlive this object.
     Upkeep(const Config& config, const router::RulesRouter& rules);
     ~Upkeep();
     Upkeep(const Upkeep&) = delete;
     Upkeep& operator=(const Upkeep&) = delete;
 
-    // Effect: the API gets the routes of backfills, and its way to the sets tells of the first job.
-    // Without an API the thread starts at once, and a node that holds no sets never has one.
+    // Effect: adds the backfill routes, and watches for the first job through the API's submitter.
+    // Without an API the thread starts at once. A node that holds no sets never has the thread.
     void attach(node::Node& node, api::Api* served, api::Routes& routes);
     // Another rule set is active.
     void on_rules();
     // Effect: the thread has ended. The next leader goes on with its work.
     void stop();
-    // Effect: the node may go. After it has stopped.
+    // Effect: the node may then be destroyed. Call after it has stopped.
     void close();
 
 private:

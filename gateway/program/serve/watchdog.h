@@ -14,16 +14,16 @@ namespace causeway::root {
 
 class Watchdog {
 public:
-    // Has the task run, on any thread, once the loops behind it have turned.
+    // Runs the task, on any thread, once the watched loops have each made a turn.
     using Ping = std::function<void(io::Task)>;
-    // Returns another number than the call before if its thread has moved since. It is for a
-    // thread that may rightly take long to come to a ping.
+    // Returns a new number whenever its thread has made progress since the previous call. For a
+    // thread that may rightly take long to answer a ping.
     using Pulse = std::function<std::uint64_t()>;
 
-    // `admin` outlives it, and it outlives the threads of the loops it watches.
+    // `admin` must outlive the watchdog, and the watchdog the threads of the loops that it watches.
     explicit Watchdog(io::Loop& admin);
 
-    // Before start(). `name` is for the log. A loop has one ping under way at most.
+    // Call before start(). `name` is for the log. A loop has at most one ping in flight.
     void watch(std::string name, Ping ping);
     void watch_pulse(std::string name, Pulse pulse);
     // Effect: feeds several times within `limit_ms`; with 0, never.
@@ -32,7 +32,7 @@ public:
 private:
     struct Watched {
         std::string name;
-        Ping ping;  // It has either this or a pulse.
+        Ping ping;  // Either `ping` or `pulse` is set.
         Pulse pulse;
         std::optional<std::uint64_t> last_pulse = std::nullopt;
         bool silent = false;

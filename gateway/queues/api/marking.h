@@ -25,17 +25,17 @@ public:
     // The body for POST /v1/publish, with a mark if it is traced.
     std::string body_of(const io::HttpRequest& request, std::string_view topic,
                         std::string_view properties, std::string_view payload, bool permitted);
-    // Nothing happens without a mark.
+    // Traces that a message was answered. Does nothing without a mark.
     void answered(const std::optional<trace::Mark>& mark, std::string_view detail,
                   trace::Outcome outcome);
 
-    // Effect: Calls::call(), after the messages that the command sends were looked at.
+    // Effect: marks the command's messages that are to be traced, and then does Calls::call().
     std::uint64_t call(queues::Calls& calls, GroupId set, mq::Command command,
                        const trace::Context& context, queues::Calls::Done done);
 
 private:
     std::optional<trace::Mark> admit(const trace::Newcomer& message, bool permitted);
-    // Empty: the one that it has will do.
+    // The message's body with its mark or trace context; empty: the body needs no change.
     std::string new_body(std::string_view topic, const mq::Message& message,
                          const trace::Context& of_request);
 

@@ -17,7 +17,7 @@
 
 namespace causeway::api {
 
-// What it reads points into it, and into the texts of the JsonView.
+// The messages that it reads point into the reader, and into the strings of the JsonView.
 class MessageReader {
 public:
     // A message may also have `further_key`. Only "routing_key" is read here, as Message::topic.
@@ -31,7 +31,7 @@ public:
     // One message, or {"messages": […]}. What is wrong with the whole is noted in `body`.
     Batch read_batch(JsonFields& body);
     mq::Message read(JsonFields& fields);
-    // Effect: unless it has a deduplication id, it gets the SHA-256 of its payload as one.
+    // Effect: a message without a deduplication id gets the SHA-256 of its payload as one.
     void deduplicate_by_content(mq::Message& message);
 
 private:
@@ -47,7 +47,7 @@ void put_sent(GroupId set, const mq::Outcome& outcome, std::string& out);
 void put_all_sent(GroupId set, std::span<const mq::Outcome> outcomes, std::string& out);
 void put_transaction(const mq::Transaction& transaction, std::string& out);
 
-// So many numbers with dots between them; empty: it is something else.
+// Parses `count` numbers with dots between them; empty: the text is something else.
 [[nodiscard]] std::vector<std::uint64_t> dotted_numbers(std::string_view text, std::size_t count);
 
 // Reads "from", "before", "key", "tag", "reason" and "source".

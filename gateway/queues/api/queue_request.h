@@ -15,7 +15,7 @@
 
 namespace causeway::api {
 
-// By role, token and document together. `right`: any of these bits, such as queues::kMaySend.
+// Decides by role, token and document together. `right`: any of these bits, as in queues::kMaySend.
 [[nodiscard]] bool has_queue_right(const access::Principal& who, std::string_view queue,
                                    const queues::Document& document, std::uint8_t right);
 
@@ -30,25 +30,25 @@ public:
     // True: definition() has these queues. False: they are looked up, and then `again` is called,
     // or the request is answered.
     bool knows(const std::vector<std::string_view>& queues, QueueOperation again);
-    // For a set that this loop does not know. True: there is none such. False: the sets are asked,
-    // and then `operation` is called, or the request is answered.
+    // Call when a request names a set that this loop does not know. True: no such set exists.
+    // False: the sets are asked, and then `operation` is called again or the request is answered.
     bool knows_all_sets();
-    // The defaults, if it was not looked up or there is no such queue.
+    // Has the defaults if the queue was not looked up or does not exist.
     [[nodiscard]] const queues::Definition& definition(std::string_view name) const;
     [[nodiscard]] bool may(std::string_view name, std::uint8_t right) const;
 
-    // The same as forbidden(), for a right on a queue.
+    // Like Request::forbidden(), for a missing right on a queue.
     Error lacks(std::string_view name, std::uint8_t right);
 
     void answer(std::string json, int status = 200);
-    // Effect: answers unless it is kNone, and says whether. kNotFound hints at a similar name.
+    // Effect: answers and returns true, unless `fault` is kNone. kNotFound hints at a similar name.
     bool refuse_fault(mq::Fault fault);
     // `take` gets a queue whose name differs only in case; empty: none is known.
     void find_similar(absl::AnyInvocable<void(const std::string&)> take);
     [[nodiscard]] mq::Query query_of(mq::Query::Kind kind) const;
 
-    // Effect: the set performs it, unless the caller leaves while it waits for room. Both of these
-    // let go of the HTTP request, for thousands may wait.
+    // Effect: the set applies the action, unless the caller leaves during backpressure. call() and
+    // await() release the HTTP request, because thousands may wait.
     void call(GroupId set, mq::Action action, queues::Calls::Done done);
     // Effect: calls `operation` when the audit log has the request.
     void change();
@@ -70,7 +70,7 @@ private:
     bool knows_all_sets_ = false;
 };
 
-// Each is called for somebody who has the right of its route in queues_api.cc.
+// Each operation below is called for a caller who has the right of its route in queues_api.cc.
 namespace queue_operations {
 
 // queue_traffic.cc
@@ -101,7 +101,7 @@ void list_transactions(const QueueRequestPtr& request);
 void take_checks(const QueueRequestPtr& request);
 
 // Effect: the order gets an id and one set's share of its rate. `views` are those of the queue in
-// all sets. Returns what stands in its way.
+// all sets. Returns the fault that prevents the job, or kNone.
 [[nodiscard]] mq::Fault plan_job(const std::vector<mq::View>& views, mq::JobOrder& order);
 
 }  // namespace queue_operations

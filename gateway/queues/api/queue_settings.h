@@ -11,22 +11,22 @@
 
 namespace causeway::api {
 
-// Effect: `wanted` gets the settings that `body` names. Hidden secrets are taken from `held`. What
-// else a description has is passed over.
+// Effect: `wanted` gets the settings that `body` names. Hidden secrets are taken from `held`. The
+// other members of a queue's description are ignored.
 void read_settings(JsonFields& body, const queues::Document& held, queues::Definition& wanted);
-// Without secrets.
+// The JSON leaves out secrets.
 [[nodiscard]] Json settings_json(queues::Definition definition);
 
 // The keys of an endpoint in `fields`, which may have others. Hidden secrets are taken from `held`.
 [[nodiscard]] queues::Endpoint read_endpoint(JsonFields& fields,
                                              const std::optional<queues::Endpoint>& held);
-// Without secrets.
+// The JSON leaves out secrets.
 [[nodiscard]] Json endpoint_json(const queues::Endpoint& endpoint);
 
 // Effect: `document` gets the "owner", "rights", "description" and "labels" that `body` names.
 void read_ownership(JsonFields& body, queues::Document& document);
 [[nodiscard]] Json ownership_json(const queues::Document& document);
-// Of one of queues::kMaySend, kMayReceive and kMayManage.
+// `right` is one of queues::kMaySend, kMayReceive and kMayManage.
 [[nodiscard]] std::string_view right_name(std::uint8_t right);
 
 }  // namespace causeway::api

@@ -1,5 +1,5 @@
 // The routes of queues (docs/queue-api.md), fan-out topics (docs/topics.md) and SQS (docs/sqs.md).
-// Rights stand in the definitions, so these ask the Authorizer only who is there. One loop.
+// The definitions hold the rights, so the Authorizer only identifies the caller. One loop.
 #pragma once
 
 #include <functional>
@@ -12,7 +12,7 @@
 
 namespace causeway::api {
 
-// It and its parts must live while the client has requests under way.
+// This struct and its parts must live while `client` has requests in flight.
 struct QueuesApi {
     io::Loop& loop;
     queues::Client& client;

@@ -1,6 +1,5 @@
-// SQS's protocol on the API's port (docs/sqs.md). sqs_api.cc is the authorizer, with the same
-// rights and audit log as queues_api.h, and sqs_actions.cc does the work. Inside this module; its
-// loop.
+// SQS's protocol on the API's port (docs/sqs.md). sqs_api.cc admits requests, with the same rights
+// and audit log as queues_api.h, and sqs_actions.cc does the work. Inside this module; its loop.
 #pragma once
 
 #include <cstdint>
@@ -18,14 +17,14 @@ namespace causeway::api {
 struct SqsCall {
     // Only the first answer is sent.
     void answer(const sqs::Or<sqs::Json>& result);
-    // Effect: these answer if something is wrong, and say whether.
+    // Effect: failed() and lacks() answer with an error and return true if something is wrong.
     bool failed(const sqs::Or<void>& step);
     bool failed(mq::Fault fault);
     bool lacks(std::uint8_t right, std::string_view name, const queues::Document& document);
     // Effect: answers, and records the refusal.
     void forbid(const std::string& why);
 
-    // A `right` of 0 is that to look at the queue.
+    // A `right` of 0 is the right to look at the queue.
     [[nodiscard]] bool may(std::uint8_t right, std::string_view name,
                            const queues::Document& document) const;
     // What the audit log is told.

@@ -15,7 +15,7 @@ namespace causeway::api {
 struct TopicRequest : QueueRequest {
     using QueueRequest::QueueRequest;
 
-    // Precondition: it is one.
+    // Precondition: `request` is a TopicRequest.
     static std::shared_ptr<TopicRequest> of(const QueueRequestPtr& request) {
         return std::static_pointer_cast<TopicRequest>(request);
     }
@@ -26,7 +26,7 @@ struct TopicRequest : QueueRequest {
     [[nodiscard]] bool has(std::uint8_t right) const {
         return has_queue_right(who, queue, document, right);
     }
-    // Effect: each answers if there is cause, and says whether.
+    // Effect: each refuse_ function answers with an error and returns true if its cause holds.
     bool refuse_without(std::uint8_t right);
     bool refuse_topic_fault(mq::Fault fault);
     bool refuse_absence() { return !exists() && refuse_topic_fault(mq::Fault::kNotFound); }
@@ -40,8 +40,8 @@ struct TopicRequest : QueueRequest {
 
 [[nodiscard]] Json topic_json(const mq::TopicView& topic);
 
-// Each is called with the topic loaded, for somebody who has the right of its route in
-// topics_api.cc.
+// Each operation below is called with the topic loaded, for a caller who has the right of its route
+// in topics_api.cc.
 namespace topic_operations {
 
 void describe(const QueueRequestPtr& asked);

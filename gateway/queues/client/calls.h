@@ -1,6 +1,6 @@
 // The commands and reads of queues, over a loop's SetClient, whose header has the rules for
 // callbacks. A command or read that a set answers with kMoved is repeated at the home of its name.
-// The loop knows of a split before any answer from behind it, so the home is then another set.
+// The loop learns of a split before any answer given after it, so the home is then another set.
 #pragma once
 
 #include <cstdint>
@@ -31,17 +31,17 @@ public:
     void seal_with(const keyring::Keyring& keys) { keys_ = &keys; }
     [[nodiscard]] mq::Settings stored_settings(std::string_view queue, mq::Settings settings) const;
 
-    // Effect: the set performs the command. One with messages waits while the core has no room.
-    // Returns its number for SetClient::withdraw().
+    // Effect: the set applies the command. One that has messages waits during backpressure. Returns
+    // the call's number for SetClient::withdraw().
     std::uint64_t call(GroupId set, const mq::Command& command, Done done);
-    // The same at the home of its name.
+    // Sends the command to the home set of `command.name`.
     std::uint64_t call(const mq::Command& command, Done done) {
         return call(sets.home(command.name), command, std::move(done));
     }
     std::uint64_t call_encoded(GroupId set, std::string command, Done done,
                                CallOptions options = {});
-    // Every set performs the command, and the numbers are summed. The fault is that of any set,
-    // though others may have performed it. It is kNotFound, kNoJob or kNoRewind only if none has.
+    // Every set applies the command, and the numbers are summed. The fault is that of any set,
+    // though others may have applied it. It is kNotFound, kNoJob or kNoRewind only if none has.
     void call_all(const mq::Command& command, Done done);
     // Settles each receipt in the set that gave it, with one outcome for each. The answer has a
     // fault only if no set could look at its receipts.

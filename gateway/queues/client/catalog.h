@@ -18,7 +18,7 @@ struct Definition {
     // kNone, kNotFound, kUpgrading or kUnavailable. With a fault the rest has its defaults.
     mq::Fault fault{};
     mq::Revision revision;
-    mq::Settings settings;  // `document` and `called` are made from the next member
+    mq::Settings settings;  // its `document` and `called` are made from `document` below
     Document document;
 };
 
@@ -36,28 +36,28 @@ using ChangeCounts = std::array<std::atomic<std::uint64_t>, 256>;
 class Catalog {
 public:
     using Known = absl::AnyInvocable<void(const Definition& definition)>;
-    // Its fault is kNone or kNotFound. False: change nothing.
+    // Edits a definition, whose fault is kNone or kNotFound. Returns false to change nothing.
     using Edit = absl::AnyInvocable<bool(Definition& definition)>;
 
     explicit Catalog(Calls& calls) : calls_(calls) {}
-    // Effect: catalogs of other loops that have the same counts see this one's changes at once,
-    // and not only when the leader tells them. Before the first use.
+    // Effect: catalogs of other loops that share `counts` see this catalog's changes at once, and
+    // not only when the leader tells them. Call before the first use.
     void share(std::shared_ptr<ChangeCounts> counts) { changes_ = std::move(counts); }
 
-    // From memory, where it stays until it changes, and for 4 s at most. Null: ask find().
+    // A definition stays cached until it changes, 4 s at most. Null: not cached; ask find().
     [[nodiscard]] std::shared_ptr<const Definition> cached(std::string_view queue) const;
-    // Calls `known` at once if the queue is cached(). That there is none is never cached. That the
-    // home cannot be reached is kUnavailable, unless the other sets say that the queue spreads or
-    // has a standby.
+    // Calls `known` at once if the queue is cached(). A queue's absence is never cached. An
+    // unreachable home gives kUnavailable, unless the other sets say that the queue spreads or has
+    // a standby.
     void find(std::string_view queue, Known known);
     void describe(std::string_view queue, absl::AnyInvocable<void(const Description&)> done);
     // A page of one of the four lists of queues, merged over the sets and by name.
     void list(const mq::Query& query, Calls::Seen seen);
 
-    // Effect: reads, edits and defines, and does so again if somebody came between. `done` comes
-    // when the other sets have followed, or after 2 s. Its fault is kInvalid if `edit` said false.
+    // Effect: reads, edits and stores the definition, and retries after a concurrent change. `done`
+    // comes when the other sets have followed, or after 2 s. Fault kInvalid: `edit` said false.
     void change(std::string_view queue, Edit edit, Known done);
-    // Effect: deletes it, and waits in the same way.
+    // Effect: deletes the queue. `done` comes when the other sets have followed, or after 2 s.
     void erase(std::string_view queue, absl::AnyInvocable<void(mq::Fault)> done);
 
     // For Records::watch().
@@ -72,7 +72,7 @@ private:
     struct Cached {
         std::shared_ptr<const Definition> definition;
         MonoMs until = 0;
-        std::uint64_t changes = 0;  // before it was read
+        std::uint64_t changes = 0;  // the queue's change count before it was read
     };
 
     [[nodiscard]] std::atomic<std::uint64_t>& changes_of(std::string_view queue) const;
@@ -80,7 +80,7 @@ private:
     void find_without_home(std::string_view queue, Known known);
     void try_change(const std::shared_ptr<Change>& change);
     void define(const std::shared_ptr<Change>& change);
-    // Until every set has `revision` or a later one; 0: until none has the queue.
+    // Calls `done` when every set has `revision` or a later one; for 0, when none has the queue.
     void await_sets(const std::string& queue, std::uint64_t revision, MonoMs until,
                     absl::AnyInvocable<void()> done);
 

@@ -1,5 +1,5 @@
 // What one loop does with queues, whichever protocol asks for it. Its owner drives the SetClient,
-// and gives `polls` the news of Node::watch_queues().
+// and gives `polls` the notifications of Node::watch_queues().
 #pragma once
 
 #include "gateway/queues/client/calls.h"
@@ -10,7 +10,7 @@
 namespace causeway::queues {
 
 struct Client {
-    // It watches the submitter's records and splits, and must live while that has events.
+    // A Client watches the submitter's records and splits, and must live while that has events.
     explicit Client(SetClient& over) : sets(over), spreader(over.submitter) {
         sets.submitter.watch_splits([this](GroupId, GroupId) { polls.wake({}); });
         sets.submitter.records()->watch(

@@ -11,7 +11,7 @@
 
 namespace causeway::queues {
 
-// Bits. Who may manage may do the rest, too.
+// The bits of rights. kMayManage implies the other two.
 inline constexpr std::uint8_t kMaySend = 1;
 inline constexpr std::uint8_t kMayReceive = 2;
 inline constexpr std::uint8_t kMayManage = 4;
@@ -38,7 +38,7 @@ struct Document {
     bool deduplicate_by_content = false;
     std::optional<Endpoint> push;
     std::optional<Endpoint> check;
-    std::string topic;  // whose HTTP subscription this queue is
+    std::string topic;  // the fan-out topic whose HTTP subscription this queue is
     Texts sqs;          // what only SQS's protocol has
 
     [[nodiscard]] bool allows(std::string_view principal, std::uint8_t right) const;

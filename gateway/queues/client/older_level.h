@@ -10,9 +10,9 @@
 
 namespace causeway::queues {
 
-// Both are whole commands. Empty: older levels cannot do it.
+// Converts a whole command to its form for older levels. Empty: older levels cannot do it.
 [[nodiscard]] std::string older_command(std::string_view command);
-// Of an older command whose result is kOk. The answer's messages point into `messages`.
+// Converts the kOk result of an older command. The answer's messages point into `messages`.
 [[nodiscard]] mq::Answer answer_of_older(CommandKind kind, std::string_view detail,
                                          std::string& messages);
 

@@ -1,7 +1,7 @@
-// Receives that ask one set after the other, and wait if none has anything. A question is a command
-// in the log, and thousands may wait for one queue. So of those that wait for the same, one looks
-// when there is news, and two more whenever one leaves something behind. SetClient has the rules
-// for callbacks.
+// Long polls: receives that ask one set after the other, and wait if none has a message. Each ask
+// is a command in the log, and thousands may wait for one queue. So a notification wakes only one
+// of the polls that wait for the same messages, and a poll that leaves messages behind wakes up to
+// two more. SetClient has the rules for callbacks.
 #pragma once
 
 #include <atomic>
@@ -26,22 +26,22 @@ public:
 
     explicit Polls(Calls& calls) : calls_(calls) {}
 
-    // Both return a number for cancel().
+    // receive() and take_checks() return a number for cancel().
     std::uint64_t receive(std::string_view queue, const mq::Receive& receive, MonoMs wait_ms,
                           Done done);
     std::uint64_t take_checks(std::string_view queue, std::uint32_t max, MonoMs wait_ms, Done done);
-    // Effect: it waits no longer. `done` is still called, perhaps with what was on its way.
+    // Effect: the poll stops waiting. Its `done` is still called, perhaps with an answer in flight.
     void cancel(std::uint64_t poll);
     void cancel_all();
 
-    // Both for Node::watch_queues().
+    // waiters() and wake() are for Node::watch_queues().
     [[nodiscard]] const std::shared_ptr<std::atomic<std::size_t>>& waiters() const {
         return waiters_;
     }
     void wake(const std::vector<std::string>& queues);
 
 private:
-    // Those who would take the same messages, by the name that wakes them and what they ask for.
+    // The polls that would take the same messages. Keyed by the name that wakes them and their ask.
     struct Peers {
         std::size_t polls = 0;
         std::set<std::uint64_t> waiting;
@@ -57,7 +57,7 @@ private:
         Done done;
         std::string checks_of{};  // only the home of this queue is asked; empty: all sets are
         SetClient::Alarm end{};
-        // Of the round under way.
+        // The state of the round in progress.
         std::size_t asked = 0;
         std::uint64_t news = 0;
         bool reached = false;

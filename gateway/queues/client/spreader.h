@@ -13,7 +13,7 @@ namespace causeway::queues {
     return settings.spread && !settings.ordered;
 }
 
-// Sets other than its home may have what apps have sent.
+// Whether sets other than the queue's home may hold messages that apps have sent.
 [[nodiscard]] inline bool delivers_without_home(const mq::Settings& settings) {
     return (settings.spread || settings.standby) && !settings.ordered;
 }
@@ -22,8 +22,8 @@ class Spreader {
 public:
     explicit Spreader(const Submitter& submitter) : submitter_(submitter) {}
 
-    // The home, unless the queue spreads and no message has a deduplication id. Then it is any set
-    // with a leader, and if possible one with room. Effect: the send has the queue's standby.
+    // The queue's home, unless the queue spreads and no message has a deduplication id. Then any
+    // set with a leader, if possible one that is not full. Effect: `send` gets the queue's standby.
     GroupId set_for(std::string_view queue, const mq::Settings& settings, mq::Send& send);
 
 private:

@@ -1,4 +1,4 @@
-// What the program's log says of endpoints: each minute, one failure of each of 20 at most. Pure.
+// Logs the failures of endpoints: each minute, one line each for at most 20 endpoints. Pure.
 #pragma once
 
 #include <functional>
@@ -16,7 +16,7 @@ public:
 
     explicit FailureLog(Write write) : write_(std::move(write)) {}
 
-    // Returns whether it was written. Only then is recovered() due.
+    // Returns whether the failure was logged. Only then should recovered() be called.
     bool failed(const std::string& subject, const std::string& why, MonoMs now);
     void recovered(const std::string& subject) { write_(subject + " works again"); }
 

@@ -1,6 +1,6 @@
 // Calls the endpoints of queues: delivers their messages, and asks producers about transactions.
-// Every node has one, and they compete like any consumers. So nothing here is durable: what a lost
-// node had under way comes back when its lease ends. The API's loop.
+// Every node has a Pusher, and they compete like any consumers. So nothing here is durable: what a
+// lost node had in flight comes back when its lease ends. The API's loop.
 #pragma once
 
 #include <array>
@@ -25,13 +25,13 @@ namespace causeway::push {
 
 class Pusher {
 public:
-    // It must live while `client` has events.
+    // The Pusher must live while `client` has events.
     Pusher(io::Loop& loop, queues::Client& client, JsonWriters json, FailureLog::Write log,
            trace::Recorder* recorder = nullptr);
     Pusher(const Pusher&) = delete;
     Pusher& operator=(const Pusher&) = delete;
 
-    // Both for Node::watch_queues().
+    // waiters() and wake() are for Node::watch_queues().
     [[nodiscard]] std::shared_ptr<const std::atomic<std::size_t>> waiters() const {
         return waiters_;
     }
@@ -45,9 +45,9 @@ private:
     struct Flight;  // one request, until the queue knows its outcome
     using FlightPtr = std::shared_ptr<Flight>;
 
-    // Room that errands take in turns. A message is received only when it has room, so none waits
-    // here under its lease. There are three, lest slow or dead endpoints take all: for an errand's
-    // first request, for its further ones, and for errands that fail.
+    // Capacity that errands take in turns. A message is received only when there is capacity, so
+    // none waits here under its lease. Three pools keep slow or dead endpoints from taking all: for
+    // an errand's first request, for its further ones, and for failing errands.
     struct Pool {
         std::uint32_t requests = 0;  // with those that `takes` may bring
         std::size_t bytes = 0;
@@ -56,13 +56,13 @@ private:
     };
     enum PoolIndex : std::uint8_t { kFirst, kFurther, kFailing, kPools };
 
-    // Effect: every set has a lookout.
+    // Effect: every set has a QueueWatcher.
     void take_new_sets();
     QueueWatcher& lookout_of(GroupId set);
     void on_changed(const std::vector<std::string>& keys);
     void on_seen(GroupId set, const mq::QueueView& part);
     void define(const mq::QueueView& part, bool checks, const std::optional<queues::Endpoint>& to);
-    // Effect: it stands in the line that suits it now, or in none, and all lines move up.
+    // Effect: queues the errand in the pool that suits it now, or in none, and serves all pools.
     void advance(const ErrandPtr& errand);
     void take(const ErrandPtr& errand, Pool& pool);
     void on_taken(const ErrandPtr& errand, Pool& pool, GroupId set, const mq::Answer& answer);

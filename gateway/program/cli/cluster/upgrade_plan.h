@@ -29,8 +29,8 @@ std::string newest_version(const nlohmann::json& view, const std::string& own);
 // The nodes that answer and run another version, in the order in which to replace them.
 std::vector<std::string> nodes_to_replace(const nlohmann::json& view, const std::string& version);
 
-// What it takes to stop the node; of none (empty) only `waits_for`. Leaderships go to nodes that
-// run `version` where there are any, so that each moves as seldom as it can.
+// What it takes to stop node `name`; if `name` is empty, only `waits_for` is set. Leaderships go to
+// nodes that run `version` if there are any, so that each moves as seldom as possible.
 StopPlan plan_stop(const nlohmann::json& view, const std::string& name, const std::string& version);
 
 // The cluster's level and where its upgrade stands, as lines; empty if the node does not say.

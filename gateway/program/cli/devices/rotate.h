@@ -15,13 +15,13 @@ struct RotateRequest {
     std::string password_hash;  // that a device gets; empty: a new secret
 };
 
-// Effect: a new secret, or for a device that has passwords instead a new password; the answer holds
-// it. Without an answer it is asked for again, as what it may have been then: a repetition. Null
-// when it failed, and stderr says why.
+// Effect: makes a new secret, or a new password for a device that has only passwords, and returns
+// the API's answer with it. A request without an answer is retried, marked as a repetition since it
+// may have been applied. Null on failure, and stderr says why.
 nlohmann::json rotate_credential(RotateRequest request);
 
-// Effect: prints what rotate_credential() gave. The exit code; 2 also if it did not arrive, and
-// stderr says how to replace what nobody knows.
+// Effect: prints the result of rotate_credential(), and returns the exit code. That is also 2 if
+// the output was lost; stderr then says how to replace the credential that nobody has seen.
 int print_rotated(const nlohmann::json& told);
 
 }  // namespace causeway::root

@@ -39,11 +39,11 @@ inline bool put_endpoint(const std::string& text, Json& member) {
 inline bool put_span(const std::string& text, Json& member) {
     const auto seconds = seconds_of(text);
     member = std::uint64_t{seconds.value_or(0)} * 1000;
-    // Whoever says 30 for a month must not lose all records after 30 seconds.
+    // A bare number other than 0 is refused: 30, meant as days, must not drop records after 30 s.
     return seconds && (*seconds == 0 || text.find_first_not_of("0123456789") != std::string::npos);
 }
 
-// The member stays null.
+// For "unlimited" the member stays null.
 template <auto Put>
 bool put_limit(const std::string& text, Json& member) {
     return text == "unlimited" || Put(text, member);
@@ -72,7 +72,7 @@ inline Form form_of(const Setting& setting) {
                                                                      : kText;
 }
 
-// Without its dashes. Empty: the setting has none.
+// The setting's flag without its leading dashes. Empty: the setting has no flag.
 inline std::string flag_of(const Setting& setting) {
     if (!setting.flag.empty() || std::holds_alternative<Setting::Custom>(setting.member)) {
         return std::string(setting.flag);

@@ -21,7 +21,7 @@ struct CanaryOptions {
 };
 
 void add_canary_options(CLI::App& apply, CanaryOptions& options);
-// As the API takes them. Precondition: the command line was read, and has a share.
+// The options as the API takes them. Precondition: the command line was read, and has a share.
 [[nodiscard]] nlohmann::json canary_wishes(const CanaryOptions& options);
 // Effect: tells how the canary of that version does until it ends, or at once if it is manual. The
 // exit code: 0 it was promoted or goes on, 1 it was withdrawn, 2 the hub cannot be asked.

@@ -1,5 +1,5 @@
-// The records of a stream as messages for rules that are tried on the past. It reads through the
-// HTTP API and waits; one thread.
+// Reads a stream's records as messages, to try rules on past data. It blocks on the HTTP API; one
+// thread.
 #pragma once
 
 #include "gateway/program/cli/rules/rules_offline.h"

@@ -50,19 +50,19 @@ struct InitLogin {
 struct InitPlan {
     InitOptions options;
     std::vector<InitNode> nodes;    // at least one
-    std::vector<InitLogin> logins;  // at least one device, and behind the devices at least one app
+    std::vector<InitLogin> logins;  // at least one device, then at least one app
     std::string token{};            // of the first admin
 };
 
-// The plan without its secrets. Errors: one line that names the option to mend.
+// The plan without its secrets. Errors: one line that names the option to fix.
 [[nodiscard]] Result<InitPlan> plan_init(InitOptions options);
 
 [[nodiscard]] std::string init_config_text(const InitPlan& plan, const InitNode& node);
-// It holds only hashes of the plan's secrets.
+// The bootstrap file holds only hashes of the plan's secrets.
 [[nodiscard]] std::string init_bootstrap_text(const InitPlan& plan);
-// For a shell. `full_dir`: the folder's full path.
+// Environment variables for a shell. `full_dir`: the folder's full path.
 [[nodiscard]] std::string init_env_text(const InitPlan& plan, const std::string& full_dir);
-// For people.
+// These two texts are for people to read.
 [[nodiscard]] std::string init_credentials_text(const InitPlan& plan);
 [[nodiscard]] std::string init_next_steps_text(const InitPlan& plan);
 

@@ -30,14 +30,14 @@ public:
     struct Question {
         std::span<const std::string> filters;
         std::uint8_t qos = 0;
-        // MQTT does not say when the last retained message has come. It is taken to have when the
-        // broker has sent none for this long, and then answers a request without sending one first.
+        // MQTT does not mark the last retained message. All count as received when the broker has
+        // sent none for this long, and then answers a request without sending one first.
         std::uint32_t quiet_ms = 0;
-        // It gets each message that has RETAIN, and says whether that was the last one expected.
+        // Called with each message that has RETAIN. Returns whether it was the last one expected.
         std::function<bool(const mqtt::Publish&)> take;
     };
     struct Answer {
-        bool refused = false;  // a filter
+        bool refused = false;  // The broker has refused a filter.
         bool dropped =
             false;  // The broker has lost an answer, as mosquitto does with a full queue.
     };
@@ -51,7 +51,7 @@ public:
     void disconnect();
 
     [[nodiscard]] bool speaks_version_5() const { return version_ == mqtt::Version::k5; }
-    // What the filters of one question may take together.
+    // How many bytes the filters of one Question may have together.
     [[nodiscard]] std::size_t filter_bytes_max() const { return filter_bytes_max_; }
 
 private:

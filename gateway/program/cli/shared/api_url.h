@@ -11,10 +11,10 @@ class App;
 
 namespace causeway::root {
 
-// What paths of the API are put behind: without a slash at its end, an IPv6 address in brackets. A
-// path before the API's own, as behind a proxy, stays. Where no scheme stands it is http on
-// loopback; elsewhere the address begins with "//", and HttpClient finds out which of the two is
-// spoken there. Errors, one line: it is no address, or has a query or a fragment.
+// The base URL to which API paths are appended: no trailing slash, an IPv6 address in brackets. A
+// path prefix, as behind a proxy, stays. Without a scheme, loopback gets http; any other address
+// begins with "//", and HttpClient finds out whether http or https is spoken there. Errors, one
+// line: `text` is no address, or has a query or a fragment.
 [[nodiscard]] Result<std::string> api_url(std::string text);
 
 // CAUSEWAY_API as it is written, or else the address that the variables of the configuration give

@@ -12,7 +12,7 @@
 
 namespace causeway::root {
 
-// Of a row, or of a device in JSON.
+// The size limit of a table row, or of a device in JSON.
 inline constexpr std::size_t kDeviceBytesMax = std::size_t{1} << 20;
 
 class DeviceTable {
@@ -24,7 +24,7 @@ public:
     // does. False: the text has ended. Errors: the line, and what is wrong with it.
     Result<bool> next(std::string& line);
 
-    // Columns that are passed over, or whose tag may not be called as its owner expects.
+    // Notes on columns that are ignored, or whose tag has another name than their title.
     [[nodiscard]] std::vector<std::string> notes() const;
 
 private:

@@ -15,7 +15,7 @@ namespace causeway::root::display {
 using Json = nlohmann::json;
 using Rows = std::vector<std::vector<std::string>>;
 
-// "90", "90s", "1h30m" or "7d".
+// Parses a duration such as "90", "90s", "1h30m" or "7d".
 [[nodiscard]] std::optional<std::uint32_t> seconds_of(std::string_view text);
 // For an option. Effect: "2h", which means that long ago, or a date becomes milliseconds since
 // 1970. Returns what is wrong; empty: nothing.
@@ -26,10 +26,10 @@ std::string to_past_ms(std::string& text);
 // "1 message", "2 messages".
 [[nodiscard]] std::string counted(std::uint64_t count, const std::string& noun);
 
-// A member for people, and "-" if it is absent or empty. The end of its name tells whether it is a
-// duration (_s) or a time (_ms).
+// Formats a member for people, as "-" if it is absent or empty. The end of its name tells whether
+// it is a duration (_s) or a time (_ms).
 [[nodiscard]] std::string cell(const Json& object, const std::string& name);
-// Each of its lines is made harmless, and all but the first begin with `indent`.
+// Escapes each line of `text` for the terminal, and begins all but the first with `indent`.
 [[nodiscard]] std::string harmless_lines(std::string_view text, std::string_view indent);
 
 void print_rows(const Rows& rows, std::string_view indent = "");
@@ -37,7 +37,7 @@ void print_rows(const Rows& rows, std::string_view indent = "");
 void print_table(const Json& objects, const std::vector<std::string>& names);
 // A row for each of the members that is there and not empty.
 [[nodiscard]] Rows rows_of(const Json& object, const std::vector<std::string>& names);
-// On one line.
+// Prints the value on one line.
 void print_json(const Json& value);
 
 }  // namespace causeway::root::display

@@ -8,15 +8,15 @@
 
 namespace causeway::root {
 
-// With a salt of its own. Takes some tens of milliseconds.
+// Hashes with a fresh salt. Takes some tens of milliseconds.
 std::string hash_of(const std::string& password);
 
-// The first line, without its end, of the file, or of standard input for "-"; for "" it is asked
-// for at the terminal, twice, or read from standard input where that is none. nullopt: there is
-// none, and stderr says why. `whose`: for the question.
+// Reads the first line, without its line end, of the file, or of standard input for "-". For "" it
+// prompts twice at the terminal, or reads standard input if that is no terminal. nullopt: there is
+// no password, and stderr says why. `whose` is shown in the prompt.
 std::optional<std::string> read_password(const std::string& path, const std::string& whose);
 
-// Effect: a hash for each line. False, and stderr says which: one is empty.
+// Effect: writes a hash for each line. False: a line is empty, and stderr says which.
 bool hash_lines(std::istream& in, std::ostream& out);
 
 }  // namespace causeway::root

@@ -44,14 +44,14 @@ struct Call {
 
     // `path` is below the queue or topic.
     [[nodiscard]] std::string url(const std::string& path) const;
-    // Null when it failed, and stderr says why.
+    // Sends a request and returns the answer. Null when it failed, and stderr says why.
     [[nodiscard]] Json ask(const std::string& method, const std::string& path,
                            const Json& content = {}) const;
-    // The members named `list` of all pages of a GET; null as above.
+    // The members named `list` of all pages of a GET. Null when it failed, and stderr says why.
     [[nodiscard]] Json ask_pages(const std::string& path, const std::string& list) const;
-    // `body` over `settings`; null as above.
+    // `settings` with `body` laid over it. Null when it failed, and stderr says why.
     [[nodiscard]] Json with_settings() const;
-    // Effect: prints the answer, or for people the sentence. 2 for null.
+    // Effect: prints the answer as JSON, or `sentence` for people. Returns 2 if the answer is null.
     [[nodiscard]] int report(const Json& answer, const std::string& sentence) const;
     // Effect: asks at the terminal whether to do `what`, unless --yes was given. 0: go on.
     [[nodiscard]] int confirm(const std::string& what) const;

@@ -26,11 +26,11 @@ public:
     using Source = absl::AnyInvocable<Result<bool>(std::string& line)>;
     Lines(Source source, std::uint64_t bytes) : source_(std::move(source)), bytes_(bytes) {}
 
-    // False: there is no more, or a fault().
+    // False: the list has ended, or there is a fault().
     bool next(std::string& line);
     // Why the list cannot be read to its end; empty: it can, so far.
     [[nodiscard]] const std::string& fault() const { return fault_; }
-    // Of all lines; 0: not known.
+    // The size of all lines together; 0: not known.
     [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
 
 private:
@@ -39,14 +39,14 @@ private:
     std::string fault_;
 };
 
-// Of JSON Lines, an array of objects, or objects over several lines, with comments and last commas.
-// What begins with a line of JSON is read as it comes, so it may be of any length, or a pipe that
-// stays open. Anything else is read whole. What is none of those forms stays as it is, for the
-// reader of its lines to refuse. A message may take 32 MiB. Errors name the file.
+// Opens messages saved as JSON Lines, an array, or objects over several lines; comments and
+// trailing commas are allowed. Input that begins with a line of JSON is read as it comes, so it may
+// have any length or be an open pipe. Other input is read whole. Any other form stays as it is, for
+// the reader of its lines to refuse. A message may take 32 MiB. Errors name the file.
 [[nodiscard]] Result<Lines> open_capture(const std::string& path);
 
-// The same for devices of up to 1 MiB each, which may also be a table (device_table.h). A table is
-// refused as a whole if a row is wrong, and what is odd about its header goes to stderr.
+// Like open_capture(), for devices of up to 1 MiB each, which may also be a table (device_table.h).
+// One wrong row refuses the whole table, and oddities of its header go to stderr.
 [[nodiscard]] Result<Lines> open_devices(const std::string& path);
 
 }  // namespace causeway::root

@@ -9,10 +9,10 @@
 namespace causeway::root {
 
 struct ShellLine {
-    std::vector<std::string> words;  // that are whole, without quotes and backslashes
-    std::string begun;               // the same of the word at the cursor
-    char quote = 0;                  // that is still open
-    bool backslash = false;          // the line ends in one
+    std::vector<std::string> words;  // the complete words, without quotes and backslashes
+    std::string begun;               // the word at the cursor, without quotes and backslashes
+    char quote = 0;                  // the quote character that is still open
+    bool backslash = false;          // the line ends in a backslash
 };
 
 [[nodiscard]] ShellLine read_shell_line(std::string_view text);

@@ -1,5 +1,5 @@
-// Whether what the subcommands print arrives: a full disk, or a reader that has gone, is no
-// success. Main thread, or whoever has the output to himself.
+// Checks that what the subcommands print arrives: a full disk, or a reader that has gone, is a
+// failure. Main thread, or any thread that is the only one to write the output.
 #pragma once
 
 #include <string>
@@ -7,16 +7,16 @@
 
 namespace causeway::root {
 
-// Effect: /dev/null stands for standard input, output and error where the program was started
-// without, or the next file or socket would be taken for it. Before anything is opened.
+// Effect: opens /dev/null for any of standard input, output and error that is closed at the start,
+// so that no file or socket gets that descriptor. Call before anything is opened.
 void hold_standard_streams();
 
-// Effect: hands over what was printed. One line that says why not all of it has arrived, since the
-// start; empty: it has.
+// Effect: flushes standard output. Returns one line on why some output since the start was lost;
+// empty: all has arrived.
 [[nodiscard]] std::string output_fault();
 
-// The same for the end of a subcommand: the exit code, 0, or 2 after stderr says why and then
-// `to_do`, what to do now about that which was printed.
+// Flushes standard output at the end of a subcommand. Returns the exit code: 0, or 2 if output was
+// lost. Then stderr says why, followed by the advice `to_do`.
 [[nodiscard]] int end_output(std::string_view to_do = "");
 
 }  // namespace causeway::root

@@ -11,7 +11,7 @@ namespace causeway::root {
 
 using TableRow = std::vector<std::string>;
 
-// Of standard output; 0: it is no terminal.
+// The width of standard output; 0: it is no terminal.
 [[nodiscard]] std::size_t terminal_columns();
 // The cells of a terminal that the text takes: two for 温, and none for a combining accent.
 [[nodiscard]] std::size_t display_width(std::string_view text);

@@ -47,7 +47,7 @@ inline bool put_duration(const std::string& text, Json& member) {
     return seconds.has_value() || put_number(text, member);
 }
 
-// The hub reads it, by its own clock. It would take a short number for a time in 1970.
+// The hub parses the time, by its own clock. Short numbers are refused: they would mean 1970.
 inline bool put_time(const std::string& text, Json& member) {
     constexpr std::size_t kDigitsOfMs = 13;
     return put_number(text, member) ? text.size() == kDigitsOfMs : put_word(text, member);

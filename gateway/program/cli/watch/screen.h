@@ -14,10 +14,10 @@ namespace causeway::root {
 
 class Screen {
 public:
-    // Whether standard output is a terminal that can do it.
+    // Whether standard output is a terminal that can show a full-screen view.
     [[nodiscard]] static bool possible();
 
-    // Lines for so many columns. What does not fit is cut off.
+    // Returns the lines for a width of `columns`. What does not fit is cut off.
     using Content = std::function<std::vector<std::string>(std::size_t columns)>;
     explicit Screen(Content content);
     ~Screen();
