@@ -1,6 +1,6 @@
 // Makes the sets of one node agree with each other after their cluster is lost
 // (docs/decisions/0037-one-survivor.md). Each of them ends at another moment of that cluster, so a
-// set may have applied more of a stream than its sender knows of, or less than its sender has
+// set may have applied more of a peer channel than its sender knows of, or less than its sender has
 // deleted. `causeway cluster recover` calls this while the node does not run. Pure.
 #pragma once
 
@@ -11,7 +11,7 @@
 
 namespace causeway::state {
 
-// Set `to` never applied so many items that set `from` has deleted as applied.
+// `count` items that set `from` has deleted as applied, but that set `to` never applied.
 struct MissedItems {
     GroupId from;
     GroupId to;
@@ -22,8 +22,8 @@ struct MissedItems {
 // `sets` are those of a cluster, ascending, loaded and committed. One that is lost is empty.
 // `grown` is their newest layout if any has ever split; end_broken_split() then comes first.
 //
-// Effect: each takes one step in the place of its next entry, and is committed. Afterwards
-// - every stream goes on with a number that its receiver expects, and has the items that it had;
+// Effect: each set takes one step in place of its next entry, and is committed. Afterwards
+// - every peer channel continues with a number that its receiver expects, and keeps its items;
 // - each set holds exactly the interests that the others have asked of it;
 // - the newest definition of each queue is at its home and on its way to the others, and a queue
 //   that its home has deleted is deleted everywhere;

@@ -1,7 +1,7 @@
-// Keeps the order of a 5.0 client's messages across a refusal that it never heard of. Such a client
-// sends the publish again on its next connection. If nothing later of the same topic and QoS was
-// accepted meanwhile, it is taken in its place. Otherwise it has been overtaken, and gets the
-// answer that was lost (docs/decisions/0005).
+// Keeps the order of an MQTT 5.0 client's messages when the client never got the refusal of one. It
+// then sends the publish again on its next connection. If no later publish of the same topic and
+// QoS was accepted meanwhile, the repeat is taken. Otherwise it has been overtaken, and gets the
+// refusal that was lost (docs/decisions/0005).
 //
 // A refusal is overtaken when it, or a later one of its flow, has `overtaken` set, so that every
 // step writes few rows. It is forgotten when its packet id is used again, or after kKeptMax others.
@@ -28,7 +28,7 @@ public:
     bool load();
 
     [[nodiscard]] bool empty() const { return rows_.empty(); }
-    // This is a refused publish sent again, and a later one was accepted.
+    // Whether the publish repeats a refused one, and a later one was accepted meanwhile.
     [[nodiscard]] bool is_overtaken(const PublishMark& mark) const;
     void refused(const PublishMark& mark);
     void accepted(const Publish& publish);
@@ -43,7 +43,7 @@ private:
 
     Context& context_;
     absl::btree_map<std::uint64_t, RefusedRow> rows_;              // by n
-    absl::flat_hash_map<std::uint64_t, std::uint64_t> by_packet_;  // n
+    absl::flat_hash_map<std::uint64_t, std::uint64_t> by_packet_;  // n, by packet hash
     absl::btree_set<Place> by_flow_;
     absl::btree_set<Place> overtaken_;
 };

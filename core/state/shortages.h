@@ -1,7 +1,6 @@
-// Keeps all sets informed of what this one has no room for (INV-nothing-evicted). What was
-// acknowledged elsewhere, or arises inside apply, cannot be refused and goes beyond a limit. The
-// set then tells the others, and every set refuses the publishes that would add to the excess.
-// Apply thread only.
+// Tells all sets what is full in this one (INV-nothing-evicted). A message that was acknowledged
+// elsewhere, or arises inside apply, cannot be refused and may exceed a limit. The set then tells
+// the others, and every set refuses the publishes that would add to the excess. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +21,6 @@ namespace causeway::state {
 
 class Shortages {
 public:
-    // The parts it works with.
     struct Uses {
         Peers& peers;
         const Queues& queues;
@@ -40,17 +38,17 @@ public:
     bool load();
     // Effect: keeps the encoded Shortage of another set.
     void hear(GroupId set, std::string_view bytes);
-    // The rule of this keyed::Recall has made these outputs. Effect: notes the targets that are
-    // full. For an original (core/queue/parking.h) they are noted without a rule, and hold up
+    // Effect: notes the full targets among the outputs that the rule of this keyed::Recall has
+    // made. For an original (core/queue/parking.h) they are noted without a rule, and hold up
     // redrives.
     void note_outputs(std::string_view recall, const SelfPublish& command);
-    // Effect: finds out what is short now, and tells the other sets if that has changed.
+    // Effect: finds out what is full now, and tells the other sets if that has changed.
     void end_entry();
-    // After a recovery, in which notices may be lost. Effect: forgets what it has heard and told.
+    // Call after a recovery, which may lose notices. Effect: forgets what this set heard and told.
     void begin_anew();
 
-    // These say in words what has no room for a message, or for a rule's observation. They are
-    // empty if nothing is known to be in its way.
+    // Both overloads say in words what is too full for a message, or for a rule's observation. The
+    // result is empty if nothing is known to be full.
     [[nodiscard]] std::string lack(const Outgoing& message) const;
     [[nodiscard]] std::string lack(const RouteOutput& observation,
                                    std::uint64_t rule_version) const;
@@ -65,7 +63,7 @@ private:
     Context& context_;
     ShortageRow& row_;
     Uses uses_;
-    bool changed_ = false;  // in the entry at hand
+    bool changed_ = false;  // in the current entry
 };
 
 }  // namespace causeway::state

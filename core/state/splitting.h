@@ -7,7 +7,7 @@
 //   epoch is a fence.
 // - Ghosts stay until the other half has told its interests to all sets, and until no gateway holds
 //   a command from before the split.
-// - The parent confirms no item from behind the split to a set that does not know of the child.
+// - The parent confirms no item from after the split to a set that does not know of the child.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,6 @@ namespace causeway::state {
 
 class Splitting {
 public:
-    // The parts it works with.
     struct Uses {
         Streams& streams;
         WorkList& work;
@@ -43,24 +42,24 @@ public:
     };
     Splitting(Context& context, const Uses& uses) : context_(context), uses_(uses) {}
 
-    // After the layout and before every other part. False: a row is damaged.
+    // Call after the layout is loaded and before every other part. False: a row is damaged.
     bool load();
     void flush();
     [[nodiscard]] SplitStatus status() const;
 
     [[nodiscard]] bool mirrors() const { return mirror_.child.value() != 0; }
-    // True: it is the parent's next entry, and the caller must perform it.
+    // For a mirror. True: `index` is the parent's next entry, and the caller must apply it.
     [[nodiscard]] bool follow(Index index);
 
-    // `index`: of the entry at hand, in this set's own log.
+    // `index` is that of the current entry, in this set's own log.
     ResultCode perform(const Split& command, Index index);
     // True: the set has divided, and the parts must end the entry once more.
     bool end_entry(Index index);
 
     ResultCode crossed(StreamId stream);
-    // Before each item of another set. Effect: sets Half::for_both.
+    // Call before each item from another set. Effect: sets Half::for_both.
     void arrives(GroupId from, PeerItemKind kind);
-    // How far the other set is told that its stream was applied.
+    // The number up to which the other set is told that its peer items were applied.
     [[nodiscard]] std::uint64_t confirmed(const Peer& peer) const;
 
     [[nodiscard]] bool has_work() const;
@@ -77,7 +76,7 @@ private:
     void divide(Index index);
     void count_anew();
     void divide_groups();
-    // True: the phase is over.
+    // True: the current SplitPhase is over.
     bool do_slice();
     bool walk_sessions(bool ghosts);
     void end_phase();
@@ -87,7 +86,7 @@ private:
     Uses uses_;
     SplitRow stored_;
     MirrorRow mirror_;
-    bool divides_ = false;  // at the end of the entry at hand
+    bool divides_ = false;  // the set divides at the end of the current entry
 };
 
 }  // namespace causeway::state

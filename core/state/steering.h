@@ -1,10 +1,10 @@
-// Performs what operators ask of sessions and retained messages (core/message/steer.h). It keeps
+// Applies what operators ask of sessions and retained messages (core/message/steer.h). It keeps
 // nothing itself. Apply thread only.
 //
 // Invariants:
 // - A read changes nothing that is replicated.
-// - Clearing an inbox leaves every message whose packet id the client may still hold: those on
-//   their way to a connection, and those of QoS 2 that were ever sent. The others count as evicted.
+// - Clearing an inbox leaves every message whose packet id the client may still hold: those in
+//   flight to a connection, and those of QoS 2 that were ever sent. The others count as evicted.
 #pragma once
 
 #include <string>
@@ -33,7 +33,7 @@ private:
     ResultCode change(Session& session, const steer::Command& command, steer::Answer& answer);
     steer::Answer clear_inbox(Session& session, const steer::Command& command);
 
-    // steering_reads.cc
+    // Defined in steering_reads.cc.
     [[nodiscard]] steer::SessionView summary(const Session& session) const;
     [[nodiscard]] steer::SessionView whole(const Session& session, std::uint32_t messages) const;
     [[nodiscard]] steer::View list_sessions(const steer::Query& query) const;

@@ -1,6 +1,6 @@
-// How the batches of streams are stored (docs/formats/segments.md). The row of a small batch holds
-// it. That of a large one holds an extent, and an *owner row* under that extent names the batch's
-// row in turn. Nothing outside core/store sees the difference. Any thread.
+// How the batches of streams are stored (docs/formats/segments.md). A small batch is in its row.
+// The row of a large one holds an extent of a segment file, and an *owner row* under that extent
+// names the batch's row in turn. Nothing outside core/store sees the difference. Any thread.
 #pragma once
 
 #include <rocksdb/write_batch.h>
@@ -32,7 +32,7 @@ struct PlacedBatch {
     std::string_view key;
     Extent extent;
 };
-// Effect: adds their rows and their owner rows.
+// Effect: adds the batches' rows and their owner rows to `rows`.
 void put_extents(Store::Impl& impl, std::span<const PlacedBatch> batches,
                  rocksdb::WriteBatch& rows);
 
@@ -41,7 +41,7 @@ class OwnerRows {
 public:
     OwnerRows(Store::Impl& impl, std::uint64_t segment);
 
-    // Effect: goes to the first extent that ends behind `offset`. False: there is none.
+    // Effect: goes to the first extent that ends after `offset`. False: there is none.
     bool seek(std::uint64_t offset);
     [[nodiscard]] std::uint64_t end() const;
     // The whole key of the batch's row, which may be gone or point elsewhere by now.
@@ -70,7 +70,7 @@ public:
     void erase_range(const std::string& from, const std::string& to) {
         impl_.erase_range(rows_, from, to);
     }
-    // As Store::Impl::write(). The writer is empty afterwards.
+    // Writes the rows as Store::Impl::write() does. The writer is empty afterwards.
     [[nodiscard]] bool write();
 
 private:

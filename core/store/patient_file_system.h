@@ -1,6 +1,6 @@
 // A RocksDB file system that keeps shortages from ending the database. RocksDB recovers from ENOSPC
-// and takes every other error for final. So here a used-up quota becomes a full disk, and a file
-// that cannot be opened for lack of descriptors is waited for. It also shows whether RocksDB works.
+// and treats every other error as fatal. So this reports a used-up quota as a full disk, and waits
+// when a file cannot be opened for lack of descriptors. It also shows whether RocksDB is active.
 #pragma once
 
 #include <rocksdb/file_system.h>

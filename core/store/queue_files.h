@@ -17,9 +17,9 @@ struct RowSample {
     std::vector<std::string> keys;
 };
 
-// Precondition: `options` has its size of files.
+// Precondition: `options.target_file_size_base` is set.
 void arrange_queue_files(rocksdb::Options& options);
-// It has no keys if the file has next to no queue rows.
+// The sample has no keys if the file has almost no queue rows.
 [[nodiscard]] RowSample sample_of(const rocksdb::TableProperties& file);
 
 }  // namespace causeway::store

@@ -22,7 +22,7 @@ class Reclaimer {
 public:
     // Precondition: the database is open, and outlives this.
     explicit Reclaimer(Store::Impl& impl);
-    // Cancels the compaction that is under way.
+    // Cancels the compaction that is in progress.
     ~Reclaimer();
     Reclaimer(const Reclaimer&) = delete;
     Reclaimer& operator=(const Reclaimer&) = delete;
@@ -33,9 +33,9 @@ public:
 private:
     void run();
     void sweep_segments();
-    // An erased key of each file that is worth compacting. None: they cannot be read now.
+    // An erased key of each file that is worth compacting. Nothing: the files cannot be read now.
     std::optional<std::vector<std::string>> find_waste();
-    // False: it has failed.
+    // False: the compaction has failed.
     bool compact(const std::string& key);
     [[nodiscard]] bool must_wait() const;
 

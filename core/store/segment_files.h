@@ -22,7 +22,7 @@ namespace causeway::store {
 
 class SegmentFiles {
 public:
-    // Batches that have outlived their neighbours do not go among new ones again.
+    // Batches that were moved out of an emptied segment are kept apart from new batches.
     enum class Age : std::uint8_t { kNew, kMoved };
     using Sizes = std::map<std::uint64_t, std::uint64_t>;  // by the number of the segment
 
@@ -32,14 +32,14 @@ public:
         std::shared_ptr<void> hold;  // Keep it until the rows are written.
     };
 
-    // While it lives, no segment is removed that a row pointed into since it was made.
+    // While a Pin lives, no segment is removed that a row pointed into since the Pin was made.
     class Pin {
     public:
         explicit Pin(SegmentFiles& files);
         ~Pin();
         Pin(const Pin&) = delete;
         Pin& operator=(const Pin&) = delete;
-        // Effect: segments that are begun from now on are not kept.
+        // Effect: this Pin does not keep segments that are begun from now on.
         void exclude_later_segments();
 
     private:
@@ -54,27 +54,27 @@ public:
     // corruption, if one is missing or shorter; nothing was removed then.
     rocksdb::Status load(const Sizes& needed);
 
-    // Effect: writes the values one behind the other into one segment. Error: that of the disk.
+    // Effect: writes the values one after the other into one segment. Error: that of the disk.
     rocksdb::Status append(Age age, std::span<const std::string_view> values, Appended& where);
     // Effect: all appended bytes are durable, and the files' names with the directory's next sync.
     // A failure ends the process, because the kernel may have dropped the pages.
     void sync();
 
-    // Effect: the disk begins to read all of them at once. Precondition, also of read(): a Pin.
+    // Effect: the disk begins to read all extents at once. Precondition, also of read(): a Pin.
     void prefetch(std::span<const Extent> extents);
-    // Effect: appends their bytes to `out`. A wrong checksum ends the process.
+    // Effect: appends the extents' bytes to `out`. A wrong checksum ends the process.
     void read(std::span<const Extent> extents, std::string& out);
 
-    // For a store that may be damaged. Effect: `out` is the bytes, unless that is an error.
+    // Reads from a store that may be damaged. Effect: `out` is the extent's bytes, unless it fails.
     rocksdb::Status try_read(const Extent& extent, std::string& out) const;
 
-    // Those that are not retired.
+    // The sizes of the segments that are not retired.
     [[nodiscard]] Sizes sizes() const;
     [[nodiscard]] std::uint64_t total_bytes() const;
     [[nodiscard]] std::uint64_t free_disk_bytes() const;
-    // Effect: the segment takes no more. False: rows that point into it are still to be written.
+    // Effect: the segment takes no more batches. False: rows that point into it are yet unwritten.
     bool close(std::uint64_t segment);
-    // Precondition: it is closed, and no row points into it, not even after a crash.
+    // Precondition: the segment is closed, and no row points into it, not even after a crash.
     void retire(std::uint64_t segment);
     // Effect: removes the retired segments that no Pin keeps. False: some are left.
     bool remove_retired();
@@ -83,7 +83,7 @@ private:
     struct Segment {
         std::uint64_t bytes = 0;
         std::weak_ptr<void> hold;
-        std::uint64_t retired_at = 0;  // a tick; 0: it is not
+        std::uint64_t retired_at = 0;  // a tick; 0: not retired
     };
     // The segment that is being written. `file` changes only under both locks.
     struct Tail {
@@ -111,7 +111,7 @@ private:
     mutable std::mutex mutex_;   // Guards the rest. Nobody waits for the disk under it.
     std::map<std::uint64_t, Segment> segments_;
     std::map<std::uint64_t, Reader> readers_;
-    std::map<std::uint64_t, std::uint64_t> pins_;  // by tick: the newest segment that it keeps
+    std::map<std::uint64_t, std::uint64_t> pins_;  // by a Pin's tick: the newest segment it keeps
     std::uint64_t newest_ = 0;
     std::uint64_t ticks_ = 0;
 };

@@ -18,7 +18,7 @@ enum class Sweep : std::uint8_t {
 
 struct WastedSegment {
     std::uint64_t segment = 0;
-    std::uint64_t live_bytes = 0;  // both are estimates
+    std::uint64_t live_bytes = 0;  // live_bytes and dead_bytes are estimates
     std::uint64_t dead_bytes = 0;
 };
 
@@ -28,8 +28,8 @@ struct WastedSegment {
 // The segments that are worth emptying, the cheapest first. Precondition, also of
 // empty_segments(): the caller holds Store::Impl::sweep_mutex.
 [[nodiscard]] std::vector<WastedSegment> find_wasted_segments(Store::Impl& impl, Sweep sweep);
-// Effect: moves their live batches, flushes, and removes them. False: some must wait for space, for
-// a reader or for a commit, or the store is stopping.
+// Effect: moves the segments' live batches, flushes, and removes the segments. False: some must
+// wait for space, for a reader or for a commit, or the store is stopping.
 bool empty_segments(Store::Impl& impl, const std::vector<WastedSegment>& wasted);
 
 }  // namespace causeway::store

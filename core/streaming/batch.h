@@ -30,7 +30,7 @@ struct BatchHead {
     std::uint32_t last_delta = 0;
     std::int64_t first_timestamp = 0;
     std::int64_t max_timestamp = 0;
-    std::int64_t producer = -1;  // negative: it is not idempotent
+    std::int64_t producer = -1;  // negative: the producer is not idempotent
     std::int16_t epoch = -1;
     std::int32_t sequence = -1;
     std::uint32_t count = 0;
@@ -38,7 +38,7 @@ struct BatchHead {
     [[nodiscard]] Offset last() const { return base + last_delta; }
 };
 
-// Of the first batch in `bytes`. Nothing: it is cut short, or not of format 2.
+// The head of the first batch in `bytes`. Nothing: it is cut short, or not of format 2.
 [[nodiscard]] std::optional<BatchHead> head_of(std::string_view bytes);
 // Effect: writes the base offset, and -1 as the leader's epoch. The CRC covers neither.
 void place_batch(Offset base, std::string& batch);
@@ -82,22 +82,22 @@ private:
 };
 
 enum class BatchError : std::uint8_t {
-    kCorrupt,  // its size, CRC or compressed bytes
+    kCorrupt,  // the batch's size, CRC or compressed bytes are wrong
     kOldFormat,
     kUnknownCompression,
-    kTooLarge,       // when it is inflated
-    kInvalid,        // its count, offset deltas or records; or it is not exactly one batch
-    kTransactional,  // or a control batch
+    kTooLarge,       // the batch is too large when inflated
+    kInvalid,        // wrong count, offset deltas or records; or not exactly one batch
+    kTransactional,  // a transactional batch or a control batch
     kKeyMissing,
 };
 
 struct CheckedBatch {
     BatchHead head;
     std::size_t inflated_bytes = 0;
-    // The batch with its true max_timestamp, if the producer's was another. Else it is empty.
+    // The batch with its max_timestamp fixed, if the producer's was wrong. Otherwise empty.
     std::string mended;
 };
-// Looks at every byte of what a producer has sent for one partition.
+// Checks every byte of what a producer has sent for one partition.
 [[nodiscard]] tl::expected<CheckedBatch, BatchError> check_batch(
     std::string_view batch, bool needs_keys, std::size_t inflated_bytes_max = kInflatedBytesMax);
 
@@ -112,7 +112,7 @@ tl::expected<void, BatchError> read_records(std::string_view batches, RecordVisi
 [[nodiscard]] tl::expected<std::string, BatchError> filter_batch(std::string_view batch,
                                                                  RecordVisitor keep);
 
-// Precondition: there are less than 2 GiB.
+// Precondition: `bytes` is shorter than 2 GiB.
 [[nodiscard]] std::uint32_t crc32c(std::string_view bytes);
 
 }  // namespace causeway::streaming

@@ -14,7 +14,7 @@ struct Capture {
 
     friend bool operator==(const Capture&, const Capture&) = default;
 };
-// It is replaced as a whole when it changes. Null: there are none.
+// The list is replaced as a whole when it changes. Null: there are no captures.
 using Captures = std::shared_ptr<const std::vector<Capture>>;
 
 }  // namespace causeway::streaming

@@ -19,13 +19,13 @@ namespace causeway::streaming {
 
 // --- for the home of the name ---
 
-// `expected` is the revision that is there, or 0 to create. Answers the revision.
+// Creates or changes a stream. `expected`: its revision, or 0 to create. Answers the revision.
 struct Define {
     std::string_view name;
     std::uint64_t expected = 0;
     Settings settings;
 };
-// With all its records.
+// Deletes a stream with all its records.
 struct Delete {
     std::string_view name;
 };
@@ -43,29 +43,29 @@ struct NewProducer {};
 
 // --- for the set of the partition ---
 
-// One batch that has passed check_batch(). Answers its base offset, for a repeat that of the first.
+// Appends one batch that passed check_batch(). Answers its base offset; for a repeat, the original.
 struct Append {
     PartitionId partition;
     std::string_view batch;
-    // No earlier batch of its producer is under way or was refused on its connection. From level 15
+    // No earlier batch of its producer is in flight or was refused on its connection. From level 15
     // on, a partition that has lost track of the producer then takes any sequence.
     bool is_first = false;
 };
-// Answers only the bounds. Unlike a read, it cannot be answered by a deposed leader. With a
-// timestamp, no record before the answered offset is that late. Without one, the answered offset is
-// the target of a pending leap, or 0.
+// Answers only the partition's bounds. Unlike a read, it cannot be answered by a deposed leader.
+// With a timestamp, no record before the answered offset is that late. Without one, the answered
+// offset is the target of a pending leap, or 0.
 struct Locate {
     PartitionId partition;
     std::optional<std::uint64_t> timestamp{};
 };
-// The records before the offset go. Without one, all do.
+// Deletes the records before the offset, or all records if there is no offset.
 struct Truncate {
     PartitionId partition;
     std::optional<Offset> before{};
 };
-// Each stored batch is replaced if it still has so many records: a batch only ever loses records,
-// so their number tells its versions apart. One that is gone is passed over, and one that has
-// changed ends the command with kConflict. Answers how many were replaced.
+// Replaces each stored batch that still has `count` records: a batch only ever loses records, so
+// their number tells its versions apart. A batch that is gone is skipped, and one that has changed
+// ends the command with kConflict. Answers how many were replaced.
 struct Compact {
     struct Swap {
         Offset last = 0;
@@ -75,7 +75,7 @@ struct Compact {
     PartitionId partition;
     std::vector<Swap> swaps;
     Offset clean = 0;                 // PartitionStatus::clean rises to this
-    std::uint64_t cleaned_bytes = 0;  // and then dirty_bytes falls by this
+    std::uint64_t cleaned_bytes = 0;  // if `clean` rises, dirty_bytes falls by this
 };
 inline constexpr std::size_t kSwapsMax = 1'024;
 
@@ -104,7 +104,7 @@ struct Wanted {
 struct Forwarded {
     struct Traced {
         std::uint32_t record = 0;  // its place in the batch
-        std::string mark;          // a body without content
+        std::string mark;          // the trace mark, as a body without content
     };
     struct Batch {
         PartitionId partition;
@@ -114,13 +114,13 @@ struct Forwarded {
     };
     std::vector<Batch> batches;
 };
-// The streams of the sending set have reached their limit of bytes, or have room again.
+// The streams of the sending set have reached their limit of bytes, or are below it again.
 struct Crowded {
     bool full = false;
 };
 using Notice = std::variant<Definition, Erased, Declare, Wanted, Forwarded, Crowded>;
 
-// Whether a leader with a low disk refuses it.
+// Whether a leader that is low on disk space refuses the command.
 [[nodiscard]] inline bool takes_space(const Command& command) {
     return std::holds_alternative<Append>(command);
 }

@@ -11,8 +11,8 @@
 
 namespace causeway::streaming {
 
-// Takes memory by `bytes_max`, and not by the window or size that the input asks for. Snappy may be
-// raw, or framed as Java's clients do it. Errors: kCorrupt, kTooLarge and kUnknownCompression.
+// Memory use depends on `bytes_max`, not on the window or size that the input asks for. Snappy may
+// be raw, or framed as Java's clients do it. Errors: kCorrupt, kTooLarge and kUnknownCompression.
 [[nodiscard]] tl::expected<std::string, BatchError> inflated(Compression how, std::string_view in,
                                                              std::size_t bytes_max);
 // The result is in a form that all of Kafka's clients read.

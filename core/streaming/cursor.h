@@ -1,7 +1,7 @@
 // The background jobs on a stream and their cursors: the command kCursor, its answer and its query
 // (docs/formats/cursors.md). A job belongs to one set, and the node that leads the set does it.
 //
-// One command performs what some records lead to and moves the cursor behind them, and only if the
+// One command applies the effects of some records and moves the cursor past them, and only if the
 // cursor is where the command expects it. So a record has its effect once, whoever repeats the
 // command. The result codes are those of command.h. Pure; any thread.
 #pragma once
@@ -18,21 +18,21 @@
 
 namespace causeway::streaming::cursor {
 
-// An Advance ends with the record that reaches one of these.
+// An Advance ends with the record that reaches one of these two limits.
 inline constexpr std::size_t kAdvanceBytes = 256U << 10;
 inline constexpr std::size_t kEffectsMax = 1'024;
-// Of one set.
+// Limits on the backfills of one set.
 inline constexpr std::size_t kRunningBackfillsMax = 16;
 inline constexpr std::size_t kBackfillsMax = 64;
 
-// The numbers of these three are part of the format.
+// The numbers of Kind, State and Outcome are part of the format.
 enum class Kind : std::uint8_t { kPublishing, kCompaction, kBackfill };
 enum class State : std::uint8_t { kRunning, kDone, kCancelled, kStreamDeleted };
 enum class Outcome : std::uint8_t {
-    kTaken,    // It was published, or the rule made something of it.
-    kIgnored,  // The rule made nothing of it.
-    kFailed,   // The rule failed with it.
-    kUnfit,    // It cannot be a message.
+    kTaken,    // The record was published, or the rule made something of it.
+    kIgnored,  // The rule made nothing of the record.
+    kFailed,   // The rule failed on the record.
+    kUnfit,    // The record cannot be a message.
 };
 
 struct JobId {
@@ -56,13 +56,13 @@ struct Counts {
     std::uint64_t failed = 0;
     std::uint64_t unfit = 0;
     std::uint64_t missed = 0;  // offsets that were deleted before the cursor came
-    std::uint64_t passed = 0;  // all offsets behind the cursors
+    std::uint64_t passed = 0;  // all offsets that the cursors have passed
 };
 
 struct Backfill {
     std::string rule;
     std::uint32_t rate = 0;  // records a second
-    // Of the records' timestamps. `until` is not included, and 0 is no limit.
+    // The range of the records' timestamps. `until` is not included, and 0 is no limit.
     std::uint64_t since = 0;
     std::uint64_t until = 0;
     std::uint64_t offsets = 0;  // in all its ranges
@@ -74,7 +74,7 @@ struct Job {
     std::uint64_t version =
         0;  // the definition's revision, or the fingerprint of a backfill's rule
     State state{};
-    bool waits = false;  // The last Advance found no room.
+    bool waits = false;  // The last Advance met a full target.
     SetMs started_at = 0;
     SetMs ended_at = 0;
     Counts counts;
@@ -92,8 +92,8 @@ struct Effect {
     std::string outputs{};  // For publishing, the leader adds them.
 };
 
-// Answers where the cursor is afterwards. The fault is kConflict if it was not at `from`, kFull if
-// it stopped at a record that found no room, and kNotFound if no job runs in that version.
+// Moves a job's cursor, and answers where it is afterwards. The fault is kConflict if it was not at
+// `from`, kFull if a record's target was full, and kNotFound if no job runs in that version.
 struct Advance {
     JobId job;
     std::uint64_t version = 0;
@@ -101,12 +101,12 @@ struct Advance {
     std::uint32_t partition = 0;
     Offset from = 0;
     Offset to = 0;
-    bool missed = false;  // These offsets are gone.
+    bool missed = false;  // The offsets from `from` to `to` are gone.
     std::uint8_t qos = 0;
     std::vector<Effect> effects;  // ascending
 };
-// A backfill, in the home of its stream. Answers its number. The fault is kExists, with the other's
-// number, while the same rule runs on the same stream.
+// Starts a backfill in the home set of its stream, and answers its number. While the same rule runs
+// on the same stream, the fault is kExists, with the number of that backfill.
 struct Start {
     Job job;
 };
@@ -138,21 +138,20 @@ struct View {
     std::vector<Job> jobs;
 };
 
-// How many offsets from `from` to `to` lie before a cursor, but for the leaps of 10¹² below
-// level 15.
+// How many offsets lie from `from` to `to`, not counting the leaps of 10¹² below level 15.
 [[nodiscard]] constexpr std::uint64_t offsets_between(Offset from, Offset to) {
     return to > from ? (to - from) % 1'000'000'000'000 : 0;
 }
-// About what it takes in a command.
+// About how many bytes the effect takes in a command.
 [[nodiscard]] inline std::size_t bytes_of(const Effect& effect) {
     return 16 + effect.topic.size() + effect.client_id.size() + effect.body.size() +
            effect.outputs.size();
 }
-// Whether a leader with a low disk refuses it.
+// Whether a leader that is low on disk space refuses the command.
 [[nodiscard]] inline bool takes_space(const Command& command) {
     return std::holds_alternative<Advance>(command) || std::holds_alternative<Start>(command);
 }
-// It points into `effect`.
+// The result points into `effect`.
 [[nodiscard]] Publish publish_of(const Advance& advance, const Effect& effect);
 
 void encode(const CommandHeader& header, const Command& command, std::string& out);

@@ -21,7 +21,7 @@ inline constexpr std::size_t kGroupsMax = 16'384;  // of a set
 inline constexpr std::size_t kMembersMax = 2'048;  // of a group
 inline constexpr std::size_t kProtocolsMax = 16;   // of a member
 inline constexpr std::size_t kNoteBytesMax = 4'096;
-// Each of these two holds once for members and once for offsets.
+// Each of these two limits applies once to members and once to committed offsets.
 inline constexpr std::size_t kGroupBytesMax = 4U << 20;
 inline constexpr std::size_t kSetBytesMax = 64U << 20;
 inline constexpr std::uint32_t kSessionMsMin = 6'000;
@@ -48,10 +48,10 @@ enum class Refusal : std::uint8_t {
 };
 
 enum class Phase : std::uint8_t { kEmpty, kJoining, kSyncing, kStable };
-// Kafka's word for it, such as "PreparingRebalance".
+// Kafka's name for the phase, such as "PreparingRebalance".
 [[nodiscard]] std::string_view name_of(Phase phase);
 
-// Kafka's -1.
+// The generation id that Kafka writes as -1.
 inline constexpr std::uint32_t kNoGeneration = ~std::uint32_t{0};
 
 struct Identity {
@@ -105,19 +105,19 @@ struct Heartbeat {
 struct Leave {
     std::vector<Identity> members{};
 };
-// Stores all or none. Without a member and a generation it needs a group without members, and
-// makes one if there is none.
+// Stores all positions or none. A Commit without a member and a generation needs a group without
+// members, and creates the group if there is none.
 struct Commit {
     std::vector<Position> positions{};
     Identity who{};
     std::uint32_t generation = kNoGeneration;
 };
-// Unlike a query, it cannot be answered by a deposed leader.
+// Reads committed offsets. Unlike a query, it cannot be answered by a deposed leader.
 struct ReadOffsets {
     bool all = true;
     std::vector<PartitionId> partitions{};
 };
-// The whole group, or only some of its offsets. It must have no members.
+// Erases the whole group, or only some of its offsets. The group must have no members.
 struct Erase {
     bool all = true;
     std::vector<PartitionId> partitions{};
@@ -138,7 +138,7 @@ struct MemberView {
 
 struct Answer {
     Refusal refusal{};
-    bool pending = false;  // of a Join or Sync: ask again at news_of() the group
+    bool pending = false;  // of a Join or Sync: ask again when notified under news_of(group)
     std::uint32_t generation = kNoGeneration;
     std::string member{};
     std::string leader{};
@@ -170,9 +170,9 @@ struct Page {
     std::string next{};  // where to go on; empty: this is the last page
 };
 
-// Node::watch_queues() tells by this name that a pending command may have its answer.
+// The name under which Node::watch_queues() notifies that a pending command may have its answer.
 [[nodiscard]] std::string news_of(std::string_view group);
-// What is refused whatever the state is. A gateway asks first, to keep it out of the log.
+// The refusal that a command gets in any state. A gateway checks first, to keep it out of the log.
 [[nodiscard]] Refusal refusal_of(const Command& command);
 
 void encode(const CommandHeader& header, const Command& command, std::string& out);

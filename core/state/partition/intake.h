@@ -1,6 +1,6 @@
-// How what rules and captures make gets into partitions. The records of one entry for one partition
-// become one batch, which is appended here or sent to the partition's set. Records of a stream
-// that this set does not know yet wait in rows until its definition comes. Apply thread only.
+// Puts the records of rules and captures into partitions. The records of one entry for one
+// partition become one batch, which is appended here or sent to the partition's set. Records of a
+// stream that this set does not know yet wait in rows for its definition. Apply thread only.
 //
 // Invariant: every record that was made is appended, forwarded, waiting or counted as dropped, and
 // those of one partition keep their order.
@@ -20,7 +20,7 @@ namespace causeway::state {
 
 class Intake {
 public:
-    // Of the records that wait for definitions. One entry places them all.
+    // Limits the records that wait for a stream's definition, since one entry places them all.
     static constexpr std::uint64_t kUnplacedBytesMax = 16U << 20;
 
     Intake(Context& context, Peers& peers, const StreamDefinitions& definitions,
@@ -32,27 +32,27 @@ public:
           totals_(totals) {}
     bool load();
 
-    // What has no room for the record, in words. Empty: it fits.
+    // Says in words what is too full to take the record. Empty: the record fits.
     [[nodiscard]] std::string lack(std::string_view stream,
                                    const streaming::MqttRecord& record) const;
-    // A record would fit into any partition of the stream.
+    // Whether a record would fit into any partition of the stream.
     [[nodiscard]] bool has_room(std::string_view stream) const;
     [[nodiscard]] bool is_full(GroupId set) const;
     void add(const streaming::Definition& stream, const streaming::MqttRecord& record);
-    // Effect: the record waits for release(). True: it is the first of that stream to do so.
+    // Effect: the record waits for release(). True: it is the stream's first waiting record.
     bool hold(std::string_view stream, const streaming::MqttRecord& record);
     void release(const streaming::Definition& stream);
     [[nodiscard]] std::vector<std::string> awaited() const;
-    // Effect: what add() has gathered is appended or on its way.
+    // Effect: the batches that add() has gathered are appended here or sent to their sets.
     void seal();
-    // Effect: seals, and tells the other sets if this one has become full or has room again.
+    // Effect: calls seal(), and tells the other sets if this one became full or ceased to be.
     void end_entry();
 
-    // From another set. It is never refused.
+    // Takes batches that another set has forwarded. They are never refused.
     void take(const streaming::Forwarded& forwarded);
     void set_full(GroupId set, bool full);
-    // Behind Partitions::divide(). Effect: each half keeps the waiting records of its own topics,
-    // so that the next ones cannot overtake them, and tells the others if it is full.
+    // Call after Partitions::divide(). Effect: each half of the split keeps the waiting records of
+    // its own topics, so that later ones cannot overtake them, and tells other sets if it is full.
     void divide();
 
     void tell(GroupId set, const streaming::Notice& notice);
@@ -60,7 +60,7 @@ public:
 
 private:
     struct Open {
-        std::string_view name;  // Definitions change only behind seal().
+        std::string_view name;  // Definitions change only after seal().
         streaming::BatchBuilder batch;
         std::vector<streaming::Forwarded::Traced> traced;
     };
@@ -70,10 +70,10 @@ private:
     };
 
     void seal(GroupId set, Gathered& gathered);
-    // False: its stream was deleted.
+    // False: the batch's stream was deleted.
     bool append(const streaming::Forwarded::Batch& batch, const streaming::BatchHead& head);
     void take(const streaming::Forwarded::Batch& batch, const streaming::BatchHead& head);
-    // Effect: erases the waiting record if it is the other half's, and then returns true.
+    // Effect: erases the waiting record if the other half of a split owns it. True: erased.
     bool give_away(std::uint64_t number);
 
     Context& context_;

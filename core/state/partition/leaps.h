@@ -1,7 +1,7 @@
-// How far a partition leaps when its hub goes back to an earlier state (promise 10, and
-// docs/decisions/0068-leaps.md). A partition pays for each offset with set time, and takes no batch
-// of a producer while it is in debt. So a copy of it, and the time that has passed since, bound the
-// offsets that the lost hub can have given. From level 15 on. Pure.
+// How far a partition's offsets leap when its hub is restored to an earlier state (promise 10,
+// docs/decisions/0068-leaps.md). Each offset costs set time, and a partition that has spent more
+// time than has passed is in debt and takes no producer's batch. So a copy of the partition and the
+// time since then bound the offsets that the lost hub can have assigned. From level 15 on. Pure.
 #pragma once
 
 #include <cstdint>
@@ -12,23 +12,23 @@
 
 namespace causeway::state {
 
-// Below level 15, a restore adds this to every end at once. It adds as much to a set's ids.
+// Below level 15, a restore adds this at once to each partition's end offset and to a set's ids.
 inline constexpr std::uint64_t kFixedLeap = 1'000'000'000'000;
 
-// What is known of the time whose records are lost.
+// The period whose records a restore has lost.
 struct LostTime {
     SetMs from = 0;  // the time of the state that was kept
-    // The lost hub gives no offset later than this. Nothing: the set's next time stamp will say.
+    // The lost hub assigns no offset after this time. Nothing: use the set's next time stamp.
     std::optional<SetMs> until{};
-    std::optional<std::uint64_t> offsets{};  // the operator's leap, in the place of the bound
+    std::optional<std::uint64_t> offsets{};  // a leap chosen by the operator, not computed
 };
 
-// The most offsets that a partition can have given in so much time.
+// The most offsets that a partition can have assigned between the two times.
 [[nodiscard]] std::uint64_t offsets_within(SetMs from, SetMs until);
 [[nodiscard]] bool is_in_debt(const Partition& partition, SetMs now);
 void pay_offsets(Partition& partition, std::uint64_t count, SetMs now);
-// Effect: the partition's next record gets an offset that was not given in that time. If the end of
-// that time is needed and not known, the partition owes its leap until this is called again.
+// Effect: the partition's next record gets an offset that was not assigned during `lost`. If the
+// end of that period is needed but unknown, the partition owes its leap until the next call.
 void plan_leap(Partition& partition, const LostTime& lost);
 [[nodiscard]] bool owes_leap(const Partition& partition);
 

@@ -20,29 +20,29 @@ struct BatchRow {
     std::uint32_t bytes = 0;
     std::uint32_t count = 0;
     std::uint32_t last_delta = 0;
-    bool produced = false;  // else rules made it
+    bool produced = false;  // by a producer; false: by rules
     SetMs at = 0;
     std::uint64_t timestamp = 0;         // the highest of its records
-    std::uint64_t timestamp_so_far = 0;  // and of all earlier ones
+    std::uint64_t timestamp_so_far = 0;  // the highest of this and all earlier batches
 };
 
 struct Partition : streaming::PartitionStatus {
     std::uint64_t storage = 0;  // in the keys of its rows
     std::uint64_t timestamp_so_far = 0;
-    // Of the oldest batch, if there is one. Scans begin there, and not among erased rows.
+    // The last offset and size of the oldest batch, if any. Scans begin there, past erased rows.
     streaming::Offset oldest_last = 0;
     std::uint32_t oldest_bytes = 0;
     SetMs swept_at = 0;      // when retention last found nothing more to erase
     bool doomed = false;     // its stream was deleted, and steps erase its rows
-    bool moved = false;      // it is doomed because another set has it, and is in no totals here
-    std::uint64_t paid = 0;  // as leaps.h has it; from level 15 on
+    bool moved = false;      // doomed because another set has it; counts in no totals here
+    std::uint64_t paid = 0;  // set time that its offsets have used up (leaps.h); from level 15 on
     // In memory only.
     SetMs due = 0;
     bool changed = false;
 };
 
 struct ProducerRow {
-    // Kafka's producers have at most so many batches under way for one partition.
+    // The most batches that a Kafka producer has in flight for one partition.
     static constexpr std::size_t kBatchesMax = 5;
     struct Batch {
         std::uint32_t sequence = 0;
@@ -60,11 +60,11 @@ struct UnplacedRow {
 };
 
 struct StreamTotalsRow : streaming::Totals {
-    std::vector<std::uint32_t> full_sets;  // ascending; this one too
+    std::vector<std::uint32_t> full_sets;  // ascending; may include this set
 };
 
-// Effect: gives take(key, row) each row of the table, with a reader of its key behind the letter.
-// False: one is damaged.
+// Effect: calls take(key, row) for each row of the table. `key` reads the bytes after the table's
+// letter. False: a row is damaged.
 template <typename Row>
 bool load_table(Kv& kv, Table table, auto take) {
     bool ok = true;

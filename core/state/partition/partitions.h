@@ -25,22 +25,22 @@ public:
     Partitions(Context& context, const StreamDefinitions& definitions, Producers& producers,
                streaming::Totals& totals)
         : context_(context), definitions_(definitions), producers_(producers), totals_(totals) {}
-    // After the definitions.
+    // Call after the stream definitions are loaded.
     bool load();
     void flush();
 
-    // Null: it is not here, or its stream was deleted.
+    // Null: the partition is not in this set, or its stream was deleted.
     [[nodiscard]] Partition* find(streaming::PartitionId id);
     [[nodiscard]] const Partition* find(streaming::PartitionId id) const;
-    // The doomed ones too.
+    // Includes the doomed partitions, whose rows are being erased.
     [[nodiscard]] const std::map<streaming::PartitionId, Partition>& all() const { return all_; }
-    // Effect: it is made if it is new, and its retention follows its definition.
+    // Effect: creates the partition if it is new. Its retention follows its stream's definition.
     Partition& open(streaming::PartitionId id);
     void doom(streaming::Id stream);
     // Effect: the stream's partitions that are another set's count as moved, and steps erase them.
     void give_away(streaming::Id stream);
-    // The same for all streams. A partition whose definition is still on its way has no known slot,
-    // so both halves keep it until that comes.
+    // Effect: give_away() for all streams, at a split. A partition whose definition has not arrived
+    // has no known slot, so both halves keep it until the definition comes.
     void divide();
     [[nodiscard]] bool has_ghosts() const;
 
@@ -50,28 +50,27 @@ public:
     streaming::Fault truncate(Partition& partition, streaming::Offset before);
     streaming::Fault compact(Partition& partition, const streaming::Compact& command,
                              std::uint64_t& swapped);
-    // Effect: every end rises by `count` at once, as a restore has it below level 15.
+    // Effect: each partition's end offset rises by `count` at once, for a restore below level 15.
     void skip_offsets(std::uint64_t count);
     // Effect: each partition leaps with its next record.
     void plan_leaps(const LostTime& lost);
-    // Effect: plans the leaps that are owed, with the set's time as the end of what was lost.
+    // Effect: plans the leaps that partitions owe, with the set's time as the lost period's end.
     void plan_owed_leaps();
-    // Effect: plans leaps for those that a recovery has made since, in the place of ones that were
-    // lost.
+    // Effect: plans leaps for the partitions that a recovery has made to replace lost ones.
     void plan_leaps_of_lost(SetMs now);
 
     // Effect: visits the batches that end at `from` or later, until `visit` returns false.
     using Visitor = absl::FunctionRef<bool(streaming::Offset last, const BatchRow& row)>;
     void scan(const Partition& partition, streaming::Offset from, Visitor visit) const;
 
-    // Effect: erases a slice of what is due.
+    // Effect: erases a slice of the batches that are due for removal.
     void step();
     [[nodiscard]] SetMs next_timer() const { return due_.empty() ? 0 : due_.begin()->first; }
 
 private:
     using Fate = std::uint64_t streaming::RecordCounts::*;
 
-    // When the oldest batch may go; 0: never, as things are.
+    // When the oldest batch may be erased; 0: never, unless something changes.
     [[nodiscard]] SetMs expiry_of(const Partition& partition) const;
     void give_away(Partition& partition);
     void schedule(Partition& partition);

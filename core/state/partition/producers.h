@@ -1,5 +1,5 @@
 // What each partition remembers of idempotent producers, so that a repeated batch is stored once
-// and none is stored behind a missing one. Apply thread only.
+// and none is stored after a missing one. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ namespace causeway::state {
 
 class Producers {
 public:
-    // Pairs of producer and partition in one set. Above it, the one that is silent longest goes.
+    // Pairs of producer and partition in one set. Above it, the longest idle pair is forgotten.
     static constexpr std::size_t kRowsMax = 131'072;
 
     explicit Producers(Context& context) : context_(context) {}
@@ -25,13 +25,13 @@ public:
 
     struct Verdict {
         streaming::Fault fault{};
-        std::optional<streaming::Offset> repeats{};  // the base offset that it got before
+        std::optional<streaming::Offset> repeats{};  // of a repeated batch: its first base offset
     };
-    // `is_first`: as streaming::Append has it.
+    // `is_first`: see streaming::Append::is_first.
     [[nodiscard]] Verdict judge(const Partition& partition, const streaming::BatchHead& head,
                                 bool is_first) const;
     void note(const Partition& partition, const streaming::BatchHead& head, streaming::Offset base);
-    // Effect: forgets producers of the partition while `budget` lasts, and lowers that.
+    // Effect: forgets producers of the partition while `budget` lasts, and lowers `budget`.
     void forget(const Partition& partition, std::uint32_t& budget);
 
 private:

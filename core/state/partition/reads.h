@@ -1,4 +1,4 @@
-// What is read of streams. It changes nothing, and reads no batch. Apply thread only.
+// Answers queries about streams. It changes nothing, and reads no batch. Apply thread only.
 #pragma once
 
 #include <cstdint>

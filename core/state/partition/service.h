@@ -1,6 +1,6 @@
-// Streams of records in one set (docs/formats/streams.md): their parts, and all that the machine
-// asks of them. Outputs of rules and notices are performed at any level of the set, because they
-// are made only when level 8 is in force in the cluster. Apply thread only.
+// The state machine's interface to the streams of one set (docs/formats/streams.md). Outputs of
+// rules and notices from other sets are applied at any format level of the set, because they are
+// made only when level 8 is in force in the cluster. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -29,23 +29,23 @@ public:
 
     bool load();
     void flush();
-    // Before the commands of an entry that has a time.
+    // Call before the commands of an entry that has a time stamp.
     void begin_entry();
     void end_entry();
     void step();
-    // It may have passed: then work is waiting. 0: none.
+    // When step() is next due. A time in the past means that work is waiting. 0: no timer.
     [[nodiscard]] SetMs next_timer() const;
 
-    // A command of level 8.
+    // Applies a command that format level 8 introduced.
     ResultCode perform(CommandKind kind, ByteReader& in, PublishEffect publish,
                        std::string& detail);
     void take_from_peer(GroupId from, std::string_view notice);
 
-    // For an output of kind kStream or kCapture. What has no room for it, in words; empty: it fits.
+    // Says in words what is too full for an output of kind kStream or kCapture. Empty: it fits.
     [[nodiscard]] std::string lack(const RouteOutput& output,
                                    const streaming::MqttRecord& record) const;
     [[nodiscard]] bool has_room(std::string_view stream) const;
-    // Without `checked` it is dropped and counted if it does not fit.
+    // Unless `checked` is set, a record that does not fit is dropped and counted.
     void take(const RouteOutput& output, const streaming::MqttRecord& record, bool checked);
 
     // Nothing: the key is no query of streams.
@@ -55,12 +55,12 @@ public:
     // Empty: there is no such stream.
     [[nodiscard]] std::string name_of(streaming::Id id) const;
 
-    // In both halves of a split, with the new layout. Effect: each goes on with what is its own.
+    // Call in both halves of a split, with the new layout. Effect: each keeps what it now owns.
     void divide();
     // Effect: erases a slice of what a split has given to the other half. True: nothing is left.
     bool erase_ghosts(std::string& cursor);
-    // In any other set. Effect: the child counts as full while its parent did, until it says
-    // otherwise.
+    // Call in each set that only observes a split. Effect: the child counts as full if its parent
+    // did, until the child says otherwise.
     void split_observer(GroupId parent, GroupId child);
 
     void skip_offsets(std::uint64_t count);

@@ -1,9 +1,9 @@
-// Where the messages of queues lie. Those that one entry gives to one queue are stored together as
-// a block, which is written once and erased as a whole. What becomes of each is in the block's
-// marks, and due lists say which block comes next. So the table is written some times for each
-// block, and not for each message.
+// Stores the messages of queues. The messages that one entry gives to one queue form a block, which
+// is written once and erased as a whole. Each message's state is in the block's marks, and due
+// lists say which block comes next. So the table is written a few times for each block, and not for
+// each message.
 //
-// The blocks that were used last are in memory; that decides nothing. Apply thread only.
+// The most recently used blocks are cached, which affects no result. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@
 namespace causeway::state {
 
 inline constexpr std::uint32_t kBlockMessagesMax = 64;
-inline constexpr std::uint64_t kBlockBytes = 64U << 10;  // it ends with the message that reaches it
+inline constexpr std::uint64_t kBlockBytes = 64U << 10;  // a block ends once it reaches this size
 
 struct Block : MarksRow {
     using Listings = std::vector<std::pair<DueList, SetMs>>;
@@ -32,20 +32,20 @@ struct Block : MarksRow {
     SetMs sent_at = 0;
     std::string row;
     std::vector<Stored> messages;    // with views into `row`
-    Listings listed;                 // where the due lists have it; sorted
+    Listings listed;                 // the block's entries in due lists; sorted
     std::uint64_t shared_bytes = 0;  // of the bodies that are not in `row`
     bool has_marks_row = false;
     bool touched = false;
 
     [[nodiscard]] std::size_t size() const { return messages.size(); }
     [[nodiscard]] std::uint64_t first() const { return last + 1 - size(); }
-    // What it costs to look at it, in about the time that one message takes.
+    // The cost of looking at the block, in units of about the time that one message takes.
     [[nodiscard]] std::int64_t cost() const {
         return static_cast<std::int64_t>(4 + size() + (row.size() + shared_bytes) / 2048);
     }
 };
 
-// One message. Like a Block&, it is valid until Blocks::write() or write_if_large().
+// Refers to one message. Like a Block&, it is valid until Blocks::write() or write_if_large().
 struct Place {
     Part& part;
     Block& block;
@@ -66,24 +66,23 @@ public:
 
     // Effect: stores `row`, which is a varint time and Stored records. All its messages are ready.
     Block& add(Part& part, std::uint64_t last, std::string row);
-    // One that a list names.
+    // The block that ends with message `last`, which a due list names.
     Block& at(const Part& part, std::uint64_t last);
-    // Effect: if the message is still an item, it becomes a block.
+    // Effect: if message `n` is still an item, as levels below 3 store it, it becomes a block.
     std::optional<Place> find(Part& part, std::uint64_t n);
-    // Effect: the next items become blocks. Returns the cost.
+    // Effect: the next items that a level below 3 has stored become blocks. Returns the cost.
     std::int64_t adopt_some(Part& part);
 
-    // Effect: the next write() stores it.
+    // Effect: the next write() stores the returned mark.
     Mark& change(const Place& place);
-    // Effect: the table and the due lists have all changes, and a block with nothing left is
-    // erased.
+    // Effect: writes all changes to the table and the due lists, and erases emptied blocks.
     void write();
-    // The same, but only once the changed blocks take much memory. For a loop over many.
+    // Calls write() only if the changed blocks take much memory. For loops over many blocks.
     void write_if_large();
 
-    // Effect: stores a body for so many Stored records. Returns its id.
+    // Effect: stores a body that `users` Stored records share. Returns its id.
     std::uint64_t share_body(std::string_view body, std::uint64_t users);
-    // Effect: erases a block's row, and the bodies that it used last.
+    // Effect: erases a block's row, and the shared bodies that no other block uses.
     void erase_row(std::string_view key, std::string_view row);
 
 private:
@@ -101,7 +100,7 @@ private:
     Items& items_;
     QueueParts& parts_;
     DueLists& due_lists_;
-    Cache cache_;  // the one used last comes last
+    Cache cache_;  // the most recently used block is last
     absl::btree_map<std::pair<std::uint64_t, std::uint64_t>, Cache::iterator> by_number_;
     std::size_t cache_bytes_ = 0;
     std::vector<std::pair<Part*, Block*>> touched_;

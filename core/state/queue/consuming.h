@@ -1,4 +1,4 @@
-// Receiving messages, and what a consumer then says of them (INV-one-lease). Apply thread only.
+// Receiving a queue's messages, and settling them by receipt (INV-one-lease). Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@ namespace causeway::state {
 
 class Consuming {
 public:
-    // `events` has the set's stream to itself.
+    // `events` holds the set's channel to itself, which takes events for the rules.
     Consuming(Context& context, DueLists& due_lists, Blocks& blocks, QueueMessages& messages,
               Sending& sending, Queues& events)
         : context_(context),
@@ -22,7 +22,7 @@ public:
           sending_(sending),
           events_(events) {}
 
-    // The messages of both answers are valid until the next call.
+    // The messages in the answer of receive() or settle() are valid until the next call.
     void receive(Part& part, const mq::Receive& command, mq::Answer& answer);
     void settle(Part& part, const mq::Settle& command, mq::Answer& answer);
     void end_entry() { entry_bytes_ = 0; }
@@ -48,7 +48,7 @@ private:
     Sending& sending_;
     Queues& events_;
     std::string taken_;
-    std::size_t entry_bytes_ = 0;  // that the receives of the entry at hand have answered
+    std::size_t entry_bytes_ = 0;  // returned by the receives of the current entry
 };
 
 }  // namespace causeway::state

@@ -1,6 +1,6 @@
-// Ids that are remembered for a fixed time, in the table and not in memory. Behind the table's
-// letter, `i` owner id has the Recollection, `n` number has that key in the order of coming, and
-// nothing has the RecollectionRange. Apply thread only.
+// Remembers ids for a fixed time, in the table and not in memory. After the table's letter, the key
+// `i` owner id holds a Recollection, `n` number holds that key in order of arrival, and the letter
+// alone holds the RecollectionRange. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -25,11 +25,11 @@ public:
     [[nodiscard]] std::optional<Recollection> find(std::uint64_t owner, std::string_view id) const;
     void add(std::uint64_t owner, std::string_view id, std::uint64_t n, std::uint64_t uid);
 
-    // Effect: erases up to `max` whose time is over.
+    // Effect: erases up to `max` ids that have expired.
     void forget(std::uint32_t max);
     [[nodiscard]] SetMs next_timer() const { return range_.timer_at; }
-    // Effect: erases those that `is_ghost` names, of a slice from the number `from` up to `end`.
-    // Returns where the next slice begins.
+    // Effect: in one slice of the numbers from `from` up to `end`, erases the ids whose owner
+    // `is_ghost`. Returns where the next slice begins.
     std::uint64_t erase_ghosts(std::uint64_t from, std::uint64_t end,
                                absl::FunctionRef<bool(std::uint64_t owner)> is_ghost);
     [[nodiscard]] const RecollectionRange& range() const { return range_; }

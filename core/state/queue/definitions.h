@@ -1,5 +1,5 @@
-// Queues as a whole: how they are defined, purged, deleted and divided. The home decides on a
-// definition, and the streams between sets bring it to the others in its order. Apply thread only.
+// Defines, purges, deletes and divides whole queues. A queue's home set decides on a definition,
+// and peer channels bring the definitions to the other sets in that order. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -20,9 +20,9 @@ public:
     mq::Fault define(std::string_view name, const mq::Define& command, mq::Answer& answer);
     // Effect: the settings that a rule file has are replaced, and the others stay.
     void declare(const QueueDeclare& command);
-    // Effect: the part has this definition.
+    // Effect: `definition` becomes the part's definition.
     void store(Part& part, mq::Defined definition);
-    // Effect: a queue of a level below 3 becomes a part. Its items follow in steps.
+    // Effect: a queue stored by a level below 3 becomes a Part. Its items are converted in steps.
     void adopt(const Queue& queue);
 
     std::uint64_t purge(Part& part);

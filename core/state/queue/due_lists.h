@@ -1,6 +1,5 @@
 // A due list is a list of (time, number) in the table, by which a queue finds its next block or
-// transaction. The fronts of due lists are in memory too (due.h); that decides nothing. Apply
-// thread only.
+// transaction. Their fronts are cached (due.h), which affects no result. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -16,12 +15,12 @@ namespace causeway::state {
 
 enum class DueList : std::uint64_t {
     kLive = 1,  // blocks with messages that are still owed, by the time they were sent
-    kKept,      // blocks with messages that are kept for a rewind, the same
-    kDue,       // blocks by the first end of a lease, a delay or a keeping
+    kKept,      // blocks with messages that are kept for a rewind, by the time they were sent
+    kDue,       // blocks by when their first lease, delay or keeping for a rewind ends
     kPrepared,  // transactions by age
     kChecks,    // transactions by their next check-back
     kReady,     // blocks with messages that anybody may receive, by number
-    kAhead,     // the same of ready messages that are Mark::ahead; no other list offers those
+    kAhead,     // blocks with ready messages that are Mark::ahead, which no other list offers
 };
 // Like kReady, but of messages that are reserved for `consumer` and have `tag`. Both may be empty.
 [[nodiscard]] DueList ready_list(std::string_view consumer, std::string_view tag);
@@ -34,7 +33,7 @@ public:
 
     void put(std::uint64_t owner, DueList list, Row row);
     void erase(std::uint64_t owner, DueList list, Row row);
-    // Its number is 0 if the list is empty.
+    // The first row of the list. Its number is 0 if the list is empty.
     [[nodiscard]] Row first(std::uint64_t owner, DueList list);
     [[nodiscard]] std::vector<Row> behind(std::uint64_t owner, DueList list, Row row,
                                           std::size_t max);
@@ -43,7 +42,7 @@ private:
     void with(std::uint64_t owner, DueList list, auto use);
 
     Kv& kv_;
-    // What was not used during a whole generation is forgotten.
+    // Caches the fronts of lists in two generations. One unused for a whole generation is dropped.
     using Fronts = absl::flat_hash_map<std::pair<std::uint64_t, DueList>, DueRows>;
     Fronts young_;
     Fronts old_;

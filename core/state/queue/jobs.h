@@ -29,11 +29,11 @@ public:
 private:
     enum class Handled : std::uint8_t { kDone, kSkipped, kNoRoom };
 
-    // False: the job has to wait.
+    // False: the job has to wait before it can finish the block.
     bool go_through(Part& part, Block& block, mq::Job& job);
     Handled handle(const Place& place, const mq::JobOrder& order);
     Handled redrive(const Place& place, const mq::JobOrder& order);
-    // Effect: the message waits for the leader to run its rule again. False: there is no room.
+    // Effect: the message waits for the leader to run its rule again. False: backpressure.
     bool give_to_rule(const mq::Message& message);
 
     Context& context_;

@@ -1,5 +1,5 @@
-// The life of a message in its queue. Every change of its standing goes through here, so that the
-// counts and the lines of keys stay right (INV-key-order). Apply thread only.
+// The life of a message in its queue. Every change of its mq::Standing goes through here, so that
+// the counts and each key's line of messages stay right (INV-key-order). Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 
 namespace causeway::state {
 
-// What the share of parking counts for a message's client id, cause and source.
+// What a parked message's client id, cause and source count towards parking's share of the disk.
 inline constexpr std::uint64_t kParkedOverheadBytes = 256;
 
 class QueueMessages {
@@ -25,40 +25,40 @@ public:
 
     // Effect: the message counts at once, and can be found once it is sealed. Returns its number.
     std::uint64_t stage(Part& part, Stored stored);
-    // Effect: stage() in this set's part of that parking queue, whatever its limits are.
+    // Effect: stage() in this set's part of the parking queue `queue`, ignoring its limits.
     void park(std::string_view queue, Stored stored);
-    // What was parked since the last call.
+    // The bytes that were parked since the last call.
     [[nodiscard]] std::uint64_t take_parked_bytes() { return std::exchange(parked_bytes_, 0); }
-    // Effect: what is staged becomes a block.
+    // Effect: the part's staged messages become a block.
     void seal(Part& part);
-    // The same for all parts, with Blocks::write().
+    // Effect: seal() for all parts, and Blocks::write().
     void seal_all();
 
     // The whole message. Its views are valid until the next call, and as long as the Place.
     mq::Held read(const Place& place);
-    // Of a message that was first sent to this queue.
+    // The uid of message `n`, if this is the queue that it was first sent to.
     [[nodiscard]] std::uint64_t uid_of(const Part& part, std::uint64_t n) const;
-    // For one that is in no queue yet.
+    // A new uid for a message that is in no queue yet.
     std::uint64_t draw_uid();
 
-    // Of one that is ready, or next_of_key().
+    // The message must be ready, or come from next_of_key().
     void lease(const Place& place, SetMs until, std::string_view consumer);
-    // Effect: notes that its lease ends in this way.
+    // Effect: records how the message's lease ended.
     void note_attempt(const Place& place, mq::Attempt::End end, std::string_view note);
-    // Effect: one that is ready, leased or delayed can be received from `at` on, in its key's turn.
+    // Effect: a ready, leased or delayed message can be received from `at` on, in its key's turn.
     void give_back(const Place& place, SetMs at);
-    // Effect: one that is live and has no running lease can be received from `at` on. Until then it
-    // has a lease that nobody is told, unless it is in the line of a key.
+    // Effect: a live message without a running lease can be received from `at` on. Until then it
+    // has a lease that no consumer is given, unless it is in the line of a key.
     void hide(const Place& place, SetMs at);
-    // Of one that is live.
+    // The message must be live (Mark::live()).
     void end(const Place& place, End why);
-    // Of one that is kept.
+    // The message must be one that is kept for a rewind.
     void rewind(const Place& place, std::string_view consumer);
 
-    // The first that is behind in the line of its key, unless a leased one stands between that and
-    // the number `last`.
+    // The first message that waits in the line of this message's key. Nothing if there is none, or
+    // if a leased message lies between the number `last` and that one.
     std::optional<Place> next_of_key(const Place& place, std::uint64_t last);
-    // A rewind has put an older one into that line.
+    // Whether a rewind has put an older message into the line of this message's key.
     [[nodiscard]] bool is_preceded(const Place& place);
 
     // Effect: ends the leases, delays and retentions that are over, while `budget` is above 0.
@@ -81,8 +81,8 @@ private:
     Place first_behind(Part& part, const Line& line);
     void line_up(const Place& place, Line& line);
     void leave(const Place& place, Line& line);
-    // Effect: stores the line. The first that is behind comes out if none is out, and also if it
-    // was given back and only its followers are.
+    // Effect: stores the line. Its first waiting message becomes available if no other is out
+    // (KeyRow::out), and also if it was given back and only its followers are out.
     void advance(Part& part, Line& line);
 
     Context& context_;

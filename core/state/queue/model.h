@@ -16,7 +16,7 @@ namespace causeway::state {
 
 constexpr SetMs ms_of(std::uint32_t seconds) { return SetMs{seconds} * 1000; }
 
-// What changes with every message.
+// The fields of a queue's Part that change with every message.
 struct PartRow {
     std::uint64_t id = 0;
     std::uint64_t storage = 0;  // in the keys of its messages; a purge takes a new one
@@ -25,15 +25,15 @@ struct PartRow {
     // Between these two, messages may still be items as a level below 3 has stored them.
     std::uint64_t adopted = 0;
     std::uint64_t adopt_upto = 0;
-    bool crowded = false;  // the home takes nothing more from other sets
+    bool crowded = false;  // the queue's home set takes nothing more from other sets
     mq::Counts counts;
-    // Of a part that has been through a split.
+    // `divided` and the next three fields are for a part that has been through a split.
     bool divided = false;
     GroupId origin{};              // the set that its uids are made of
     GroupId rank{};                // mq::View::rank
     std::uint64_t moved_upto = 0;  // the messages up to this number went to the home
-    // Of an ordered queue with a standby: when it got an app's last send, which set took that, and
-    // when it got the last one that another set took.
+    // For an ordered queue with a standby: when an app's last send arrived, which set took that
+    // send, and when the last send arrived that a different set took.
     SetMs sent_at = 0;
     GroupId sent_by{};
     SetMs sent_otherwise_at = 0;
@@ -53,7 +53,7 @@ struct Part : PartRow {
     std::string name;
     mq::Defined definition;
     JobsRow work;
-    // The messages of the entry at hand that are in no block yet.
+    // The messages of the current entry that are in no block yet.
     std::string staged;
     std::uint32_t staged_count = 0;
     std::uint64_t staged_bytes = 0;
@@ -62,8 +62,8 @@ struct Part : PartRow {
     [[nodiscard]] const mq::Settings& settings() const { return definition.settings; }
     [[nodiscard]] bool adopting() const { return adopted < adopt_upto; }
     [[nodiscard]] bool has_moved(std::uint64_t n) const { return n != 0 && n <= moved_upto; }
-    // The part got its id at the split. Since then both halves have given the same leases, so a
-    // later one could fit a message at the home that it was never given for.
+    // The part got its id at the split. Since then both halves have given the same lease numbers,
+    // so a later lease could match a message in the home set that it was never given for.
     [[nodiscard]] bool has_moved(const mq::Receipt& receipt) const {
         return has_moved(receipt.n) && receipt.lease < id;
     }
@@ -72,22 +72,22 @@ struct Part : PartRow {
 // A message as its block has it. It never changes.
 struct Stored {
     mq::Message message;
-    std::uint64_t body_id = 0;  // the body is shared, and `message` has at most its mark
+    std::uint64_t body_id = 0;  // not 0: the body is shared; `message` has at most its trace mark
     std::uint64_t body_bytes = 0;
 
     [[nodiscard]] std::uint64_t bytes() const { return message.bytes() + body_bytes; }
 };
 
-// What has become of a message.
+// The delivery state of one message.
 struct Mark {
     mq::Standing standing{};
     bool keyed = false;
     bool reserved = false;  // for `consumer`
     bool has_attempts = false;
-    bool ahead = false;  // it is KeyRow::ahead, so only a receive of runs gets it
+    bool ahead = false;  // the message is KeyRow::ahead, so only a receive of runs gets it
     std::uint32_t receive_count = 0;
-    std::uint64_t lease = 0;  // the latest
-    SetMs at = 0;             // of that lease, or of the acknowledgement
+    std::uint64_t lease = 0;  // the number of the latest lease
+    SetMs at = 0;             // when the latest lease began, or the message was acknowledged
     SetMs until = 0;          // the end of the lease, of the delay, or of being kept
     SetMs first_received_at = 0;
     std::string consumer;
@@ -96,20 +96,20 @@ struct Mark {
     friend bool operator==(const Mark&, const Mark&) = default;
 };
 
-// A block has no such row until one of its marks differs from a new one.
+// A block has no MarksRow until one of its marks differs from that of a new message.
 struct MarksRow {
     std::vector<Mark> marks;
 };
 
 // The line of one key in an ordered queue.
 struct KeyRow {
-    std::uint64_t out = 0;  // ready, leased or delayed; more than one only in a run
+    std::uint64_t out = 0;  // messages ready, leased or delayed; more than one only in a run
     std::uint64_t behind = 0;
-    std::uint64_t from = 0;  // none of those is below this number
-    // From kLevelOfEarlierReceipts on: those that are out as later messages of a run, ascending.
-    // All are leased. At most one more is out, and that is older.
+    std::uint64_t from = 0;  // no message that `behind` counts has a lower number
+    // From kLevelOfEarlierReceipts on: the messages that are out as later ones of a run, ascending.
+    // All are leased. At most one other message is out, and it is older.
     std::vector<std::uint64_t> followers{};
-    std::uint64_t ahead = 0;  // that older one, if it came out while there were followers
+    std::uint64_t ahead = 0;  // the one older message, if it came out while there were followers
 };
 
 struct TransactionRow {

@@ -1,5 +1,5 @@
-// The parking queues of a set: what gets into them, and what goes when their share of the disk is
-// full (docs/decisions/0066-parking.md). Apply thread only.
+// The parking queues of a set: what enters them, and what is dropped when their share of the disk
+// is full (docs/decisions/0066-parking.md). Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ public:
           blocks_(blocks),
           messages_(messages) {}
 
-    // These two are as in OperatorQueues.
+    // See OperatorQueues::park() and OperatorQueues::park_failures().
     void park(std::string_view sink, const Item& item, std::string_view reason);
     void park_failures(std::string_view outputs, const ItemMessage& message);
 

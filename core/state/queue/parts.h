@@ -25,21 +25,21 @@ public:
     void flush();
 
     [[nodiscard]] Part* find(std::string_view name);
-    // Effect: it is made if there is none.
+    // Effect: creates the part if there is none.
     Part& open(std::string_view name);
-    // Whether an app may make one more.
+    // Whether an app may create another queue.
     [[nodiscard]] bool has_room() const { return by_name_.size() < mq::kQueuesMax; }
-    // Only its own rows; those of its messages are for the Trash.
+    // Erases only the part's own rows. The Trash erases those of its messages.
     void erase(Part& part);
-    // Effect: it has new ids and no counts or jobs. Its definition, tail and `crowded` stay.
+    // Effect: the part gets new ids, and no counts or jobs. Definition, tail and `crowded` stay.
     void renew(Part& part);
     [[nodiscard]] ByName& all() { return by_name_; }
 
-    // Effect: its PartRow is written by the next flush().
+    // Effect: the next flush() writes the PartRow.
     void mark(Part& part);
-    // Effect: a step looks at it at `at` or before; 0 has no effect.
+    // Effect: a step looks at the part no later than `at`; 0 has no effect.
     void wake_at(Part& part, SetMs at);
-    // Effect: the part that has been due longest has no timer any more. Null: none is due.
+    // Effect: clears the timer of the part that is due longest, and returns it. Null: none is due.
     Part* take_due();
     [[nodiscard]] SetMs next_timer() const {
         return timers_.empty() ? 0 : timers_.begin()->first.first;

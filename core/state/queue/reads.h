@@ -23,7 +23,7 @@ private:
     void list_queues(const mq::Query& query, mq::View& view);
     void list_topics(const mq::Query& query, mq::View& view) const;
     void browse(Part& part, const mq::Query& query, mq::View& view);
-    // False: it is not one that the query asks for.
+    // False: the query does not ask for this message.
     bool show(const Place& place, const mq::Query& query, mq::View& view);
 
     QueueParts& parts_;

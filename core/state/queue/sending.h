@@ -1,9 +1,9 @@
-// How a message gets into a queue: room, deduplication, and the way to the queue's home.
+// How a message gets into a queue: limits, deduplication, and forwarding to the queue's home set.
 //
 // A message stays in the set whose entry has made it. Only order and deduplication need one place
-// for the whole queue, so such messages go to the home by the stream between the two sets
-// (INV-peer-stream). The home cannot refuse them. It tells the others when it is full, and so
-// exceeds its limits by what those streams hold at most. Apply thread only.
+// for the whole queue, so such messages go to the home by peer channel (INV-peer-stream). The home
+// cannot refuse them. It tells the other sets when it is full, and so exceeds its limits by at most
+// what those channels hold. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -23,13 +23,13 @@ public:
     struct Amount {
         std::uint64_t messages = 0;
         std::uint64_t bytes = 0;
-        CoverNumber cover = 0;  // under which they come
+        CoverNumber cover = 0;  // the cover under which the messages come
     };
 
     Sending(Context& context, QueueParts& parts, QueueMessages& messages, DedupWindow& ids,
             Peers& peers)
         : context_(context), parts_(parts), messages_(messages), ids_(ids), peers_(peers) {}
-    // After the parts.
+    // Call after QueueParts::load().
     void load();
 
     [[nodiscard]] bool forwards(std::string_view queue, const mq::Message& message) const;
@@ -37,22 +37,22 @@ public:
     [[nodiscard]] bool has_room(std::string_view queue, const mq::Message& message) const {
         return has_room(queue, forwards(queue, message), {1, message.bytes()});
     }
-    // Whether an app may send it behind `before`, to which it is added.
+    // Whether an app may send the message after the amount `before`, to which it is added.
     [[nodiscard]] mq::Fault check(std::string_view queue, const mq::Message& message,
                                   Amount& before) const;
-    // Effect: takes it whether there is room or not. The queue is made if there is none.
+    // Effect: takes the message even if the queue is full. Creates the queue if there is none.
     mq::Outcome put(std::string_view queue, Stored stored, CoverNumber cover = 0);
-    // Effect: the message at hand is the queue's last send (PartRow::sent_at).
+    // Effect: notes the current message as the queue's last send (PartRow::sent_at).
     void note_send(Part& part, GroupId by);
 
-    // Of an app's send to a set that is not the home.
+    // Whether an app's send, which came to a set that is not the queue's home, needs the home.
     [[nodiscard]] bool needs_home(std::string_view queue, const mq::Send& command) const;
     void send(std::string_view queue, const mq::Send& command, mq::Answer& answer);
     void take_forwarded(std::string_view queue, const mq::Send& command);
     void set_crowded(Part& part, bool full);
     void tell_others(const mq::Command& command);
     [[nodiscard]] bool can_tell_others() const;
-    // Effect: tells the other sets of queues that have room again.
+    // Effect: tells the other sets which queues are no longer full.
     void end_entry();
 
 private:
@@ -65,7 +65,7 @@ private:
     QueueMessages& messages_;
     DedupWindow& ids_;
     Peers& peers_;
-    std::set<std::string> crowded_;  // wherever their home is, since the layout may change
+    std::set<std::string> crowded_;  // full queues, wherever their home is: the layout may change
 };
 
 }  // namespace causeway::state

@@ -21,31 +21,31 @@ public:
     QueueService(Context& context, Items& items, Queues& older, Peers& peers);
     ~QueueService() override;
 
-    // False: a row is damaged. Its time grows with the queues, and not with their messages.
+    // False: a row is damaged. Takes time in proportion to the queues, not to their messages.
     bool load();
     void flush();
-    // Effect: the set is at kLevelOfQueues at least, and its operator queues are here.
+    // Effect: raises the set to kLevelOfQueues at least, and takes over its operator queues.
     void rise();
     // See Machine::skip_numbers().
     void skip_numbers(std::uint64_t count);
     // At a split, in both halves. Effect: each part and each topic stays with one of them.
     void divide();
-    // Effect: erases a slice of the other half's rows. True: none is left.
+    // Effect: erases a slice of the rows that a split gave to the other half. True: none is left.
     bool erase_ghosts(std::string& cursor);
 
-    // kQueue, or one of the four commands that every level has.
+    // Applies kQueue, or one of the four queue commands that every format level has.
     ResultCode perform(CommandKind kind, ByteReader& in, std::string& detail);
     void take_from_peer(std::string_view bytes);
-    // Of the send at hand, which `partner` has held. False: the queue is ordered, and got one by
-    // another way after this one was taken, or less than `apart_ms` before.
+    // Whether the current send, which `partner` has held, is in order. False: the queue is ordered,
+    // and got a send via another set after this one was taken, or less than `apart_ms` before.
     bool comes_last(std::string_view name, GroupId partner, SetMs apart_ms);
-    // Effect: a bounded slice of what is due.
+    // Effect: does a bounded slice of the work that is due.
     void step();
     void end_entry();
     [[nodiscard]] SetMs next_timer() const;
     [[nodiscard]] bool has_work() const;
 
-    // The encoded view; nothing: the key is no query, or the set is below the level.
+    // The encoded mq::View. Nothing: the key is no query, or the set is below kLevelOfQueues.
     [[nodiscard]] std::optional<std::string> read(std::string_view record_key) const;
     // Sorted by name.
     [[nodiscard]] std::vector<QueueStatus> status() const;

@@ -1,4 +1,4 @@
-// One slice of a QueueSurvey. It changes no state. Apply thread only, between entries.
+// Does one slice of a QueueSurvey. It changes no state. Apply thread only, between entries.
 #pragma once
 
 #include "core/state/queue/blocks.h"

@@ -27,7 +27,7 @@ public:
     mq::Fault define(std::string_view name, const mq::DefineTopic& command, mq::Answer& answer);
     mq::Fault erase(std::string_view name);
     mq::Fault fan_out(std::string_view name, const mq::FanOut& command, mq::Answer& answer);
-    // Effect: erases those of the other half of a split.
+    // Effect: erases the topics that a split gives to the other half.
     void divide();
     [[nodiscard]] const ByName& all() const { return topics_; }
 

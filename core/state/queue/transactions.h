@@ -1,5 +1,5 @@
-// Sending in two phases (INV-one-decision). A prepared transaction has its room in the queue, so a
-// commit is never refused for want of it. Apply thread only.
+// Sending in two phases (INV-one-decision). A prepared transaction reserves its space in the queue,
+// so a commit is never refused because the queue is full. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,7 @@ public:
     mq::Fault decide(Part& part, const mq::Decide& command, mq::Answer& answer);
     void take_checks(Part& part, const mq::TakeChecks& command, mq::Answer& answer);
 
-    // Effect: rolls back those that have timed out, while `budget` is above 0.
+    // Effect: rolls back the transactions that have timed out, while `budget` is above 0.
     void pass_time(Part& part, std::int64_t& budget);
     [[nodiscard]] SetMs next_due(const Part& part);
 
@@ -31,7 +31,7 @@ public:
     void list(const Part& part, const mq::Query& query, mq::View& view);
 
 private:
-    // 0: none with this id is prepared.
+    // 0: no transaction with this id is prepared.
     std::uint64_t number_of(const Part& part, std::string_view id);
     TransactionRow row_of(const Part& part, std::uint64_t number);
     // Effect: stores the row with the time of its next check-back.
@@ -42,7 +42,7 @@ private:
     QueueParts& parts_;
     DueLists& due_lists_;
     Sending& sending_;
-    DedupWindow& decisions_;  // `n` is the mq::Decision
+    DedupWindow& decisions_;  // Recollection::n holds the mq::Decision
 };
 
 }  // namespace causeway::state

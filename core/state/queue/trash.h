@@ -22,14 +22,14 @@ public:
 
 private:
     void note_purged(std::string_view queue, std::string_view key, std::string_view row) const;
-    // False: rows are left, from `from` on.
+    // False: the owner has rows left, from the key `from` on.
     bool erase_rows(std::uint64_t owner, std::string& from, std::int64_t& budget);
 
     Context& context_;
     Kv& kv_;
     Blocks& blocks_;
     std::map<std::uint64_t, std::string> owners_;
-    std::map<std::uint64_t, std::string> names_;  // of their queues, for traces; in memory only
+    std::map<std::uint64_t, std::string> names_;  // of owners' queues, for traces; in memory only
 };
 
 }  // namespace causeway::state

@@ -2,9 +2,9 @@
 // $SYS/session/dropped how many. Apply thread only.
 //
 // Invariants:
-// - Every such message is counted for the operator, whether or not its client wants to know.
+// - Every lost message is counted for the operator, whether or not its client wants to know.
 // - `told` of an inbox is never more than `dropped`. `dropped` falls only when the client
-//   acknowledges a message that was sent behind the notice, which proves that it has the notice.
+//   acknowledges a message that was sent after the notice, which proves that it has the notice.
 // - A connection has at most one notice that is not confirmed in this way.
 #pragma once
 
@@ -21,13 +21,13 @@ public:
     DropNotices(Context& context, SessionTable& table) : context_(context), table_(table) {}
 
     void count(Session& session, std::uint32_t messages);
-    // Effect: sends the notice, if one is owed. Message n is sent next.
+    // Effect: sends the drop notice, if one is owed. Message n is sent next.
     void tell(Session& session, std::uint64_t n);
-    // The client has message n. The caller marks the session.
+    // Call when the client has message n. The caller marks the session as changed.
     static void confirmed(Inbox& inbox, std::uint64_t n);
-    // A new connection has been told nothing. The caller marks the session.
+    // Call for a new connection, which has had no notice. The caller marks the session as changed.
     static void resumed(Inbox& inbox);
-    // The session has subscribed to the filter, and may want the notice now.
+    // Call when the session has subscribed to `filter`, as it may want the drop notice now.
     void subscribed(Session& session, std::string_view filter);
 
 private:

@@ -35,14 +35,14 @@ public:
     void detached(const Session& session, std::string_view why);
     void subscription(EventKind kind, const Session& session, std::string_view filter,
                       std::uint8_t qos);
-    // What became of `item`, the copy that this session has of the message.
+    // Makes an event that says what became of `item`, this session's copy of the message.
     void copy(EventKind kind, const Session& session, const Item& item, const ItemMessage& message,
               std::string_view why);
-    // The same for item `n` of its inbox.
+    // Makes an event that says what became of item `n` of the session's inbox.
     void copy(EventKind kind, const Session& session, std::uint64_t n, std::string_view why);
 
 private:
-    // With the session's login.
+    // Emits the event with the session's user name and address.
     void emit(Event event, const Session& session);
     [[nodiscard]] std::string_view host_of(const Open& command) const;
 

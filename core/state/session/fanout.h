@@ -3,12 +3,12 @@
 //
 // Invariants:
 // - A session gets one copy for all its plain subscriptions that match, and one more for each group
-//   that chooses it. The same holds for another set.
+//   that chooses it. Another set gets its copies by that rule too.
 // - Copies for plain subscriptions are made in the order of session ids, whatever order the index
 //   has.
 // - A message that came from another set is not passed on again.
 // - A message that is not in the log touches no inbox and no row.
-// - The lists below describe one message. Nothing that is called from here may start another.
+// - The member lists describe one message, so nothing called from here may fan out another.
 #pragma once
 
 #include <cstddef>
@@ -32,24 +32,22 @@ public:
         : context_(context), peers_(peers), index_(index), inboxes_(inboxes), sharing_(sharing) {}
 
     // Effect: hands the message to every session with a matching subscription, appended to inboxes
-    // or pushed at once, and to the streams of other sets that have such sessions, one item each.
-    // Returns how many sessions and sets it went to.
+    // or pushed at once, and to the peer channels to other sets that have such sessions, one item
+    // each. Returns how many sessions and sets it went to.
     std::size_t deliver(const Outgoing& message);
-    // The same for the sessions of this set only: the message came from another one.
+    // Delivers a message that came from another set, to the sessions of this set only.
     std::size_t deliver_here(const Outgoing& message);
-    // A publish that is not in the log goes only to connections, at QoS 0. Returns who else wants
-    // it.
+    // An unlogged publish goes only to connections, at QoS 0. These other sets want it too.
     struct Elsewhere {
         std::vector<GroupId> sets;
-        std::map<GroupId, std::string> groups;  // and their shared subscriptions: Publish::groups
+        std::map<GroupId, std::string> groups;  // shared subscriptions by set: Publish::groups
     };
     Elsewhere deliver_unlogged(const Outgoing& message);
-    // The same when it came from another set.
+    // Delivers an unlogged publish that came from another set, to this set's connections only.
     void deliver_unlogged_here(const Outgoing& message);
     // False: a message of this topic would go to nobody.
     [[nodiscard]] bool is_wanted(std::string_view topic);
-    // A set that may get a copy above QoS 0 of a message of this topic, and to which the way has no
-    // room; 0: there is none.
+    // A set whose peer channel is full and that may get a copy above QoS 0 of this topic; 0: none.
     [[nodiscard]] GroupId full_way(std::string_view topic);
 
 private:
@@ -57,9 +55,9 @@ private:
     void collect(const Outgoing& message, ToGroups to_groups);
     void collect_group(std::uint32_t slot, const Outgoing& message, ToGroups to_groups);
     void merge_targets();
-    // The copy for that set is dropped, since it would be delivered at QoS 0 and the way is busy.
+    // True: drop the copy for `set`, as it would arrive at QoS 0 and the peer channel is busy.
     [[nodiscard]] bool gives_way(const Outgoing& message, GroupId set);
-    // Whether the target stands for subscriptions above QoS 0 in that set.
+    // Whether the target stands for subscriptions above QoS 0 in `set`.
     [[nodiscard]] bool is_owed(const Target& target, GroupId set) const;
     void deliver_collected(const Outgoing& message, bool attached_only);
 
@@ -68,7 +66,7 @@ private:
     SubscriptionIndex& index_;
     Inboxes& inboxes_;
     Sharing& sharing_;
-    // Kept between messages only for their capacity.
+    // These lists are kept between messages only for their capacity.
     std::vector<Target> targets_;
     std::vector<Recipient> recipients_;
     std::vector<GroupId> sets_;

@@ -1,8 +1,7 @@
-// Connections that lost their session to one of another gateway loop while messages were with their
-// clients. What such a client acknowledged may be on its way still, and would be sent to it again:
-// so the new connection gets nothing out of the inbox before the old one's loop has said its last
-// word, CLOSE, or a second is over (INV-one-owner). In memory and in the table, at most one a
-// session. Apply thread only.
+// Connections whose session was taken over from another gateway loop while messages were in flight.
+// The client's acknowledgements may still be in transit, and those messages would be sent again. So
+// the new connection gets nothing from the inbox until the old one's loop has sent CLOSE, or for
+// one second (INV-one-owner). In memory and in the table, at most one a session. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -21,15 +20,15 @@ public:
     explicit FormerOwners(Context& context) : context_(context) {}
     bool load();
 
-    // Effect: the session waits for the last word of this owner. Precondition: for nobody yet.
+    // Effect: the session waits for this owner's CLOSE. Precondition: it waits for no other yet.
     void await(std::uint64_t session, std::uint64_t epoch, StreamId stream);
-    // Effect: it waits no more.
+    // Effect: the session no longer waits for a former owner.
     void forget(std::uint64_t session);
 
     [[nodiscard]] bool awaited(std::uint64_t session) const {
         return !by_session_.empty() && by_session_.contains(session);
     }
-    // Whose last word the session waits for comes by this stream; 0: it waits for nobody.
+    // The command channel of the former owner that the session waits for; 0: it waits for none.
     [[nodiscard]] StreamId stream_of(std::uint64_t session) const;
     // The session that waits for this owner; 0: none.
     [[nodiscard]] std::uint64_t session_of(std::uint64_t epoch, StreamId stream) const;

@@ -9,11 +9,11 @@
 // - The first and the last number in flight are less than 65,535 apart, so their packet ids differ.
 // - No item is pushed while a whole window (push_window.h) or 2 MiB are in flight. That bounds what
 //   a gateway holds for the connection.
-// - Once a session has an inbox, nothing above QoS 0 passes it.
-// - No item is pushed while the session waits for the last word of its former owner.
+// - Once a session has an inbox, nothing above QoS 0 bypasses it.
+// - No item is pushed while the session waits for the CLOSE of its former owner.
 // - An item that was pushed before carries DUP and does not expire.
-// - The paced delivery that fills a page says so, and no other does.
-// - In a full inbox the oldest waiting items make way. Those in flight never do.
+// - Only the paced delivery that fills a page of retained messages is flagged as doing so.
+// - A full inbox evicts its oldest waiting items, and never those in flight.
 #pragma once
 
 #include <cstdint>
@@ -40,7 +40,6 @@ namespace causeway::state {
 
 class Inboxes {
 public:
-    // The parts it works with.
     struct Uses {
         SessionTable& table;
         Items& items;
@@ -71,56 +70,56 @@ public:
     // is there. `body_id`: the stored message that durable copies share, of which this one takes
     // over a reference; 0: it holds its own.
     void deliver(const Outgoing& message, const Recipient& to, std::uint64_t body_id = 0);
-    // The same for each recipient. A message with several durable copies is stored once.
+    // Calls deliver() for each recipient. A message with several durable copies is stored once.
     void deliver_all(const Outgoing& message, const std::vector<Recipient>& recipients);
-    // Effect: removes those that may not read the message, or have no use for a request.
+    // Effect: removes the recipients that may not read the message, or need no copy of a request.
     void keep_readers(const Outgoing& message, std::vector<Recipient>& recipients) const {
         if (users_.filters_any() || may_be_request(message)) {
             std::erase_if(recipients, [&](const Recipient& to) { return withholds(message, to); });
         }
     }
-    // A retained message for one session and subscription, if the session may read it.
+    // Delivers a retained message for one subscription, if the session may read it.
     void deliver_retained(Session& session, const Outgoing& message,
                           const Subscription& subscription, bool paced);
-    // The same from a set below level 6, if the session still has the subscription.
+    // Delivers a retained message from a set below level 6, if the subscription still exists.
     void deliver_retained_from_peer(std::uint64_t session_id, std::string_view filter,
                                     const Outgoing& message);
 
-    // PUBACK and PUBCOMP. Ranges of a connection that may no longer speak are ignored. From level
-    // 13 on, the range from 0 to 0 gives the session an inbox.
+    // Applies PUBACK and PUBCOMP. Ranges from a connection that is neither the owner nor an awaited
+    // former owner are ignored. From level 13 on, the range 0 to 0 gives the session an inbox.
     ResultCode acknowledge(const Ack& command, StreamId stream);
-    // PUBREC. kStale: it is from such a connection. kNotFound: the number is not in flight.
+    // Applies PUBREC. kStale: the connection is stale. kNotFound: the number is not in flight.
     ResultCode received(const Received& command, StreamId stream);
-    // Effect: an item that somebody else has taken over is gone, in flight or not.
+    // Effect: removes an item that was handed over to another member, in flight or not.
     void withdraw(Session& session, std::uint64_t n, std::uint64_t body_id, std::uint64_t bytes);
 
     // Effect: a new connection is sent what is not acknowledged yet.
     void resume(Session& session);
-    // A slice of pushing what waits; returns the units done and sets `more`.
+    // Pushes a slice of the waiting items; returns the units done and sets `more`.
     std::uint32_t pump_slice(const WorkItem& item, std::uint32_t budget, bool& more);
     // Whether an item could be pushed now. Precondition: the session has an inbox.
     [[nodiscard]] bool window_open(const Session& session) const;
-    // Since this was last called: the sessions for which the last of what waited was pushed, and
-    // those that have acknowledged something in a crowded inbox.
+    // The sessions that, since the last call, were pushed their last waiting item or have
+    // acknowledged something in a crowded inbox.
     [[nodiscard]] std::vector<std::uint64_t> take_caught_up() {
         return std::exchange(caught_up_, {});
     }
 
 private:
     [[nodiscard]] bool withholds(const Outgoing& message, const Recipient& to) const;
-    // The session that this connection owns, or that waits for its last word: of what its client
-    // has received both may speak.
+    // The session that this connection owns, or that waits for its CLOSE as a former owner. In both
+    // cases the connection may acknowledge what its client has received.
     [[nodiscard]] Session* receiver(std::uint64_t epoch, StreamId stream);
     // Gives the session an inbox if this entry has sent it much without one.
     void watch_burst(const Outgoing& message, const Recipient& to);
     void push_direct(Session& session, const Outgoing& message, const Recipient& to);
     void append(Session& session, const Outgoing& message, const Recipient& to,
                 std::uint64_t body_id, std::string& woken_for);
-    // `woken_for` gets the session's device if one of its requests has made way.
+    // `woken_for` gets the session's device if a command request for it was evicted.
     bool make_room(Session& session, std::uint64_t bytes, bool for_event, std::string& woken_for);
     // Removes the items in flight that these ranges name, and returns how many they were.
     std::uint32_t remove_acknowledged(Session& session, std::span<const AckRange> ranges);
-    // Pushes so many waiting items at once, whether or not long work is pushing too.
+    // Pushes `count` waiting items at once, whether or not the work list is pushing too.
     void refill(Session& session, std::uint32_t count);
     // Pushes waiting items while the window is open; counts those it looks at off `budget`. True:
     // more could go at once.

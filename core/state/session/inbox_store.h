@@ -1,4 +1,4 @@
-// The rows of all inboxes: how many there are, what they take, and how much room is left. It sends
+// Stores the rows of all inboxes, and counts their number, their bytes and the space left. It sends
 // nothing; inbox.h does. Apply thread only.
 //
 // Invariants:
@@ -28,28 +28,27 @@ public:
     InboxStore(Context& context, SessionTable& table, Items& items, WorkList& work)
         : context_(context), table_(table), items_(items), work_(work) {}
 
-    // At the start, for each row of an inbox: counts it and its reference to a body.
+    // Call at start-up for each row of an inbox. Counts the row and its reference to a body.
     void loaded(Inbox& inbox, std::uint64_t body_id, std::uint64_t bytes);
-    // At the start: finds the replays that wait, and the rows still to be purged. False: one of
-    // those is damaged.
+    // At start-up, finds the waiting replays and the rows to be purged. False: a row is damaged.
     bool load_work();
 
     // Effect: the session has an inbox from now on.
     void provide(Session& session);
-    // Effect: the session ends, and long work will purge its rows.
+    // Effect: the session ends, and the work list will purge its inbox rows.
     void abandon(Session& session);
-    // A slice of that work. `last_look` sees each row before it goes; `begun`: it was sent before.
+    // Purges a slice of an abandoned inbox. `last_look` sees each row first; `begun`: it was sent.
     using LastLook = absl::FunctionRef<void(const Item& item, bool begun)>;
     std::uint32_t purge_slice(WorkItem& item, std::uint32_t budget, bool& more, LastLook last_look);
 
     // Returns the number of the new item. `bytes`: its held_bytes().
     std::uint64_t append(Session& session, std::string_view record, std::uint64_t bytes);
-    // Effect: of the item only a marker is left that says PUBREC was applied. Returns its bytes.
+    // Effect: replaces the item by a marker that PUBREC was applied. Returns the marker's bytes.
     std::uint32_t keep_marker(Session& session, const InFlight& item);
     void erase(Session& session, std::uint64_t n, std::uint64_t body_id, std::uint64_t bytes);
-    // Visits the items behind `after` as Items::scan() does.
+    // Visits the items after the number `after`, as Items::scan() does.
     void scan(const Session& session, std::uint64_t after, Items::Visitor visitor) const;
-    // The number before the first item it may hold.
+    // The number before the first item that the inbox may hold.
     [[nodiscard]] std::uint64_t before_first(const Inbox& inbox) const;
 
     // What this inbox may hold now.
@@ -60,14 +59,14 @@ public:
         std::uint64_t messages = 0;
         std::uint64_t bytes = 0;
     };
-    // What its inbox takes without dropping anything.
+    // What the session's inbox can take without dropping anything.
     [[nodiscard]] Room room(const Session& session) const;
-    // Whether its inbox is too full for more retained messages.
+    // Whether the session's inbox is too full for more retained messages.
     [[nodiscard]] bool crowded(const Session& session) const;
-    // Whether they must wait for that, if they are `durable`, or for the next page. If so the work
-    // item that asks is to be parked. It is woken when half of what waits in the inbox is gone.
+    // Whether retained messages must wait for the next page or, if `durable`, for inbox space. If
+    // so, the caller parks its work item, which is woken when half of the inbox's backlog is gone.
     [[nodiscard]] bool replay_waits(Session& session, bool durable) const;
-    // Effect: the retained messages that wait for its inbox go on, if that has room by now.
+    // Effect: resumes the session's replay of retained messages, if its inbox has space by now.
     void wake_replay(const Session& session);
 
     [[nodiscard]] std::uint64_t total_messages() const { return inboxes_messages_; }

@@ -7,7 +7,7 @@
 
 namespace causeway::state {
 
-// Effect: looks at one slice of the inboxes that have a backlog, behind `survey.after_client`.
+// Effect: looks at one slice of the inboxes that have a backlog, after `survey.after_client`.
 void survey_inboxes(const Context& context, const SessionTable& table, const InboxStore& store,
                     QueueSurvey& survey);
 

@@ -20,7 +20,7 @@ public:
     [[nodiscard]] static bool holds(const Session& session, std::uint16_t packet_id);
     // Precondition: the session does not hold the id.
     void note(Session& session, std::uint16_t packet_id);
-    // PUBREL. kStale: it is not from the owner. kNotFound: the session does not hold the id.
+    // Applies PUBREL. kStale: it is not from the owner. kNotFound: the session lacks the id.
     ResultCode release(const Release& command, StreamId stream);
     // Effect: the session holds no id, as if each had been released.
     void release_all(Session& session);

@@ -1,6 +1,6 @@
 // Answers that wait for other sets: a SUBSCRIBE until they have applied its interest
 // (INV-suback-last), an OPEN until they have applied the client's wills, and a barrier until they
-// have applied its marks (INV-in-turn). From level 6 on an OPEN sends a mark behind each will, and
+// have applied its marks (INV-in-turn). From level 6 on an OPEN sends a mark after each will, and
 // the will's set answers that when the sets of its subscribers have it. Interests keeps what waits;
 // this part decides how the wait ends. Apply thread only.
 //
@@ -27,7 +27,6 @@ namespace causeway::state {
 
 class LateAnswers {
 public:
-    // The parts it works with.
     struct Uses {
         SessionTable& table;
         const Streams& streams;
@@ -43,27 +42,26 @@ public:
           interests_(uses.interests),
           subscriptions_(uses.subscriptions) {}
 
-    // After Sessions::open() and its wills: kLater if wills of the client are on their way to other
-    // sets. What it does next waits for them, or 5 s; then comes StreamOutputs::settled.
+    // Call after Sessions::open() and its wills. kLater: wills of the client are in flight to other
+    // sets. Its next commands wait for them, at most 5 s; then comes StreamOutputs::settled.
     ResultCode await_wills(const Open& command, const CommandHeader& header,
                            const std::string& answer);
-    // kLater, unless there is nothing to wait for or no room to do so.
+    // Returns kLater, unless there is nothing to wait for or a limit forbids the wait.
     ResultCode barrier(const Barrier& command, const CommandHeader& header);
-    // Items of another set: a kMark, and a kMarkPassed.
+    // Take a kMark and a kMarkPassed from another set's peer channel.
     void take_mark(GroupId from, const PeerItem& mark);
     void take_passed(GroupId from, const PeerItem& passed);
-    // Effect: another set has applied this set's items up to `upto`: what waited for that is
-    // answered.
+    // Effect: answers the commands that waited for `set` to apply this set's items up to `upto`.
     void peer_applied(GroupId set, std::uint64_t upto);
-    // The command with this id has waited long enough.
+    // Call when the wait of the command with this id has timed out.
     void on_timer(std::uint64_t id);
 
 private:
-    // The connection that asked still owns the session.
+    // Whether the connection that sent the waiting command still owns the session.
     [[nodiscard]] bool still_asks(const WaitingSubscribe& waiting, const Session& session) const;
-    // Returns the number of the item; 0: the stream has no room for it.
+    // Sends a mark to `set`. Returns the item's number; 0: the peer channel is full.
     std::uint64_t mark(GroupId set, std::string_view client_id, std::uint64_t waiting_id);
-    // Effect: it waits, with what it has been told so far. `waiting.id` may be 0.
+    // Effect: the command waits for `on`, and keeps its answer so far. `waiting.id` may be 0.
     void wait(WaitingSubscribe waiting, AskedSets on);
     void settle(const WaitingSubscribe& waiting);
     void tell_passed(GroupId set, std::uint64_t waiting_id);

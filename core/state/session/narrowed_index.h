@@ -25,11 +25,11 @@ namespace causeway::state {
 
 struct Target {
     Session* session = nullptr;    // null: another set, or a group
-    std::uint32_t identifier = 0;  // of the subscription; the other set; the group's slot
+    std::uint32_t identifier = 0;  // the subscription identifier, other set, or group's slot
     std::uint8_t qos = 0;          // of another set: 0 or 2
     bool no_local = false;
     bool retain_as_published = false;
-    bool shared = false;  // a group
+    bool shared = false;  // the target is a shared subscription's group
 };
 
 // Returns the filter of exactly the topics that both valid filters match. It is empty if there is

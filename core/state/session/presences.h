@@ -26,20 +26,20 @@ public:
               const Streams& streams)
         : context_(context), groups_(groups), peers_(peers), work_(work), streams_(streams) {}
 
-    // There are other sets, and the level has it.
+    // Whether presences are sent: there are other sets, and the format level is 6 or higher.
     [[nodiscard]] bool wanted() const {
         return context_.since(kLevelOfOneBroker) && context_.layout.shared();
     }
     void touch(Group& group);
-    // The same for all groups of the session.
+    // Touches every group that the session is a member of.
     void touch(const Session& session);
-    // Effect: the group is told even if its numbers are the same, as its interest may be new.
+    // Effect: the group's counts are sent even if unchanged, as its interest may be new.
     void forget(Group& group);
-    // Effect: tells it now, in front of what is sent next. Returns the items.
+    // Effect: sends the group's counts now, before what is sent next. Returns the items sent.
     AskedSets tell(Group& group);
     void end_entry();
 
-    // Effect: long work tells all groups again.
+    // Effect: the work list sends the counts of all groups again.
     void retell();
     std::uint32_t retell_slice(WorkItem& item, std::uint32_t budget, bool& more);
 

@@ -18,10 +18,10 @@
 namespace causeway::state::push_window {
 
 inline constexpr std::size_t kAheadMax = 8'192;
-inline constexpr std::size_t kAheadMin = 16;  // A slower client does not wait for commits.
+inline constexpr std::size_t kAheadMin = 16;  // A slower client is not held up by commits.
 inline constexpr SetMs kHalfLifeMs = 250;
-// An item ahead costs so much credit, and an acknowledgement earns as much. A member of a shared
-// subscription earns 1, so that it keeps only about 50 ms of its work from the other members.
+// The credit that an item pushed ahead costs, and that an acknowledgement earns. A member of a
+// shared subscription earns 1, so that it keeps only about 50 ms of work from the other members.
 inline constexpr std::size_t kItemCredit = 8;
 
 inline Pace pace_at(const Pace& pace, SetMs now) {
@@ -35,8 +35,8 @@ inline bool has_filter_under(const Session& session, std::string_view prefix) {
     return at != session.subscriptions.end() && at->filter.starts_with(prefix);
 }
 
-// Nothing goes ahead while the rules ask for message/delivered, which a push makes. Nor does it
-// while a page is full, since a gateway asks for the next one only when it holds little.
+// Nothing is pushed ahead while the rules ask for the event message/delivered, which a push makes,
+// or while a page is full, since a gateway asks for the next page only when it holds little.
 inline std::size_t size(const Context& context, const Session& session) {
     if (session.pace.credit == 0 || page_is_full(session) ||
         (context.meta.limits.events & mask_of(EventKind::kMessageDelivered)) != 0) {

@@ -18,13 +18,13 @@ struct Recipient {
     bool retain = false;
     absl::InlinedVector<std::uint32_t, 2> ids;  // subscription identifiers
     std::string_view group;                     // the shared subscription it comes by; empty: none
-    bool paced = false;                         // past the inbox it counts towards the page
+    bool paced = false;                         // if it bypasses the inbox, it fills the page
 
     // Whether the copy goes through the inbox.
     [[nodiscard]] bool durable() const { return qos != 0 && session->inbox; }
 };
 
-// The index of the message in the stream's list; added unless it is the last one there.
+// The message's index in the outputs for the command channel. Adds it unless it is the last there.
 inline std::uint32_t message_index(Context& context, StreamId stream, const Outgoing& message) {
     auto& messages = context.out->stream(stream).messages;
     const bool same = !messages.empty() &&
@@ -39,7 +39,7 @@ inline std::uint32_t message_index(Context& context, StreamId stream, const Outg
     return static_cast<std::uint32_t>(messages.size() - 1);
 }
 
-// A new delivery to the session's connection. `message` is an index into its stream's messages.
+// Adds a delivery to the session's connection. `message` is an index from message_index().
 inline Delivery& add_delivery(Outputs& out, const Session& session, std::uint32_t message) {
     Delivery& delivery = out.stream(session.stream).deliveries.emplace_back();
     delivery.nonce = session.nonce;

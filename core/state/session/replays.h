@@ -1,13 +1,13 @@
 // Sends retained messages to a session that has subscribed, as fast as it takes them
-// (INV-paced-replay). What goes into an inbox waits for room there. What passes the inbox goes in
-// pages, and the gateway asks for each next one. Another set is asked for one page at a time, and
-// a page for which there is no room is thrown away and asked for again, so no old value is kept.
-// Apply thread only.
+// (INV-paced-replay). Messages for an inbox wait for space there. Those that bypass the inbox go in
+// pages, and the gateway asks for each next one. Another set is asked for one page at a time. A
+// page that does not fit is discarded and asked for again, so no old value is kept. Apply thread
+// only.
 //
 // Invariants:
-// - A replay is in the work list, parked, or under way to or from another set.
-// - While a session has room and parked replays, one of its replays is not parked. Each that ends
-//   wakes the next, so that many filters and sets do not all fetch the same room.
+// - A replay is in the work list, parked, or in flight to or from another set.
+// - While a session has space and parked replays, one of its replays is not parked. Each that ends
+//   wakes the next, so that many filters and sets do not all fetch messages for the same space.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +24,6 @@ namespace causeway::state {
 
 class Replays {
 public:
-    // The parts it works with.
     struct Uses {
         SessionTable& table;
         WorkList& work;
@@ -43,17 +42,17 @@ public:
           inboxes_(uses.inboxes) {}
 
     // Effect: does a slice of a kReplay or kPeerReplay that is not in the work list, and leaves the
-    // rest there. It ends with its subscription [MQTT-3.10.4-2]. Returns the units done.
+    // rest there. A replay ends with its subscription [MQTT-3.10.4-2]. Returns the units done.
     std::uint32_t go_on(WorkItem item, std::uint32_t budget);
-    // Effect: the session's connection is new, or has taken its page.
+    // Effect: begins a new page, as the session's connection is new or has taken the last page.
     void turn_page(Session& session);
 
-    // Items of another set: a kRetainedAsk or kPageAsk, and a kPage.
+    // Take a kRetainedAsk or kPageAsk, and a kPage, from another set's peer channel.
     void take_ask(GroupId from, const PeerItem& ask);
     void take_page(GroupId from, const PeerItem& page);
 
 private:
-    // It is about a single topic of this set, which has no retained message.
+    // Whether the replay is for a single topic of this set that has no retained message.
     [[nodiscard]] bool is_needless(const WorkItem& item) const;
     std::uint32_t deliver_slice(Session& session, WorkItem& item, std::uint32_t budget, bool& more);
     void ask_page(const WorkItem& item);

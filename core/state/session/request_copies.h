@@ -1,6 +1,6 @@
 // Which sessions get a copy of a command's request, from level 15 on (INV-stopped-request). For the
-// device's own connection any copy is only a wake-up, at which it asks the device's set what it may
-// write. So its session needs none while it is away, and one when it is back. Apply thread only.
+// device's own connection a copy is only a wake-up, at which it asks the device's set what it may
+// write. So its session needs none while offline, and one when it is back. Apply thread only.
 #pragma once
 
 #include <optional>
@@ -19,7 +19,7 @@ namespace causeway::state {
 class WakeUp {
 public:
     explicit WakeUp(std::string_view device, std::string_view payload = shadow::kWakeUp);
-    // It points into this object.
+    // The result points into this object.
     [[nodiscard]] Outgoing message() const;
 
 private:
@@ -34,7 +34,7 @@ private:
 // The device of a request or wake-up, if the session may be that device's. Else it is empty.
 [[nodiscard]] std::string_view own_device(const Context& context, const Users& users,
                                           const Session& session, std::string_view topic);
-// The message is a request or a wake-up for which the session has no use.
+// Whether the message is a request or a wake-up that the session does not need.
 [[nodiscard]] bool is_needless_request(const Context& context, const Users& users,
                                        const Session& session, const Outgoing& message);
 // How the session gets the device's wake-ups. Nothing: it has not subscribed to all its requests.

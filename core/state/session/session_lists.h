@@ -2,9 +2,9 @@
 // scan. Apply decides nothing by them. SessionTable keeps them; apply thread only.
 //
 // Invariants:
-// - `all` holds every session. The other two hold those whose flag Session::in_backlog or
-//   Session::in_dropped is set, which is right as of the last commit.
-// - A subscriber that keeps up never enters or leaves a list, since what is on its way to a
+// - `all` holds every session. The other two hold those whose flag `backlog` or `dropped` in
+//   Session::listed is set, which is right as of the last commit.
+// - A subscriber that keeps up never enters or leaves a list, since what is in flight to a
 //   connection is no backlog.
 #pragma once
 

@@ -58,7 +58,7 @@ struct SessionParts {
     SessionParts(const SessionParts&) = delete;
     SessionParts& operator=(const SessionParts&) = delete;
 
-    // After the work list was loaded. False: a row is damaged.
+    // Call after the work list is loaded. False: a row is damaged.
     bool load() {
         if (!groups.load() || !former_owners.load() || !table.load() || !users.load() ||
             !subscriptions.load()) {

@@ -34,24 +34,24 @@ public:
 
     // Precondition: the client has no session.
     Session& create(std::string_view client_id);
-    // Effect: the connection owns the session, under a new epoch. Precondition: nobody does.
+    // Effect: the connection owns the session, under a new epoch. Precondition: it has no owner.
     void attach(Session& session, StreamId stream, std::uint64_t nonce);
     void detach(Session& session);
     // Effect: the session and its row are gone. Precondition: no other part points to it.
     void erase(Session& session);
 
-    // Only this one, all() and lists() show the ghosts of a split too.
+    // Only stored(), all() and lists() also show the sessions that are ghosts of a split.
     [[nodiscard]] Session* stored(std::uint64_t id);
-    // The connection was the owner of a session when that became a ghost, or still is.
+    // Whether the connection with this epoch owns a session, or did when that became a ghost.
     [[nodiscard]] bool has_epoch(std::uint64_t epoch) const { return by_epoch_.contains(epoch); }
     [[nodiscard]] Session* find(std::uint64_t id) { return unless_ghost(stored(id)); }
     [[nodiscard]] Session* of_client(std::string_view client_id);
-    // The session that owns `epoch` on this stream, or null: the command is stale.
+    // The session owned under `epoch` on this command channel. Null: the command is stale.
     [[nodiscard]] Session* owner(std::uint64_t epoch, StreamId stream);
     using ById = absl::btree_map<std::uint64_t, std::unique_ptr<Session>>;
     [[nodiscard]] const ById& all() { return by_id_; }
     [[nodiscard]] const SessionLists& lists() const { return lists_; }
-    // At the start, when its inbox has been read.
+    // Call at start-up, when the session's inbox has been read.
     void loaded(Session& session);
 
     [[nodiscard]] std::size_t size() const { return by_id_.size(); }

@@ -34,7 +34,6 @@ namespace causeway::state {
 
 class Subscriptions {
 public:
-    // The parts it works with.
     struct Uses {
         SessionTable& table;
         WorkList& work;
@@ -68,28 +67,28 @@ public:
     // From level 6 on: the replays of this set's retained messages that subscribe() has asked for.
     [[nodiscard]] std::vector<WorkItem> take_replays() { return std::exchange(replays_, {}); }
     ResultCode unsubscribe(const Unsubscribe& command, StreamId stream, std::string& answer);
-    // The same for one filter, whoever asks. False: the session has no such subscription.
+    // Unsubscribes from one filter, whoever asks. False: the session has no such subscription.
     bool remove(Session& session, std::string_view filter);
-    // Effect: from kLevelOfQueues on, appends its SessionQueues to `answer`.
+    // Effect: from kLevelOfQueues on, appends the session's SessionQueues to `answer`.
     void tell_queues(Session& session, std::string& answer) const;
-    // For a session that ends. It makes no events.
+    // Call when the session ends. Makes no events.
     void unsubscribe_all(Session& session);
     // Call it when the session's read filter has changed.
     void reindex(Session& session) { index_.reindex(session); }
 
-    // The SUBSCRIBE with the id `waiting` waits no more, and the subscription stays or goes.
-    // Neither touches a subscription that a newer SUBSCRIBE has replaced.
+    // End the wait of the SUBSCRIBE with the id `waiting`: confirm() keeps the subscription, and
+    // take_back() removes it. Neither touches one that a newer SUBSCRIBE has replaced.
     void confirm(Session& session, std::string_view filter, std::uint64_t waiting);
     void take_back(Session& session, std::string_view filter, std::uint64_t waiting);
 
-    // Effect: fits the interests for its subscriptions to the layout.
+    // Effect: fits the interests for the session's subscriptions to the layout.
     void fit(const Session& session);
-    // A slice of doing so for all sessions; returns the units done and sets `more`.
+    // Does a slice of fit() for all sessions; returns the units done and sets `more`.
     std::uint32_t fit_slice(WorkItem& item, std::uint32_t budget, bool& more);
 
 private:
     [[nodiscard]] bool names_queue(std::string_view filter) const;
-    // The filter's byte of the answer; `waiting` gets what it waits for.
+    // Returns the filter's reason code. `waiting` gets what the filter waits for.
     char subscribe_one(Session& session, const SubscriptionRequest& request,
                        WaitingSubscribe& waiting);
     void ask_retained(const Session& session, const SubscriptionRequest& request);

@@ -34,30 +34,30 @@ public:
     // Effect: reads the interests of other sets.
     void load_interests();
 
-    // Effect: also sets its place. Precondition: the session is not linked to this filter.
+    // Effect: also sets the subscription's place. Precondition: the session is not linked to it.
     void link(Session& session, Subscription& subscription);
-    // Precondition: it is, and still has that subscription.
+    // Precondition: the session is linked to this filter, and still has that subscription.
     void unlink(Session& session, std::string_view filter);
     // Call it when the session's read filter has changed.
     void reindex(Session& session);
-    // Another set has subscriptions to the filter, or none any more.
+    // Note that another set has subscriptions to the filter, or no longer has any.
     void add_interest(GroupId set, std::string_view filter, bool qos0_only = false);
     void drop_interest(GroupId set, std::string_view filter);
-    // Effect: the row of the interest keeps it. True: that set has ready members now, and was
+    // Effect: stores the presence in the interest's row. True: `set` has ready members now, and was
     // not known to have any.
     bool set_presence(GroupId set, std::string_view filter, const Presence& presence);
 
-    // In a half of a split. Effect: the other half is a member in the place of its sessions.
+    // Call in a half of a split. Effect: the other half replaces its ghost sessions as a member.
     void replace_ghosts(Group& group);
-    // Effect: of the next `count` interests from `cursor` on, those in the other half's topics go.
-    // True: they were the last.
+    // Effect: of the next `count` interests from `cursor` on, erases those in topics that a split
+    // gave to the other half. True: they were the last.
     bool erase_ghosts(std::string& cursor, std::size_t count);
-    // In an observer. Effect: the child is a member of every group that the parent is in.
+    // Call in a set that observes a split. Effect: the child joins every group of the parent.
     void repeat_memberships(GroupId parent, GroupId child);
 
-    // Calls `visit` with each Target whose filter matches. It must neither change the index nor
-    // match. The same topic again is not looked up again. Sessions that may not read the topic are
-    // mostly left out, unless `also_denied` is set.
+    // Calls `visit` with each Target whose filter matches. `visit` must neither change the index
+    // nor call match(). A repeat of the last topic needs no lookup. Sessions that may not read the
+    // topic are mostly left out, unless `also_denied` is set.
     template <typename Visit>
     void match(std::string_view topic, Visit&& visit, bool also_denied = false) {
         // Only the other half of a split knows what a ghost may read by now.
@@ -73,7 +73,7 @@ public:
     // Whether a session of this set subscribes to exactly this filter.
     [[nodiscard]] bool has_own_subscription(std::string_view filter);
 
-    // As Machine::take_width_changes().
+    // See Machine::take_width_changes().
     [[nodiscard]] WidthChanges take_width_changes(bool all);
 
     [[nodiscard]] std::size_t subscriptions() const { return subscription_count_; }
@@ -90,10 +90,10 @@ private:
     void look_up(std::string_view topic, bool also_denied);
     void link_plain(Session& session, const Subscription& subscription);
     void unlink_plain(const Session& session, const Subscription& subscription);
-    // Both are for the targets of sessions and groups, which make a filter wide.
+    // insert() and erase() are for targets of sessions and groups, which count in WideFilters.
     std::uint32_t insert(std::string_view filter, const Target& target);
     void erase(std::string_view filter, std::uint32_t place);
-    // The trie, for a change.
+    // Returns the trie for a change, and forgets the cached match.
     TopicTrie<Target>& changing() {
         matched_topic_.clear();
         return trie_;
@@ -101,7 +101,7 @@ private:
     // False: the interest is held already, at that QoS.
     bool link_set(GroupId set, std::string_view filter, bool qos0_only);
     void join(std::string_view filter, const Member& member);
-    // False: it was no member.
+    // False: the group had no such member.
     bool leave(std::string_view filter, std::uint64_t order);
 
     Context& context_;
@@ -111,7 +111,7 @@ private:
     NarrowedIndex narrowed_;
     WideFilters wide_;
     bool matched_denied_ = false;
-    std::string matched_topic_;  // the last one; empty: the trie has changed since
+    std::string matched_topic_;  // the last topic looked up; empty: the trie has changed since
     std::vector<Target> matched_;
     std::vector<std::uint32_t> group_places_;  // in the trie, by slot
     std::size_t held_interests_ = 0;

@@ -1,4 +1,4 @@
-// Whose a session is, and what it may read, from level 6 on (docs/decisions/0043-users.md). Only
+// Each session's user and what it may read, from level 6 on (docs/decisions/0043-users.md). Only
 // sessions that have a user or a read filter take memory here. Apply thread only.
 //
 // Invariants:
@@ -28,7 +28,7 @@ class Users {
 public:
     Users(Context& context, SessionTable& table) : context_(context), table_(table) {}
 
-    // After the sessions. False: a row is damaged.
+    // Call after the sessions are loaded. False: a row is damaged.
     bool load();
 
     enum class Claim : std::uint8_t {
@@ -37,10 +37,10 @@ public:
         kForeign,  // the session is somebody else's
         kTooMany,  // the user has as many sessions as it may
     };
-    // `session`: the one of the client id; null: there is none.
+    // `session` is the existing session of the client id; null: there is none.
     [[nodiscard]] Claim judge(const Session* session, const Opener& opener) const;
-    // Precondition: the claim was granted, and the session is marked as changed.
-    // Both return whether the session's read filter has changed.
+    // Precondition: the claim was granted, and the session is marked as changed. opened() and
+    // set_readable() return whether the session's read filter has changed.
     bool opened(Session& session, const Opener& opener);
     bool set_readable(Session& session, std::string_view filter);
     // Precondition: the session has the expiry of this OPEN.
@@ -51,7 +51,7 @@ public:
 
     [[nodiscard]] std::optional<OwnerRow> owner_of(const Session& session) const;
 
-    // Empty: it has none.
+    // Empty: the session has no user.
     [[nodiscard]] std::string_view user_of(const Session& session) const;
     [[nodiscard]] bool filters_any() const { return filtered_count_ != 0; }
     [[nodiscard]] bool may_read(const Session& session, std::string_view topic,
@@ -62,7 +62,7 @@ public:
     [[nodiscard]] std::uint64_t doubtful_upto(const Session& session) const {
         return session.filtered ? rows_.at(session.id).changed_at : 0;
     }
-    // Its read filter; empty: it has none.
+    // The session's read filter; empty: it has none.
     [[nodiscard]] std::string_view readable_by(const Session& session) const;
 
 private:

@@ -1,5 +1,5 @@
-// Counts the subscriptions of those filters of a trie that have many. A leader foresees by them
-// what a publish will cost (cost.h). Other filters take no memory here. Apply thread only.
+// Counts the subscriptions of a trie's wide filters, those that have many. A leader estimates from
+// them what a publish will cost (cost.h). Other filters take no memory here. Apply thread only.
 #pragma once
 
 #include <cstdint>

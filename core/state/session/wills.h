@@ -1,4 +1,4 @@
-// The wills of sessions (MQTT 5.0 §3.1.2.5). A will that fires becomes an item of the set's stream
+// The wills of sessions (MQTT 5.0 §3.1.2.5). A will that fires becomes an item of the set's channel
 // to itself, where the rules see it, unless none of them reads messages. Apply thread only.
 //
 // Invariants:
@@ -7,7 +7,7 @@
 //   then a timer is set for that time. If the session expires at the same time, they share the
 //   timer.
 // - Firing delivers nothing, so it is safe while a session is half ended. The machine publishes
-//   what take_fired() gives before it performs the next command.
+//   what take_fired() gives before it applies the next command.
 #pragma once
 
 #include <string>
@@ -33,9 +33,9 @@ public:
     void detached(Session& session, CloseReason reason, SetMs at);
     // Effect: the will fires now, if there is one.
     void fire(Session& session);
-    // The same, if it waits and its delay is over.
+    // Effect: the will fires, if it is waiting and its delay is over.
     void fire_if_due(Session& session);
-    // Effect: it has no will any more.
+    // Effect: the session has no will any more.
     void cancel(Session& session);
     // The wills that fired since the last call, each as an encoded Item.
     // There are none at level 0, where a will is published after the rules have seen it.

@@ -20,7 +20,7 @@ namespace causeway::state {
 
 class DeviceCalls {
 public:
-    // The parts it works with.
+    // Effect: `definition` becomes the part's definition.
     struct Uses {
         ShadowTable& table;
         ShadowNotifier& notifier;
@@ -36,12 +36,12 @@ public:
     shadow::Answer perform(const shadow::Request& request, const shadow::ListWaiting& list);
     shadow::Answer perform(const shadow::Request& request, const shadow::Take& take);
 
-    // Effect: those that wait for the device are cancelled.
+    // Effect: cancels the commands that wait for the device.
     void forget_device(std::string_view device);
     void erase_row(std::string_view key);
-    // Effect: up to 256 expire, fall silent, or are forgotten a day after their end.
+    // Effect: up to 256 commands expire, are marked silent, or are erased a day after their end.
     void step();
-    // Also after loading.
+    // Call after loading too.
     void end_entry();
     [[nodiscard]] SetMs next_timer() const { return next_timer_; }
 
@@ -69,23 +69,23 @@ private:
     [[nodiscard]] Found find(std::string_view device, std::string_view id) const;
     [[nodiscard]] std::vector<Waiting> waiting_for(std::string_view device) const;
     // The commands that the device may get, in the order in which they were offered. Effect: jobs
-    // that wait for the device hear that it is there.
+    // that wait for the device are told that it is present.
     std::vector<Found> ask_for(std::string_view device);
     [[nodiscard]] shadow::Answer refusal(std::uint16_t status, std::string_view why) const;
     [[nodiscard]] shadow::Answer check(const shadow::Request& request, const Found& command) const;
     // Effect: the command's topic retains what its state calls for, and subscribers get that.
     void offer(const Found& command, bool publishes = true);
-    // `confirms`: connections ask before they write a request.
+    // `confirms`: connections ask the set before they write a request to their device.
     void on_hold_changed(Found& command, bool confirms);
     void withdraw(const Found& command);
-    // Effect: the command is written, and its job hears if the device was unheard or silent.
+    // Effect: stores the command, and tells its job if the device was silent or not yet heard from.
     void hear(Found& command);
     void remove_queued(const Found& command, shadow::Report::Kind why);
     void end(Found& command, shadow::State outcome, std::string_view result);
     void tell_job(std::string_view job, const Found& command, shadow::State outcome,
                   std::string_view result);
     void report(std::string_view job, const Found& command, shadow::Report what);
-    // `anew`: it gets the next number.
+    // `anew`: the command's timer gets a new number.
     void arm(Found& command, bool anew = true);
     void disarm(const Found& command);
 
@@ -96,7 +96,7 @@ private:
     bool timers_changed_ = true;
 };
 
-// The topic has the request of a command that is open. It is no operator's to clear.
+// Whether the topic retains the request of an open command, which no operator may clear.
 [[nodiscard]] bool is_open_request(Kv& kv, std::string_view topic);
 
 }  // namespace causeway::state

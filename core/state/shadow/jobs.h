@@ -1,8 +1,8 @@
-// The jobs whose names are this set's (INV-job-counts). A job has a row for each of its devices,
-// sends their sets its command at its rate, and is told each outcome. So stages and the share of
-// failures are decided in one place, by apply. From level 15 on, a stage before the last only
-// announces the command, and admits those devices that are reported present. Memory holds the jobs,
-// but not their devices. Apply thread only.
+// The fleet jobs whose names belong to this set (INV-job-counts). A job has a row for each of its
+// devices, sends its command to their sets at its rate, and is told each outcome. So stages and the
+// share of failures are decided in one place, by apply. From level 15 on, a stage before the last
+// only announces the command, and admits the devices that are reported present. Memory holds the
+// jobs, but not their devices. Apply thread only.
 #pragma once
 
 #include <functional>
@@ -22,7 +22,7 @@ class FleetJobs {
 public:
     FleetJobs(Context& context, ShadowTable& table, ShadowNotifier& notifier)
         : context_(context), table_(table), notifier_(notifier) {}
-    // False: damaged.
+    // False: a row is damaged.
     bool load();
 
     shadow::Answer perform(const shadow::Request& request, const shadow::DefineJob& define);
@@ -31,12 +31,12 @@ public:
     shadow::Answer perform(const shadow::Request& request, const shadow::SteerJob& steer);
     shadow::Answer perform(const shadow::Request& request, const shadow::Report& report);
 
-    // Effect: the job that is due first does up to 256 devices.
+    // Effect: the job that is due first handles up to 256 devices.
     void step();
-    // Effect: writes those that have changed.
+    // Effect: writes the jobs that have changed.
     void end_entry();
     [[nodiscard]] SetMs next_timer() const;
-    // Of a job, or of one of its devices.
+    // Erases the row of a job, or of one of its devices.
     void erase_row(std::string_view key);
 
     void survey(std::map<std::string, std::string>& stopped) const;
@@ -53,23 +53,23 @@ private:
         shadow::JobDeviceRow::Mark mark{};
     };
 
-    // Null: there is none, or the request is for another job of its name.
+    // Null: there is no such job, or the request is for another job of the same name.
     Job* change(const shadow::Request& request);
     [[nodiscard]] shadow::Answer refusal(std::uint16_t status, std::string_view why) const;
     [[nodiscard]] std::string json_of(const Job& job, bool with_payload) const;
-    // False: so many jobs are open. Effect: if too many have ended, the oldest is deleted.
+    // False: too many jobs are open. Effect: if too many have ended, the oldest is deleted.
     bool make_room();
     [[nodiscard]] std::vector<Device> devices_behind(const Job& job, std::string_view after,
                                                      std::uint64_t max) const;
-    // False: it has another state than `from`.
+    // False: the device's state is not `from`.
     bool move(Job& job, std::string_view device, shadow::State from,
               const shadow::JobDeviceRow& to);
     void enter(Job& job, shadow::JobRow::Phase phase, std::string reason);
-    // Effect: after news of a device, the job stops or looks at its stage.
+    // Effect: after a notification about a device, the job stops or checks its stage.
     void review(Job& job);
     void sweep(Job& job);
     void call(const Job& job, std::string_view device, bool announces);
-    // False: the pass is at its end.
+    // False: the pass over the job's devices has reached its end.
     bool send(Job& job);
     void end_stage(Job& job);
 
@@ -78,7 +78,7 @@ private:
     ShadowNotifier& notifier_;
     All jobs_;
     std::set<std::string, std::less<>> changed_;
-    std::set<std::string, std::less<>> timed_;  // those that have a timer, and the changed ones
+    std::set<std::string, std::less<>> timed_;  // the jobs that have a timer or have changed
 };
 
 }  // namespace causeway::state

@@ -1,5 +1,5 @@
-// How shadows, commands and jobs are heard of: by messages, by events, and by requests to the set
-// of another subject. Apply thread only.
+// Sends the notifications of shadows, commands and jobs: as messages, as events, and as requests to
+// the set of another subject (a device or a job). Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ namespace causeway::state {
 
 class ShadowNotifier {
 public:
-    // It is asked for only if somebody would get it.
+    // Makes a notification's payload. It is called only if there is a receiver.
     using Text = absl::FunctionRef<std::string()>;
 
     ShadowNotifier(Context& context, Fanout& fanout, Queues& queues, Peers& peers)
@@ -28,17 +28,17 @@ public:
     void follow(std::string_view body) {
         mark_ = body.substr(0, body.size() - unmarked(body).size());
     }
-    // The topic is this set's.
+    // The topic must belong to this set.
     void publish(const std::string& topic, Text text, std::uint8_t qos = 1);
     void publish(const Outgoing& message);
     void emit(EventKind kind, std::string_view device, const std::string& topic, Text text);
 
-    // Effect: the set of its subject performs it, once and in order. This set does so by next().
+    // Effect: the subject's set applies the request once and in order; this set does so by next().
     void post(const shadow::Request& request);
-    // The same for an encoded one.
+    // Posts a request that is already encoded.
     void post(std::string_view subject, std::string_view request);
     [[nodiscard]] std::optional<std::string> next();
-    // The way to the subject's set is so full that what can wait should.
+    // Whether the peer channel to the subject's set is so full that deferrable work should wait.
     [[nodiscard]] bool is_crowded(std::string_view subject) const;
 
     // Small requests can have large answers, and those of an entry all wait in memory.
@@ -52,7 +52,7 @@ private:
     Queues& queues_;
     Peers& peers_;
     std::string mark_;
-    std::deque<std::string> own_;  // a slice of a job, and what that leads to
+    std::deque<std::string> own_;  // requests to this set: a slice of a job, and what it causes
     std::uint64_t said_bytes_ = 0;
 };
 

@@ -1,6 +1,6 @@
-// The one door to a set's shadows, commands and jobs (docs/decisions/0055-shadows.md). Requests
-// exist only once the cluster is at level 11, and every set performs them, whatever its own level.
-// A set that has had none behaves as at the levels below. Apply thread only.
+// The only interface to a set's shadows, commands and jobs (docs/decisions/0055-shadows.md).
+// Requests exist only once the cluster is at level 11, and every set applies them, whatever its own
+// level. A set that has had none behaves as at the levels below. Apply thread only.
 #pragma once
 
 #include <map>
@@ -16,7 +16,6 @@ namespace causeway::state {
 
 class ShadowService {
 public:
-    // The parts it works with.
     struct Uses {
         Items& items;
         Queues& queues;
@@ -31,15 +30,15 @@ public:
           shadows_(context, table_, notifier_),
           calls_(context, {table_, notifier_, uses.retained, uses.sessions, uses.items}),
           jobs_(context, table_, notifier_) {}
-    // False: damaged.
+    // False: a row is damaged.
     bool load();
     void flush() { table_.flush(); }
 
-    // A command of an app. `detail` gets the encoded shadow::Answer.
+    // Applies an app's command. `detail` gets the encoded shadow::Answer.
     ResultCode perform(ByteReader& in, std::string& detail);
-    // False: this entry has said so much that a publish with a request should be refused.
+    // False: this entry's answers are so large that a publish with a request should be refused.
     [[nodiscard]] bool has_room() const;
-    // Effect: performs an output of a publish, or sends it to the set of its subject.
+    // Effect: applies an output of a publish, or sends it to the set of its subject.
     void take(std::string_view subject, std::string_view request);
     void take_from_peer(std::string_view request, bool from_event);
     // Effect: `detail`, which is empty, gets the encoded answer if a device waits for one.
@@ -48,7 +47,7 @@ public:
             detail.swap(answer_);
         }
     }
-    // Its record was deleted.
+    // Call when the device's record was deleted.
     void forget_device(std::string_view device);
 
     // `quiet`: jobs send nothing.
@@ -56,7 +55,7 @@ public:
     void end_entry();
     [[nodiscard]] SetMs next_timer() const;
 
-    // Effect: the child of a split leaves to its parent what was counted so far.
+    // Effect: the child of a split leaves the counts so far to its parent.
     void divide();
     // Effect: erases a slice of what a split has given to the other half. True: nothing is left.
     bool erase_ghosts(std::string& cursor);

@@ -30,8 +30,8 @@ private:
     [[nodiscard]] shadow::Stamp stamp_of(const shadow::Request& request) const {
         return {context_.now() / 1000, request.token};
     }
-    // For a name without a row. Returns the version that it goes on from; nothing: there is no
-    // room.
+    // For a shadow name without a row. Returns the version to count on from; nothing: the device
+    // has too many named shadows.
     std::optional<std::uint64_t> make_room_for_name(std::string_view device);
     void store(const shadow::Request& request, const ShadowTable::Place& place,
                const shadow::ShadowRow& before, const shadow::ShadowRow& after);

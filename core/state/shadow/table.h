@@ -14,24 +14,23 @@ namespace causeway::state {
 
 class ShadowTable {
 public:
-    // The second byte of a key. Behind it stand the subject, a slash and a name.
+    // The second byte of a key. The subject, a slash and a name follow it.
     enum class Kind : char { kShadow = 's', kCommand = 'c', kJob = 'j', kJobDevice = 'd' };
     static constexpr std::size_t kSubjectAt = 2;
 
-    // A row's place, and what is there. Views of the decoded row point into `bytes`.
+    // A row's key and stored bytes. Views of the decoded row point into `bytes`.
     struct Place {
         std::string key;
-        std::string bytes{};  // empty: nothing is there
+        std::string bytes{};  // empty: there is no such row
     };
 
     explicit ShadowTable(Context& context) : context_(context) {}
-    // False: damaged.
+    // False: a row is damaged.
     bool load();
     void flush();
 
     [[nodiscard]] static std::string key(Kind kind, std::string_view subject,
                                          std::string_view name);
-    // Of a key.
     [[nodiscard]] static std::string_view subject_in(std::string_view key);
     [[nodiscard]] static std::string_view name_in(std::string_view key);
 
@@ -42,14 +41,14 @@ public:
         }
         return !place.bytes.empty() && decode(place.bytes, row);
     }
-    // Precondition of both: the place is as find() left it, and was not written since.
+    // Precondition of put() and erase(): the place is as find() left it, and was not written since.
     void put(const Place& place, const auto& row) {
         scratch_.clear();
         encode(row, scratch_);
         put_scratch(place);
     }
     void erase(const Place& place);
-    // Visits the subject's rows behind the name `after`, with their names. Empty: from the first.
+    // Visits the subject's rows and their names, after the name `after`. Empty: from the first.
     void scan(Kind kind, std::string_view subject, std::string_view after,
               Kv::Visitor visitor) const;
     // {"LIST": […], "next": "…"} of the query's rows. `item` gives a row's JSON, or nothing.
@@ -57,13 +56,13 @@ public:
     [[nodiscard]] shadow::Answer page(Kind kind, const shadow::Query& query, std::string_view list,
                                       Item item) const;
 
-    // They may take as many bytes as the set's records.
+    // The rows may take as many bytes as the limit for the set's records allows.
     [[nodiscard]] bool has_room(std::uint64_t more_bytes) const {
         return totals_.bytes + more_bytes <= context_.meta.limits.records.bytes_max;
     }
     [[nodiscard]] bool has_device(std::string_view key) const;
     [[nodiscard]] const shadow::Totals& totals() const { return totals_; }
-    // To change them.
+    // Returns the totals for a change. The next flush() writes them.
     shadow::Totals& count() {
         dirty_ = true;
         return totals_;

@@ -1,4 +1,4 @@
-// What a set keeps for a second campus (docs/formats/campus.md), and the descriptions of it.
+// The rows that a set keeps for a second campus (docs/formats/campus.md), and their descriptions.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace causeway::state {
 
-// It belongs to this campus, and is not copied to the other.
+// This row belongs to its own campus, and is not copied to the other.
 struct CampusRow {
     // How far the table has been replaced by the copy.
     enum class Swap : std::uint8_t { kNotBegun, kErasing, kUnpacking };
@@ -23,22 +23,22 @@ struct CampusRow {
     std::uint64_t chunks_end = 0;
     bool attached = false;  // the first staged entry has promoted the other campus's set
     Swap swap = Swap::kNotBegun;
-    std::string cursor{};  // of kErasing
+    std::string cursor{};  // the key from which kErasing continues
     std::uint64_t notes = 0;
     friend bool operator==(const CampusRow&, const CampusRow&) = default;
 };
 
 // After a promotion, the sessions that were attached in the other campus stay so for a while.
 struct GraceRow {
-    StreamId streams_end = 0;  // those below it were the other campus's
+    StreamId streams_end = 0;  // command channels below this id were the other campus's
     SetMs until = 0;           // 0: there is no grace
 };
 
-// A command of a gateway that was not performed as it stands in its entry.
+// A command of a gateway that was not applied as it stands in its entry.
 struct Undone {
     StreamId stream = 0;
     std::uint64_t seq = 0;
-    std::vector<std::uint64_t> places{};  // of the outcomes that failed; none: all of it did
+    std::vector<std::uint64_t> places{};  // of the failed outcomes; empty: the whole command failed
 };
 
 void fields(auto& a, flat::Is<CampusRow> auto& v) {

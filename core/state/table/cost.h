@@ -13,12 +13,12 @@ namespace causeway::state {
 // A leader closes an entry at this cost, and apply attends to other work after as much.
 inline constexpr std::uint64_t kSliceCost = 65'536;
 
-// The width of a filter is the number of its subscriptions. This says by how much each has changed.
+// How much each filter's width, the number of its subscriptions, has changed.
 using WidthChanges = std::map<std::string, std::int64_t>;
 
 struct CostMeter {
     std::uint64_t spent = 0;
-    // It is called after each kSliceCost, in the middle of a command, so it must change no machine.
+    // Called after each kSliceCost, in the middle of a command, so it must change no state machine.
     std::function<void()> on_slice;
 
     void spend(std::uint64_t cost) {

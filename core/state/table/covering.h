@@ -1,6 +1,6 @@
 // A set as the partner of one that has no leader (core/message/cover.h, INV-cover-fence). It begins
-// and ends covers, and holds what it takes in its stream to that set, under a bound of its own.
-// All its state is in the rows of Peers. Apply thread only.
+// and ends covers, and holds the messages that it takes in its peer channel to that set, under a
+// separate limit. All its state is in the rows of Peers. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -17,20 +17,19 @@ class Covering {
 public:
     Covering(Context& context, Peers& peers) : context_(context), peers_(peers) {}
 
-    // Effect: the row of that peer is written with the next flush. Precondition: Peers::open() has
-    // it.
+    // Effect: the next flush writes the row of `set`. Precondition: Peers::open() has that peer.
     PeerCover& with(GroupId set);
     [[nodiscard]] CoverStatus status() const;
 
-    // Of kAsk and kBegin.
+    // Applies a CoverOrder whose action is kAsk or kBegin.
     ResultCode ask(const CoverOrder& order, std::string& answer);
-    // The set for which this cover is on; 0: it is over.
+    // The set that this cover is for; 0: the cover is over.
     [[nodiscard]] GroupId set_of(CoverNumber number) const;
-    // For so many more bytes of messages, beside what is held for `owner`.
+    // Whether `bytes` more of messages fit beside those already held for `owner`.
     [[nodiscard]] bool has_room(GroupId owner, std::uint64_t bytes) const;
     // Precondition: the cover is on. Effect: `command` goes to `owner` as Covered::command.
     void hold(CoverNumber number, GroupId owner, std::string_view command);
-    // That set has applied more. Effect: its cover ends if little is left, or if it does not gain.
+    // Call when `peer` has applied more. Effect: its cover ends if the backlog is small or stalls.
     void on_acknowledged(Peer& peer);
 
 private:

@@ -1,8 +1,8 @@
 // When the leased and delayed items of one queue become visible: its rows of the due table, the
-// first of which are in memory too. An acknowledged lease leaves a row that the store passes over
-// again and again until it compacts, and they lie at the front: whoever looked there for the next
-// item would pass all that was acknowledged lately. What is in memory is found again after a start
-// and decides nothing: every replica gives the same answers, whatever it holds.
+// first of which are cached. An acknowledged lease leaves an erased row at the front, which the
+// store must skip until it compacts. Without the cache, each search for the next item would skip
+// all recent acknowledgements. The cache is rebuilt after a start and affects no result: every
+// replica gives the same answers, whatever it has cached.
 //
 // Apply thread only.
 #pragma once
@@ -47,7 +47,7 @@ private:
     static constexpr Row kEnd{std::numeric_limits<SetMs>::max(),
                               std::numeric_limits<std::uint64_t>::max()};
 
-    // Effect: up to `max` rows more are in memory, all before `to`.
+    // Effect: caches up to `max` more rows, all before `to`.
     void read(Kv& kv, std::string_view prefix, const Row& to, std::size_t max);
 
     absl::btree_set<Row> head_;  // every row before `known_`

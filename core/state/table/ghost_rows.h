@@ -12,9 +12,8 @@
 
 namespace causeway::state {
 
-// Effect: looks at one slice of the table from `cursor` on, and calls erase(key) for each ghost.
-// The name that decides stands in the key from the byte `name_at` on. True: that was the last
-// slice.
+// Effect: scans one slice of the table from `cursor` on, and calls erase(key) for each ghost. The
+// name that decides a row's half begins at byte `name_at` of its key. True: it was the last slice.
 bool erase_ghost_rows(Context& context, Table table, std::size_t name_at, std::string& cursor,
                       auto erase) {
     constexpr std::size_t kSliceRows = 1'024;

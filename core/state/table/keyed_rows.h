@@ -9,16 +9,15 @@
 
 namespace causeway::state {
 
-// The rows of one rule's keys are under `storage`, which is never used again once they are
-// forgotten.
+// The rows of one rule's keys are under `storage`, which is never reused once they are forgotten.
 struct KeptRuleRow {
     std::uint64_t storage = 0;
     keyed::Name name;
     keyed::Totals totals;
 };
 
-// A key has one timer, never later than its next business. So a message that only puts that off
-// writes nothing but this row.
+// A key has one timer, which is never later than the key's next deadline. So a message that only
+// postpones the deadline writes nothing but this row.
 struct KeptKeyRow {
     SetMs timer_at = 0;
     std::uint64_t timer = 0;

@@ -1,5 +1,5 @@
-// How deliveries leave the outboxes of a set: they are delivered, given up, or give way to newer
-// ones. It has no state of its own, and is made where it is needed. Apply thread only.
+// How deliveries leave the outboxes of a set: they are delivered, given up, or parked to make space
+// for newer ones. The class has no state, and is made where it is needed. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -14,10 +14,10 @@ public:
     explicit Outboxes(Queues& queues) : queues_(queues), context_(queues.context_) {}
 
     ResultCode done(const OutboxDone& command);
-    // Effect: deliveries that are so old give way when the sink's outbox is full. 0: none does.
-    // Some go at once if they are due.
+    // Effect: when the sink's outbox is full, deliveries that are `age_s` old are parked to make
+    // space; 0: none is. Some are parked at once if they are due.
     void give_way_after(std::string_view sink, std::uint32_t age_s);
-    // Effect: parks up to `budget` deliveries that have to give way, and sets the next timer.
+    // Effect: parks up to `budget` old deliveries of a full outbox, and sets the next timer.
     void give_way(Queue& outbox, std::uint32_t budget);
 
 private:

@@ -17,7 +17,7 @@ namespace causeway::state {
 
 struct Peer;
 
-// Item n of the stream to a set.
+// Item n of the peer channel to a set.
 struct Asked {
     GroupId set;
     std::uint64_t n = 0;
@@ -28,8 +28,8 @@ class PeerWills {
 public:
     explicit PeerWills(Context& context) : context_(context) {}
 
-    // Effect: finds the wills of that stream, and sets Peer::loaded. It reads only those items that
-    // are older than the rows of Table::kPeerWill.
+    // Effect: finds the wills in the channel to `peer`, and sets Peer::loaded. It reads only those
+    // items that are older than the rows of Table::kPeerWill.
     void load(Peer& peer, const Items& items);
     void add(const Peer& peer, std::uint64_t n, std::string_view client_id);
     void forget(GroupId set, std::uint64_t first, std::uint64_t last);

@@ -1,5 +1,5 @@
-// A search for the queues, inboxes, ways and losses that may need a person. It goes through one set
-// after another in slices, so that apply never waits long for it. Plain data.
+// A search for the queues, inboxes, peer channels and losses that may need an operator. It goes
+// through one set after another in slices, so that apply never waits long for it. Plain data.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +13,7 @@
 
 namespace causeway::state {
 
-// Each is the highest of the queue's parts.
+// Each figure is the highest among the queue's parts.
 struct QueueFigures {
     std::uint64_t age_ms = 0;        // of the oldest message that is not delayed
     std::uint64_t full_percent = 0;  // of the limit that is nearer
@@ -21,7 +21,7 @@ struct QueueFigures {
     std::uint64_t parked = 0;        // its messages, if it is a parking queue
 };
 
-// A way is the stream of numbered items from one set to another.
+// The figures of a peer channel, which carries numbered items from one set to another.
 struct WayFigures {
     std::uint64_t newest = 0;  // the number of the newest item
     std::uint64_t acked = 0;   // the other set has applied the items up to this number
@@ -45,9 +45,9 @@ constexpr std::uint64_t percent_full(std::uint64_t used, std::uint64_t max) {
 struct QueueSurvey {
     static constexpr std::size_t kFoundMax = 32;  // for each of the figures
 
-    QueueFigures from;                           // a queue that reaches one is found; 0: none is
+    QueueFigures from;                           // thresholds for finding a queue; 0: unused
     std::vector<std::string> sink_dead_letters;  // where sinks put what they give up
-    // A queue that stands here from the start gets its figures, whatever they are.
+    // A queue that is listed here from the start gets its figures, even below the thresholds.
     std::map<std::string, QueueFigures> found;
     QueueFigures found_for;  // how many were found for each figure
     std::uint64_t looked_at = 0;
@@ -58,11 +58,11 @@ struct QueueSurvey {
     FiguresBySet sets;
     std::map<std::string, std::string> stopped_jobs;  // their reasons, by name
 
-    // Of the set at hand.
+    // The progress in the set that is being surveyed.
     std::uint64_t set = 0;
     SetMs now = 0;
-    std::string after;         // where the last slice ended; empty: at the end
-    std::string after_client;  // the same among the inboxes, which come before the queues
+    std::string after;         // the queue where the last slice ended; empty: at the end
+    std::string after_client;  // where the last slice ended in the inboxes, which come first
 
     [[nodiscard]] bool set_is_done() const { return after.empty() && after_client.empty(); }
 };

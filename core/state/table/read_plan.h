@@ -13,7 +13,7 @@ namespace causeway::state {
 
 struct ReadPlan {
     struct Row {
-        std::size_t record = 0;  // of `found`; the row's value is appended to its value
+        std::size_t record = 0;  // index into `found`; the row's value is appended to that record
         std::string key;
         std::uint32_t bytes = 0;
     };

@@ -10,7 +10,7 @@ namespace causeway::state {
 
 class ReadSizes {
 public:
-    // Effect: keeps it if it follows those that are kept.
+    // Effect: keeps the size of delivery `n` if `n` directly follows the kept ones.
     void note(std::uint64_t n, std::uint64_t bytes) {
         if (sizes_.empty()) {
             first_ = n;
@@ -19,7 +19,7 @@ public:
             sizes_.push_back(static_cast<std::uint32_t>(bytes));
         }
     }
-    // Effect: forgets it and those before it.
+    // Effect: forgets the sizes of delivery `n` and all before it.
     void forget(std::uint64_t n) {
         for (; !sizes_.empty() && first_ <= n; ++first_) {
             sizes_.pop_front();

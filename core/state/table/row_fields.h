@@ -15,13 +15,13 @@
 
 namespace causeway::state {
 
-// A row that says more than this is not ours.
+// The longest list in a row. A row that claims a longer one was not written by the hub.
 inline constexpr std::size_t kRowListMax = 65536;
 
 // --- the set ------------------------------------------------------------------------------------
 
-// The counters that the meta row has at every level, in its order. A new one goes behind them,
-// under since(), and into Counters::operator+=.
+// The counters that the meta row has at every level, in its order. A new one goes after them, under
+// since(), and into Counters::operator+=.
 void each_counter(auto visit, auto&... all) {
     visit("inbox made", all.inbox.made...);
     visit("inbox acknowledged", all.inbox.acknowledged...);

@@ -38,7 +38,7 @@ struct UserRow {
     // The inbox's tail when `readable` last changed: items up to it may be unreadable.
     std::uint64_t changed_at = 0;
 };
-// The device that last opened a persistent session, as Opener tells of it.
+// The device that last opened a persistent session, as its Opener described it.
 struct OwnerRow {
     std::string device;
     std::uint64_t incarnation = 0;
@@ -90,7 +90,7 @@ struct AnnouncedRow {
     std::uint64_t number = 0;
 };
 
-// Each appends one value.
+// Each overload appends one encoded value to `out`.
 void encode(const Stream& row, std::string& out);
 void encode(const Queue& row, std::string& out);
 void encode(const Peer& row, std::string& out);
@@ -142,7 +142,7 @@ bool decode(std::string_view in, GroupRow& out);
 bool decode(std::string_view in, FenceLeaderRow& out);
 bool decode(std::string_view in, WorkItem& out, bool& parked);
 
-// For the rows of queues and streams. The source that instantiates it includes row_codec.h.
+// Encodes the rows of queues and streams. A source that instantiates it includes row_codec.h.
 template <typename Row>
 struct RowCodec {
     static void write(const Row& row, std::string& out);
@@ -162,8 +162,8 @@ void put_row(Kv& kv, std::string_view key, const Row& row) {
     kv.put(key, bytes);
 }
 
-// False: there is none. Not for rows with views. The store has checksums, so bytes that are no row
-// are our own mistake.
+// False: there is no such row. Not for rows with views. The store has checksums, so bytes that do
+// not decode are a bug of the hub.
 template <typename Row>
 bool get_row(Kv& kv, std::string_view key, Row& row) {
     std::string bytes;

@@ -1,4 +1,4 @@
-// What a set has no room for, as it stores that and tells the other sets (shortages.h). Plain data.
+// What is full in a set, as the set stores it and tells the other sets (shortages.h). Plain data.
 #pragma once
 
 #include <cstdint>
@@ -31,8 +31,8 @@ struct FullInbox {
 };
 
 struct Shortage {
-    bool disk = false;      // its leader's disk is nearly full
-    bool ways = false;      // a way to another set is beyond its share
+    bool disk = false;      // the disk of the set's leader is nearly full
+    bool ways = false;      // a peer channel to another set is beyond its share
     bool retained = false;  // the table of retained messages is beyond its limit
     std::vector<FullTarget> targets;
     std::vector<FullInbox> inboxes;
@@ -52,7 +52,7 @@ struct ShortageRow {
     std::vector<Heard> heard;     // none of them is empty
 
     [[nodiscard]] bool any() const { return !heard.empty() || !own.empty(); }
-    // What another set has told last.
+    // The Shortage that `set` has reported last.
     [[nodiscard]] const Shortage& of(GroupId set) const {
         static const Shortage none;
         for (const Heard& one : heard) {

@@ -13,13 +13,13 @@
 
 namespace causeway::state {
 
-// What a half does, in this order. An observer has only the first two.
+// The phases of each half of a split, in order. A set that only observes has just the first two.
 enum class SplitPhase : std::uint8_t {
-    kTell,            // its interests are fitted to the new layout
-    kAwaitLoops,      // the gateways' streams cross
+    kTell,            // the set's interests are fitted to the new layout
+    kAwaitLoops,      // the gateways' command channels cross to the new layout
     kAwaitWitnesses,  // the other sets tell the halves apart, and have the child's interests
     kAwaitHalf,       // the other half gets as far
-    // Ghosts are erased.
+    // The remaining phases erase ghosts.
     kSessions,
     kInterests,
     kRetained,
@@ -30,18 +30,18 @@ enum class SplitPhase : std::uint8_t {
     kShadows,  // only in a half that has such rows
 };
 
-// The two streams between a half and an observer.
+// The two peer channels between a half of a split and a set that observes it.
 struct SplitWay {
     GroupId set;
-    std::uint64_t mark = 0;      // the item kSplit for it; up to there the stream is the parent's
-    std::uint64_t accepted = 0;  // its last item before the split
-    std::uint64_t ready = 0;     // the last item that it must have before ghosts go
-    bool known = false;          // its kSplitKnown has come
+    std::uint64_t mark = 0;      // the kSplit sent to `set`; the channel is the parent's up to it
+    std::uint64_t accepted = 0;  // the last item from `set` before the split
+    std::uint64_t ready = 0;     // the last item that `set` must have before ghosts are erased
+    bool known = false;          // kSplitKnown has come from `set`
     friend bool operator==(const SplitWay&, const SplitWay&) = default;
 };
 
 struct SplitRow {
-    // As in SplitStatus. A mirror has its parent's row.
+    // These six fields are as in SplitStatus. A mirror has its parent's row.
     SplitStage stage = SplitStage::kSettled;
     GroupId parent;
     GroupId child;
@@ -50,26 +50,26 @@ struct SplitRow {
     Index born;
 
     SplitPhase phase = SplitPhase::kTell;
-    std::string cursor;  // of that phase
+    std::string cursor;  // the progress within `phase`
     bool ready = false;  // kSplitReady has come
 
-    // The last item for each set when the last slice ended. The next one waits for them.
+    // The last item for each set when the last slice ended. The next slice waits for these items.
     std::vector<std::pair<GroupId, std::uint64_t>> awaited;
 
-    // Of a half.
+    // Only in the parent and the child.
     std::uint64_t first_epoch = 0;
     SetMs loops_until = 0;
     std::vector<StreamId> uncrossed;
     std::vector<SplitWay> ways;  // by set
 
-    // Of an observer: up to its kSplitKnown, the stream to the parent is for both halves.
+    // Only in an observer: up to its kSplitKnown, its channel to the parent is for both halves.
     std::uint64_t shared_upto = 0;
     std::uint64_t parent_acked = 0;
     std::uint64_t child_acked = 0;
 
     friend bool operator==(const SplitRow&, const SplitRow&) = default;
 
-    // Effect: of what it held only `born` stays.
+    // Effect: resets the row for a new split. Only `born` stays.
     void begin(SplitStage at, GroupId of, GroupId into, bool has_divided) {
         born = std::exchange(*this, {}).born;
         stage = at;
@@ -77,12 +77,12 @@ struct SplitRow {
         child = into;
         divided = has_divided;
     }
-    // Null: this is no half, or that is no split_observer.
+    // Null: this set is no half of the split, or `set` is no observer of it.
     [[nodiscard]] const SplitWay* way_to(GroupId set) const {
         const auto found = std::ranges::lower_bound(ways, set, {}, &SplitWay::set);
         return found != ways.end() && found->set == set ? &*found : nullptr;
     }
-    // This set is an observer, and that one is the parent.
+    // Whether this set observes a split whose parent is `set`.
     [[nodiscard]] bool witnesses(GroupId set) const {
         return stage == SplitStage::kWitness && set == parent;
     }
@@ -91,7 +91,7 @@ struct SplitRow {
     }
 };
 
-// Only a mirror has it.
+// Only a mirror, a child that still follows its parent's log, has this row.
 struct MirrorRow {
     GroupId child;
     Index followed;

@@ -1,5 +1,5 @@
-// What apply tells of traced messages (docs/trace-steps.md). Each function notes a step in the
-// outputs if the message has a mark. None changes the state. Apply thread only.
+// The steps that apply reports for traced messages (docs/trace-steps.md). Each function notes one
+// in the outputs if the message has a trace mark. None changes the state. Apply thread only.
 #pragma once
 
 #include <string_view>
@@ -29,7 +29,7 @@ inline void dropped(const Context& context, std::string_view body, trace::Copy c
                     std::string_view why) {
     note(context, body, Kind::kDropped, copy, why);
 }
-// The copy ends, and that is no loss.
+// Notes that a copy of the message is dropped, without counting that as a failure.
 inline void spared(const Context& context, std::string_view body, trace::Copy copy,
                    std::string_view why) {
     context.out->steps.add(body, Kind::kDropped, copy, why, Outcome::kSkipped);
@@ -41,7 +41,7 @@ inline void repeated(const Context& context, std::string_view body) {
     context.out->steps.add(body, Kind::kApplied, {},
                            "it repeats a message that was accepted before", Outcome::kSkipped);
 }
-// Effect: amends its step kApplied.
+// Effect: amends the message's step kApplied to say that nobody has subscribed.
 void unwanted(const Context& context, std::string_view body);
 
 void forwarded(const Context& context, std::string_view body, GroupId to);
