@@ -12,10 +12,10 @@
 
 namespace causeway::api {
 
-// Never null.
+// Returns the current catalogue, never null.
 using CatalogueNow = std::function<std::shared_ptr<const auth::Catalogue>()>;
 
-// It and its parts must live while requests are under way.
+// A FleetApi and its parts must live while requests are in progress.
 struct FleetApi {
     SetClient& sets;
     partitions::Notifications& news;

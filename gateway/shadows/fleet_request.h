@@ -22,21 +22,21 @@ public:
 
     FleetRequest(FleetApi& of, Call from) : Request(of.authorizer, std::move(from)), api(of) {}
 
-    // Empty: there is none.
+    // The name that `fields` has under `key`; empty: there is none.
     static std::string name_in(JsonFields& fields, std::string_view key);
-    // From "payload", "expiry_s" and the command's name under `key`.
+    // Reads an order from the fields "payload" and "expiry_s", and the command's name from `key`.
     shadow::Order order_in(JsonFields& fields, std::string_view key, std::uint32_t expiry_s) const;
-    // From "state", "after" and "max".
+    // Makes the query for a page from "state", "after" and "max".
     shadow::Query page_query(shadow::Query::Kind kind);
 
-    // Both ask the set of `subject`. `then` gets an answer below 400, and any other is the
-    // request's answer. Without `then`, each is.
+    // perform() and read() ask the set of `subject`. An answer with a status below 400 goes to
+    // `then`, if there is one. Every other answer becomes the response to the request.
     void perform(std::string_view name, shadow::Request::Action action, Then then = nullptr,
                  std::string_view token = {});
     void read(shadow::Query asked, Then then = nullptr);
 
     void answer(shadow::Answer given);
-    // Effect: answers if the product is unknown or lacks the area, and says whether.
+    // Effect: refuses the request if the product is unknown or lacks the area. True: it did.
     bool refuse_product(std::string_view product, shadow::Area area);
 
     FleetApi& api;
@@ -54,10 +54,10 @@ private:
 using FleetRequestPtr = std::shared_ptr<FleetRequest>;
 using FleetOperation = void (*)(const FleetRequestPtr& request);
 
-// Of 16 characters, which is all that Tencent's devices take. Later ones sort behind earlier ones.
+// An id of 16 characters, the most that Tencent's devices take. Later ids sort after earlier ones.
 [[nodiscard]] std::string new_command_id();
 
-// Each is called for somebody who has the right of its route in fleet_api.cc.
+// Each operation below is called only for a caller with the right of its route in fleet_api.cc.
 namespace fleet_operations {
 
 // fleet_devices.cc

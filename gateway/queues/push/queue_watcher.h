@@ -1,6 +1,6 @@
 // Finds the queues of one set that have an endpoint, and sees when they have work. It only reads,
-// so that idle queues cost the log nothing. News can be lost, so it also lists them all now and
-// then. Deterministic; the loop's thread only.
+// so that idle queues cost the log nothing. Notifications can be lost, so it also lists all queues
+// now and then. Deterministic; the loop's thread only.
 #pragma once
 
 #include <cstddef>
@@ -14,10 +14,10 @@ namespace causeway::push {
 
 class QueueWatcher {
 public:
-    // Also once for a queue that was deleted or has lost its endpoints, without Settings::called.
+    // Also called once, without Settings::called, for a queue that is gone or lost its endpoints.
     using Seen = std::function<void(GroupId set, const mq::QueueView& part)>;
 
-    // It must live while `calls` has events.
+    // The watcher must live while `calls` has events.
     QueueWatcher(queues::Calls& calls, GroupId set, Seen seen);
     QueueWatcher(const QueueWatcher&) = delete;
     QueueWatcher& operator=(const QueueWatcher&) = delete;
@@ -37,10 +37,10 @@ private:
     GroupId set_;
     Seen seen_;
     std::set<std::string> called_;
-    std::set<std::string> wanted_;  // to be looked at
-    std::string last_;              // that was, so that all have their turn
+    std::set<std::string> wanted_;  // queues that are still to be read
+    std::string last_;              // the queue read last, so that all have their turn
     std::size_t reads_ = 0;
-    bool looking_ = false;  // or resting after it
+    bool looking_ = false;  // also during the pause after reading
     bool listing_ = false;
     SetClient::Alarm next_list_;
 };

@@ -14,7 +14,7 @@
 
 namespace causeway::push {
 
-// Each appends the JSON that the HTTP API has for it.
+// Functions that append a message or a transaction as JSON, in the form of the HTTP API.
 struct JsonWriters {
     void (*message)(GroupId set, const mq::Held& held, std::string& out) = nullptr;
     void (*transaction)(const mq::Transaction& transaction, std::string& out) = nullptr;
@@ -35,11 +35,11 @@ struct Addressee {
 [[nodiscard]] Request delivery(const Addressee& to, GroupId set, mq::Held held);
 [[nodiscard]] Request check_back(const Addressee& to, const mq::Transaction& transaction);
 
-// Empty for a 2xx. It fits a note, and has nothing of the body, which may repeat a secret.
+// The failure as text that fits a note; empty for a 2xx. Omits the body, which may repeat a secret.
 [[nodiscard]] std::string failure_of(const curl::Reply& reply);
-// Whether any other request would have failed as well.
+// Whether the endpoint failed in a way that would have failed any other request as well.
 [[nodiscard]] bool is_outage(const curl::Reply& reply);
-// Of a check-back. kPrepared: the producer does not know yet. Nothing: that is no answer.
+// The producer's answer to a check-back. kPrepared: it does not know yet. Nothing: no valid answer.
 [[nodiscard]] std::optional<mq::Decision> decision_of(const curl::Reply& reply);
 
 }  // namespace causeway::push

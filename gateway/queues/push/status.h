@@ -15,7 +15,7 @@ struct Status {
     std::uint64_t rollbacks = 0;
     std::uint64_t undecided = 0;
     std::uint64_t checks_failed = 0;
-    std::uint64_t unrecorded = 0;  // outcomes of either that the queue did not confirm
+    std::uint64_t unrecorded = 0;  // pushes and check-backs whose outcome was not confirmed
     std::uint64_t in_flight = 0;
     std::set<std::string> failing;  // queues with an endpoint whose last request failed
 };

@@ -1,5 +1,5 @@
-// SQS's actions on messages as commands for a queue, and the answers to these as its results.
-// Pure; any thread.
+// Turns SQS's actions on messages into queue commands, and their answers into SQS's results. Pure;
+// any thread.
 #pragma once
 
 #include <deque>
@@ -13,12 +13,12 @@
 
 namespace causeway::sqs {
 
-// Both have one item for each entry without a problem, and give one to those that do not suit the
-// queue. The messages point into their arguments.
+// send_of() and receipts_of() make one item for each entry without a problem, and set the problem
+// of entries that do not suit the queue. The messages point into the arguments.
 [[nodiscard]] mq::Send send_of(Request& request, const queues::Definition& queue,
                                std::string_view sender, std::deque<std::string>& storage);
 [[nodiscard]] std::vector<queues::SetReceipt> receipts_of(Request& request, bool fifo);
-// `outcomes` are those of these items.
+// `outcomes` has one outcome for each item that send_of() or receipts_of() made.
 [[nodiscard]] Or<Json> entries_result(const Request& request, bool fifo,
                                       const std::vector<mq::Outcome>& outcomes);
 

@@ -8,10 +8,9 @@
 
 namespace causeway::sqs {
 
-// It can be repeated. Errors: the label stands for something else, or an account or action is
-// unknown.
+// Idempotent. Errors: the label stands for something else, or an account or action is unknown.
 [[nodiscard]] Or<void> add_permission(const Request& request, queues::Document& document);
-// What another label gives as well stays. Errors: there is no such label.
+// Rights that another label also gives stay. Errors: there is no such label.
 [[nodiscard]] Or<void> remove_permission(const std::string& label, queues::Document& document);
 void remove_permissions(queues::Document& document);
 

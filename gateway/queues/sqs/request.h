@@ -17,7 +17,7 @@
 namespace causeway::sqs {
 
 inline constexpr std::uint32_t kEntriesMax = 10;
-inline constexpr std::uint32_t kMessageBytesMax = 1U << 20;  // also of a batch
+inline constexpr std::uint32_t kMessageBytesMax = 1U << 20;  // of a message, and of a whole batch
 inline constexpr std::uint32_t kDelayMaxS = 900;
 inline constexpr std::uint32_t kVisibilityMaxS = 43'200;
 inline constexpr std::uint32_t kWaitMaxS = 20;
@@ -56,10 +56,10 @@ struct Value {
 };
 using Values = std::map<std::string, Value>;
 
-// One of a batch, or the only one of a request that is none.
+// One entry of a batch, or the only entry of a request that is no batch.
 struct Entry {
     std::string id;
-    std::optional<Problem> problem;        // it fails, and the others go on
+    std::optional<Problem> problem;        // if set, this entry fails and the others go on
     std::optional<std::uint32_t> seconds;  // the delay, or the visibility timeout
     std::string receipt;
     std::string body;
@@ -75,8 +75,8 @@ struct Entry {
 struct Request {
     std::string_view name;  // of the action
     Action action{};
-    std::uint8_t right = 0;  // that it needs at its queue; 0: any
-    std::string queue;       // of ListQueues: how the names begin
+    std::uint8_t right = 0;  // the right needed on the queue; 0: any
+    std::string queue;       // for ListQueues: the prefix of the names
     std::vector<Entry> entries;
     std::string trace;  // of the HTTP request
     queues::Texts attributes;
@@ -96,10 +96,10 @@ struct Request {
     [[nodiscard]] bool batch() const { return name.ends_with("Batch"); }
 };
 
-// Parameters that it does not know are passed over, because SDKs learn new ones.
+// Unknown parameters are ignored, because SDKs learn new ones.
 [[nodiscard]] Or<Request> request_of(const Http& http);
 
-// What CancelMessageMoveTask takes.
+// The TaskHandle by which CancelMessageMoveTask names a job.
 [[nodiscard]] std::string task_handle(std::string_view queue, std::uint64_t job);
 
 }  // namespace causeway::sqs

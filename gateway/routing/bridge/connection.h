@@ -17,7 +17,7 @@ namespace causeway::bridge {
 struct Login {
     std::string client_id;
     bool persistent = false;
-    std::uint32_t packet_bytes_max = 1U << 20U;  // of what is read
+    std::uint32_t packet_bytes_max = 1U << 20U;  // of incoming packets
 };
 
 // The head of the PUBLISH that `bytes` begin with, without any check of its topic. Nothing: more
@@ -30,18 +30,18 @@ struct PassedOver {
 
 class Connection final : public Wire, private io::StreamOwner {
 public:
-    // It must not destroy the connection.
+    // A listener must not destroy the connection.
     class Listener {
     public:
         virtual ~Listener() = default;
-        // Any but CONNACK, PINGRESP and DISCONNECT.
+        // Gets every packet but CONNACK, PINGRESP and DISCONNECT.
         virtual void on_packet(const mqtt::Packet& packet) = 0;
-        // A PUBLISH that is too large or malformed. The connection goes on behind it.
+        // Gets a PUBLISH that is too large or malformed. The connection goes on after it.
         virtual void on_unfit(const mqtt::Publish& /*head*/, std::string_view /*why*/) {}
     };
     enum class Stage : std::uint8_t { kConnecting, kOpen, kAccepted };
 
-    // `options` and `listener` outlive it. The files of TLS are read now.
+    // `options` and `listener` must outlive the connection. The TLS files are read now.
     Connection(io::Loop& loop, const rules::DestinationOptions& options, const Login& login,
                Listener& listener);
     // Effect: DISCONNECT goes out with the loop's next turn.
@@ -55,20 +55,20 @@ public:
     void tick();
     // Effect: the broker's silence counts from now, since a PINGREQ may wait behind other bytes.
     void line_moves() { waits_since_ = loop_.now_ms(); }
-    // Effect: while it is held nothing is read, and the broker's silence does not count.
+    // Effect: while `held`, nothing is read, and the broker's silence does not count.
     void hold(bool held);
 
-    // The furthest that it has come.
+    // The furthest stage that the connection has reached.
     [[nodiscard]] Stage stage() const { return stage_; }
     [[nodiscard]] bool works() const { return stage_ == Stage::kAccepted && !end_; }
-    // Why it is over, as an outcome to retry.
+    // Why the connection has ended, as an outcome to retry.
     [[nodiscard]] const std::optional<rules::DeliveryOutcome>& end() const { return end_; }
-    // The broker has ended it in a way that a message may have caused.
+    // Whether the broker has ended the connection in a way that a message may have caused.
     [[nodiscard]] bool may_blame_message() const { return may_blame_; }
     [[nodiscard]] const Offer& offer() const { return offer_; }
     [[nodiscard]] bool session_present() const { return session_present_; }
     [[nodiscard]] std::uint64_t pongs() const { return pongs_; }
-    // The version and the cipher.
+    // The TLS version and cipher.
     [[nodiscard]] const std::string& tls() const { return tls_; }
 
 private:
@@ -77,7 +77,7 @@ private:
     void on_writable(io::Stream& /*stream*/) override {}
     void on_end(io::Stream& stream, io::StreamEnd end, std::string_view why) override;
 
-    // Returns the size of the packet that it has dealt with; 0: none.
+    // Handles the first packet of `bytes` and returns its size; 0: none was handled.
     std::size_t read(std::string_view bytes);
     void take(const mqtt::Packet& packet);
     void take_connack(const mqtt::Connack& connack);
@@ -97,10 +97,10 @@ private:
     Offer offer_;
     std::string tls_;
     std::string received_;
-    std::size_t to_skip_ = 0;  // of a packet that is passed over
+    std::size_t to_skip_ = 0;  // bytes left of a packet that is skipped
     MonoMs ping_after_ms_;
     MonoMs sent_at_ = 0;
-    MonoMs waits_since_;  // the last bytes of the broker, or the first PINGREQ behind them
+    MonoMs waits_since_;  // time of the broker's last bytes, or of the first PINGREQ after them
     std::uint64_t pings_ = 0;
     std::uint64_t pongs_ = 0;
 };

@@ -1,6 +1,6 @@
-// Notices that a broker discards publishes without a word, as one of MQTT 3.1.1 does beyond its
-// quota. It has then answered a PINGREQ that was sent behind them, and still leaves them unanswered
-// for much longer than it ever took. Pure; one thread.
+// Notices that a broker silently discards publishes, as one of MQTT 3.1.1 does beyond its quota.
+// The sign is that it has answered a PINGREQ that was sent after them, and still leaves them
+// unanswered for much longer than it ever took. Pure; one thread.
 #pragma once
 
 #include <algorithm>

@@ -24,8 +24,8 @@ namespace causeway::bridge {
 
 inline constexpr std::string_view kDeliveryIdProperty = "causeway-delivery-id";
 
-// A connection that a message is blamed for closing must first have lasted this long without one.
-// So two clients with one id, who close each other's connections, lose nothing.
+// A message is blamed for closing a connection only if that first lasted this long with no message.
+// So two clients with one id, which close each other's connections, lose nothing.
 inline constexpr MonoMs kQuietMs = 250;
 
 struct Terms {
@@ -38,28 +38,28 @@ class Flight {
 public:
     static constexpr int kStrikesMax = 3;
 
-    // Both outlive it.
+    // `records` and `terms` must outlive the flight.
     Flight(std::span<const rules::Record> records, const Terms& terms);
 
     // Effect: sends as much as may be in flight. `wall_ms` counts from the Unix epoch.
     void send(Wire& wire, const Offer& offer, std::uint64_t wall_ms);
     void take(const mqtt::Packet& packet, Wire& wire);
-    // So many PINGREQs are answered.
+    // `count` PINGREQs have been answered so far.
     void take_pongs(std::uint64_t count);
     // The broker has closed the connection. Effect: what was in flight goes on the next one.
     void closed(const std::string& reason);
-    // The broker will not answer what is in flight. Effect: it is over, and that is to be retried.
+    // The broker will not answer what is in flight. Effect: the flight ends, to be retried.
     void discarded();
 
     [[nodiscard]] bool over() const;
-    // The next message goes alone.
+    // Whether the next message is sent with no other in flight.
     [[nodiscard]] bool careful() const { return next_ < careful_until_; }
     // The next connection must first last for kQuietMs. It need not after a broker has refused a
     // message and then closed, as mosquitto 2.0.11 does.
     [[nodiscard]] bool needs_quiet() const { return careful() && !hurried_; }
-    // It grows with every answer that counts.
+    // A counter that grows with every answer that moves the flight on.
     [[nodiscard]] std::uint64_t progress() const { return progress_; }
-    // Those that are not settled get what the broker has said of the first, or else `rest`.
+    // Unsettled records get the outcome with which the broker halted the flight, or else `rest`.
     [[nodiscard]] std::vector<rules::DeliveryOutcome> outcomes(const rules::DeliveryOutcome& rest);
 
 private:
@@ -70,7 +70,7 @@ private:
     };
     struct Unconfirmed {
         std::size_t index = 0;
-        std::uint64_t ping = UINT64_MAX;  // the one behind it
+        std::uint64_t ping = UINT64_MAX;  // the number of the PINGREQ that follows the message
     };
 
     [[nodiscard]] std::string_view topic_of(std::size_t index) const;
@@ -89,15 +89,15 @@ private:
     std::size_t next_ = 0;
     std::uint16_t packet_id_ = 0;
     std::map<std::uint16_t, Flying> flying_;
-    std::multiset<std::string_view> unreleased_;  // the topics of those at QoS 2 without PUBREC
-    std::size_t exactly_once_ = 0;                // at QoS 2 without PUBCOMP
-    std::deque<Unconfirmed> unconfirmed_;         // at QoS 0
+    std::multiset<std::string_view> unreleased_;  // topics of QoS 2 messages without PUBREC
+    std::size_t exactly_once_ = 0;                // QoS 2 messages without PUBCOMP
+    std::deque<Unconfirmed> unconfirmed_;         // QoS 0 messages
     std::size_t unpinged_bytes_ = 0;
     std::optional<rules::DeliveryOutcome> halt_;  // the broker wants a message again later
     std::size_t careful_until_ = 0;
-    bool alone_ = false;    // the last message was sent so
-    bool refused_ = false;  // The last answer was a refusal,
-    bool hurried_ = false;  // and so was that of the connection before this one.
+    bool alone_ = false;    // the last message was sent with no other in flight
+    bool refused_ = false;  // the last answer was a refusal
+    bool hurried_ = false;  // the previous connection's last answer was a refusal
     std::size_t suspect_ = 0;
     int strikes_ = 0;
     std::uint64_t progress_ = 0;

@@ -26,12 +26,12 @@ struct IncomingOptions {
     friend bool operator==(const IncomingOptions&, const IncomingOptions&) = default;
 };
 
-// It outlasts changes of the sink.
+// The state of a bridge's receiving half, which outlasts changes of the sink.
 struct IncomingStatus {
     bool wanted = false;     // this node is to hold the connection
-    bool connected = false;  // and the broker has answered the subscriptions
+    bool connected = false;  // the broker has also answered the subscriptions
     IntakeCounts counts;
-    std::string session;  // names the one that the broker should have; empty: none is known
+    std::string session;  // the name of the session that the broker should have; empty: unknown
     std::uint64_t sessions_lost = 0;
     std::optional<MonoMs> failing_since;
     std::string last_error;
@@ -45,11 +45,11 @@ public:
         Here& here;
         IncomingStatus& status;
         std::function<void(const std::string& line)> log;
-        std::shared_ptr<SharedConnection> shared{};  // null: the other half has its own
+        std::shared_ptr<SharedConnection> shared{};  // null: each half has its own connection
     };
 
-    // `former` are filters that the session at the other broker may still have. Its commands have
-    // `number` as the generation of their tags.
+    // `former` are filters that the session at the other broker may still have. `number` is the
+    // generation in the tags of this bridge's commands.
     Incoming(Parts parts, std::uint32_t number, IncomingOptions options,
              std::vector<std::string> former);
 
@@ -59,13 +59,13 @@ public:
 
     // Call it at the end of every turn, and at least ten times a second.
     void step(bool wanted);
-    // Nothing: its outcome is lost. Those of others are ignored.
+    // No `code`: the command's outcome is lost. Results for other bridges are ignored.
     void on_result(const CommandTag& tag, std::optional<ResultCode> code);
-    // Effect: it does not wait any longer before it connects or subscribes again.
+    // Effect: ends the back-off before the next try to connect or subscribe.
     void retry_now() { retry_at_ = 0; }
 
     [[nodiscard]] const IncomingOptions& options() const { return options_; }
-    // It is empty once the broker has answered.
+    // The filters still to be unsubscribed. Empty once the broker has answered.
     [[nodiscard]] const std::vector<std::string>& former() const { return former_; }
 
 private:
@@ -78,7 +78,7 @@ private:
     void share(bool held);
     void note_session(MonoMs now);
     void back_off(MonoMs now);
-    // Nothing: all is well.
+    // No `trouble`: all is well.
     void report(const std::optional<rules::DeliveryOutcome>& trouble, MonoMs now);
     void log_dropped(std::string_view topic, std::string_view why);
 
@@ -88,7 +88,7 @@ private:
     std::vector<std::string> former_;
     Intake intake_;
     std::unique_ptr<Connection> connection_;
-    std::optional<Subscriptions> subscriptions_;  // of that connection
+    std::optional<Subscriptions> subscriptions_;  // of `connection_`
     MonoMs connected_at_ = 0;
     MonoMs retry_at_ = 0;
     std::uint32_t failures_ = 0;  // in a row

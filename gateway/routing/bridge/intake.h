@@ -1,8 +1,8 @@
 // The messages that have come by a bridge and are not acknowledged yet. Each is published as an
 // app's is, and acknowledged when it and all before it are durable. Pure; one thread.
 //
-// When the hub refuses one, or its outcome is lost, it goes again after a pause, followed by those
-// of its topic that have passed it. For a while messages then go one by one, so that none passes.
+// A message that the hub refuses, or whose outcome is lost, is submitted again after a pause, then
+// those of its topic that overtook it. For a while messages then go one by one, so none overtakes.
 #pragma once
 
 #include <cstddef>
@@ -20,7 +20,7 @@
 
 namespace causeway::bridge {
 
-// What all incoming bridges of one loop share. It outlives them.
+// What all incoming bridges of one loop share. It must outlive them.
 struct Here {
     Submitter& submitter;
     std::uint32_t packet_bytes_max = 1U << 20U;
@@ -33,8 +33,8 @@ struct Here {
 
 struct IntakeCounts {
     std::uint64_t taken = 0;
-    std::uint64_t dropped = 0;   // they can never be taken
-    std::uint64_t returned = 0;  // they had passed this bridge before
+    std::uint64_t dropped = 0;   // messages that the hub can never take
+    std::uint64_t returned = 0;  // messages that had passed this bridge before
 };
 
 class Intake {
@@ -44,26 +44,26 @@ public:
     static constexpr MonoMs kPauseMs = 100;
     static constexpr MonoMs kCarefulMs = 5'000;
 
-    // Its commands have `number` as the generation of their tags. `counts` outlives it.
+    // `number` is the generation in the tags of its commands. `counts` must outlive the intake.
     Intake(Here& here, std::uint32_t number, const rules::SinkSettings& settings,
            IntakeCounts& counts);
 
-    // Returns why it is dropped, or nothing. It is acknowledged in its turn in either case.
+    // Returns why the message is dropped, or nothing. Either way it is acknowledged in its turn.
     std::string_view take(const mqtt::Publish& publish, MonoMs now);
     void drop(const mqtt::Publish& head);
-    // Effect: it is only acknowledged, in its turn.
+    // Effect: the message is not published, only acknowledged in its turn.
     void pass_over(const mqtt::Publish& head) { held_.push_back({head.packet_id, head.qos}); }
-    // Nothing: its outcome is lost.
+    // No `code`: the command's outcome is lost.
     void on_result(std::uint64_t token, std::optional<ResultCode> code, MonoMs now);
-    // Effect: acknowledges and submits what it can. `wire` is that on which all of them came, or
-    // null once that is over.
+    // Effect: acknowledges and submits what it can. `wire` is the connection on which all held
+    // messages came, or null once that has ended.
     void step(Wire* wire, MonoMs now);
-    // Effect: forgets all. The broker sends them again, but for those at QoS 0.
+    // Effect: forgets all messages. The broker sends them again, except those at QoS 0.
     void clear();
 
     [[nodiscard]] bool empty() const { return held_.empty(); }
     [[nodiscard]] bool full() const { return held_.size() >= kMessagesMax || bytes_ >= kBytesMax; }
-    // The hub has no room for the oldest.
+    // Whether the hub has refused the oldest message because it is full.
     [[nodiscard]] bool refused() const { return !held_.empty() && held_.front().no_room; }
 
 private:
@@ -74,7 +74,7 @@ private:
         State state = State::kDone;
         bool no_room = false;
         std::string topic{};
-        std::string command{};  // empty: it is only acknowledged
+        std::string command{};  // empty: the message is only acknowledged
         std::optional<trace::Mark> mark{};
     };
 
@@ -91,8 +91,8 @@ private:
     trace::Notes notes_;
     std::deque<Held> held_;
     std::size_t bytes_ = 0;
-    std::uint64_t first_ = 1;  // the token of the oldest
-    std::uint64_t next_ = 1;   // ... and of the first that was not looked at for submitting
+    std::uint64_t first_ = 1;  // the token of the oldest message
+    std::uint64_t next_ = 1;   // the token of the first message not yet considered for submitting
     std::size_t submitted_ = 0;
     bool halted_ = false;
     std::optional<MonoMs> failed_at_;

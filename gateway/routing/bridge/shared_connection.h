@@ -17,8 +17,8 @@
 
 namespace causeway::bridge {
 
-// A session that outlasts its connection would keep the packet ids of QoS 2, and take a new message
-// with such an id for a repeat.
+// Limits the QoS to 1. A persistent session would keep the packet ids of QoS 2, and take a new
+// message with such an id for a repeat.
 [[nodiscard]] inline Offer on_lasting_session(Offer offer) {
     offer.qos_max = std::min<std::uint8_t>(offer.qos_max, 1);
     return offer;
@@ -30,16 +30,16 @@ public:
     std::vector<rules::DeliveryOutcome> write(std::span<const rules::Record> records,
                                               const Terms& terms, rules::Deadline& deadline);
 
-    // The rest is for the loop that holds the connection.
+    // The functions below are for the loop that holds the connection.
 
-    // Effect: a new batch calls `wake`, on any thread. Null: this node does not hold it.
+    // Effect: a new batch calls `wake`, on any thread. Null: this node holds no connection.
     void hold(std::function<void()> wake);
     // Effect: sends what may go. False: the connection must end, since its answers no longer fit.
     [[nodiscard]] bool step(Connection& connection, MonoMs connected_at, MonoMs now);
     // False: the packet is no answer to a message.
     bool take(const mqtt::Packet& packet, Connection& connection);
-    // Effect: the batch goes on with the next connection, or fails for the reason that this has.
-    // Returns whether it goes on.
+    // Effect: the batch goes on with the next connection, or fails for the reason that `connection`
+    // ended. Returns whether the batch goes on.
     bool lost(const Connection* connection);
     [[nodiscard]] bool busy();
 
@@ -51,7 +51,7 @@ private:
     std::optional<rules::DeliveryOutcome> trouble_;
     mqtt::Version version_{};
     bool begun_ = false;      // the flight has used the present connection
-    bool abandoned_ = false;  // one has ended before its answers came
+    bool abandoned_ = false;  // a flight has ended before its answers came
     std::uint64_t progress_ = 0;
     DiscardWatch watch_;
 };

@@ -22,23 +22,23 @@ class Subscriptions {
 public:
     explicit Subscriptions(std::span<const rules::TopicWay> ways);
 
-    // Effect: asks for all that are not granted yet, and then to be rid of `former` filters.
+    // Effect: subscribes to all filters not yet granted, then unsubscribes from `former`.
     void ask(Wire& wire, const Offer& offer, std::span<const std::string> former);
     void take(const mqtt::Packet& packet, Wire& wire);
-    // Effect: notes the message. True: it is the one before it once more, for another subscription.
+    // Effect: notes the message. True: it repeats the previous one, for another subscription.
     [[nodiscard]] bool is_further_copy(const mqtt::Publish& publish);
 
     [[nodiscard]] bool asked() const { return asked_; }
     [[nodiscard]] bool answered() const { return asked_ && unanswered_ == 0; }
-    // Of the first filter that is refused.
+    // The outcome for the first filter that the broker has refused.
     [[nodiscard]] std::optional<rules::DeliveryOutcome> refusal() const;
 
 private:
     struct Wanted {
         std::string filter;
         std::uint8_t qos = 0;
-        std::optional<std::size_t> cover{};  // the index of one that has no cover itself
-        // Made of the filter, since the session outlasts changes of the maps. 0: none is needed.
+        std::optional<std::size_t> cover{};  // index of a covering filter that nothing covers
+        // Derived from the filter, since the session outlasts changes of the maps. 0: not needed.
         std::uint32_t identifier = 0;
         std::optional<mqtt::ReasonCode> answer{};
 

@@ -1,4 +1,4 @@
-// What the two machines of a bridge see of its connection to the other broker (connection.h).
+// What the sending and the receiving half of a bridge see of its connection (connection.h).
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@
 
 namespace causeway::bridge {
 
-// What the other broker has said that it takes.
+// The limits and features that the other broker has announced.
 struct Offer {
     std::uint16_t receive_maximum = 65'535;
     std::uint16_t unreleased_max = 65'535;  // of messages at QoS 2

@@ -18,7 +18,7 @@ struct FailedRule {
     std::shared_ptr<const rules::RuleSet> set;
     rules::Failure failure;
     std::string topic;  // as it was published, also if the rule ran for a republish of it
-    std::string event;  // empty: it was a message
+    std::string event;  // empty: the rule ran for a message
     std::string client_id;
     std::uint64_t skipped = 0;  // failures of the rule since the last one that was picked
     bool suspends = false;
@@ -46,7 +46,7 @@ private:
     std::shared_ptr<const rules::RuleSet> set_;
     std::vector<OfRule> rules_;
     MonoMs second_ends_ = 0;
-    std::uint32_t picked_ = 0;  // in that second
+    std::uint32_t picked_ = 0;  // in the second that ends at `second_ends_`
 };
 
 }  // namespace causeway::router

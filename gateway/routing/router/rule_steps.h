@@ -16,10 +16,10 @@ class RuleSteps {
 public:
     void set_recorder(trace::Recorder* recorder);
 
-    // Effect: a traced message gets a witness. `again`: a rule with memory goes on with it.
+    // Effect: a traced message gets a rules::Witness. `again`: a rule with memory resumes it.
     void begin(const rules::RuleSet& set, const rules::MessageView& message,
                rules::EvalContext& evaluation, bool again);
-    // Effect: records what the witness saw.
+    // Effect: records in the trace what each rule did.
     void end();
 
     // What the body of each output begins with; empty if the message is not traced.

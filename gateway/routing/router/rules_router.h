@@ -21,15 +21,15 @@ public:
 
     RulesRouter(std::string node_id, std::uint64_t seed, const rules::EvalLimits& limits = {})
         : node_id_(std::move(node_id)), limits_(limits), seeds_(seed) {}
-    // These before the first lane is added. Their functions are called on the lanes' loops.
+    // Call these setters before the first lane is added. The callbacks run on the lanes' loops.
     void set_recorder(trace::Recorder* recorder) { recorder_ = recorder; }
     void on_failure(std::function<void(FailedRule)> tell) { tell_ = std::move(tell); }
     void set_features(shadow::FeaturesOf features_of) { features_of_ = std::move(features_of); }
     [[nodiscard]] const shadow::FeaturesOf& features_of() const { return features_of_; }
-    // Returns the router of one more lane, with the active rule set. Before any canary.
+    // Returns the router of one more lane, with the active rule set. Call it before any canary.
     Router& add_lane();
 
-    // Each is as in LaneRouter, for all lanes.
+    // The functions below do for all lanes what their namesakes in LaneRouter do for one.
     void activate(const Set& rules);
     void try_canary(const Set& rules, std::uint32_t share);
     [[nodiscard]] Set active() const;

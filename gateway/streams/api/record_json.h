@@ -18,7 +18,7 @@ inline constexpr std::uint32_t kRecordsOfRequestMax = 10'000;
 
 void put_record(std::uint32_t partition, const streaming::BatchRecord& record, std::string& out);
 
-// What it reads points into the JSON and into the reader, and lives until the next call.
+// A record that it returns points into the JSON and the reader, and lives until the next call.
 class RecordReader {
 public:
     explicit RecordReader(std::uint64_t now_ms) : now_ms_(now_ms) {}
@@ -38,10 +38,10 @@ private:
 
 struct RecordCursor {
     streaming::Id stream = 0;
-    bool all = false;  // partitions, also those that the stream gets later
+    bool all = false;  // reads all partitions, also those that the stream gets later
     // The only partition, or else the one with which the next page begins.
     std::uint32_t first = 0;
-    std::vector<streaming::Offset> offsets{};  // of that one, or of all by their index
+    std::vector<streaming::Offset> offsets{};  // of partition `first`, or of all by index
 
     [[nodiscard]] streaming::Offset& offset(std::uint32_t index) {
         return offsets[all ? index : 0];

@@ -13,16 +13,16 @@
 
 namespace causeway::api {
 
-// `fault` is not kNone.
+// Precondition: `fault` is not kNone.
 [[nodiscard]] Error stream_error(streaming::Fault fault, std::string_view stream);
 
-// Where in a partition a request wants to be.
+// The position in a partition that a request names.
 struct StreamPlace {
     enum class Kind : std::uint8_t { kStart, kEnd, kOffset, kTime };
     Kind kind{};
     std::uint64_t number = 0;
 
-    // From `key`, which is "start", "end" or an offset, or else from "since".
+    // Reads the field `key`, which is "start", "end" or an offset, or else the field "since".
     static StreamPlace read(JsonFields& fields, std::string_view key);
 };
 
@@ -37,16 +37,16 @@ public:
     StreamRequest(StreamsApi& of, Call from)
         : Request(of.authorizer, std::move(from)), api(of), client(of.client) {}
 
-    // The one that "partition" names, or else all of `stream`.
+    // The partition that the field "partition" names, or else all partitions of `stream`.
     std::vector<std::uint32_t> chosen_partitions(JsonFields& fields) const;
 
-    // Each of these two calls `then`, or answers the request. The first sets `stream`.
+    // find_stream() and locate() call `then`, or answer the request. find_stream() sets `stream`.
     void find_stream(bool fresh, StreamOperation then);
     void locate(const std::vector<std::uint32_t>& indexes, StreamPlace place, Located then);
 
-    // The same as forbidden(), for a right on a stream or a group.
+    // The error of forbidden(), for a missing right on a stream or a group.
     Error lacks(std::string_view right_to, std::string_view object);
-    // Effect: answers unless it is kNone, and says whether.
+    // Effect: refuses the request unless `fault` is kNone. True: it did.
     bool refuse_fault(streaming::Fault fault);
 
     StreamsApi& api;
@@ -59,7 +59,7 @@ private:
     void seek(const std::vector<std::uint32_t>& indexes, std::uint64_t time_ms, Located then);
 };
 
-// Each is called for somebody who has the right of its route in streams_api.cc.
+// Each operation below is called only for a caller with the right of its route in streams_api.cc.
 namespace stream_operations {
 
 // stream_definitions.cc

@@ -13,12 +13,12 @@
 
 namespace causeway::api {
 
-// It and its parts must live while the client has requests under way.
+// A StreamsApi and its parts must live while the client has requests in flight.
 struct StreamsApi {
     partitions::Client& client;
     Authorizer& authorizer;
     std::function<std::shared_ptr<const rules::RuleSet>()> active_rules;  // null: none
-    std::function<std::uint32_t()> level;                                 // that is in force
+    std::function<std::uint32_t()> level;                                 // the format level
 
     // The long polls by the number of their fetch, each with what answers it at once.
     std::map<std::uint64_t, absl::AnyInvocable<void()>> polls{};
@@ -26,7 +26,7 @@ struct StreamsApi {
     std::uint32_t appends = 0;        // records without a key go to the partitions in turn
     bool stopping = false;            // no read waits any more
 
-    // Effect: it is answered soon, unless it is over by then.
+    // Effect: the long poll is answered soon, unless it has ended by then.
     void end_poll(std::uint64_t fetch);
     void end_polls();
 };

@@ -30,10 +30,10 @@ public:
         return sets.set_of(stream.slots[index]);
     }
 
-    // Effect: the set performs the command. An Append waits, in order, while the core has no room,
-    // so callers must bound the bytes that they have in flight.
+    // Effect: the set applies the command. Under backpressure from the core an Append waits, in
+    // order, so callers must bound the bytes that they have in flight.
     void call(Where where, const streaming::Command& command, Done done);
-    // The same for the commands of consumer groups and cursors. `done` gets the result's detail.
+    // Sends an encoded command of a consumer group or a cursor. `done` gets the result's detail.
     void call_encoded(Where where, std::string command, bool waits_for_room, Bytes done);
     void read(Where where, const streaming::Query& query, Seen seen);
 

@@ -23,34 +23,34 @@ struct Survey {
 
 class Catalog {
 public:
-    // `stream` is null with a fault.
+    // `stream` is null if there is a fault.
     using Known = absl::AnyInvocable<void(Fault fault, const StreamPtr& stream)>;
     using Listed = absl::AnyInvocable<void(Fault fault, const std::vector<StreamPtr>& streams)>;
-    // False: change nothing.
+    // An Edit returns false to change nothing.
     using Edit = absl::AnyInvocable<bool(streaming::Settings& settings)>;
 
     explicit Catalog(Calls& calls) : calls_(calls) {}
 
-    // From memory, where it stays until the loop is told of a change. Null: ask find().
+    // The cached stream, which stays until the loop learns of a change. Null: use find().
     [[nodiscard]] StreamPtr cached(std::string_view name) const;
-    // Calls `known` at once if the stream is cached(). That there is none is never cached.
+    // Calls `known` at once if the stream is cached(). The absence of a stream is never cached.
     void find(std::string_view name, Known known);
-    // Asks the home, or another set while the home has no leader. It sees every change that was
-    // answered before, on whichever node.
+    // Asks the stream's home set, or another set while the home has no leader. The result has every
+    // change that was answered before, on whichever node.
     void find_fresh(std::string_view name, Known known);
-    // All streams by name, as fresh.
+    // All streams by name, as up to date as with find_fresh().
     void list(Listed listed);
-    // The partitions of one stream, or with 0 of all.
+    // The partitions of one stream, or of all streams if `stream` is 0.
     void survey(streaming::Id stream, absl::AnyInvocable<void(const Survey&)> done);
 
-    // These three answer when the other sets have followed, or after 2 s.
+    // create(), change() and erase() answer when the other sets have the change, or after 2 s.
     void create(std::string_view name, const streaming::Settings& settings, Known done);
-    // Effect: reads, edits and defines, and does so again if somebody came between. The fault is
-    // kInvalid if `edit` said false.
+    // Effect: reads, edits and defines the stream, and starts over after a concurrent change. The
+    // fault is kInvalid if `edit` returned false.
     void change(std::string_view name, Edit edit, Known done);
     void erase(std::string_view name, absl::AnyInvocable<void(Fault)> done);
 
-    // Effect: it is not cached any more. For a stream whose partition was answered kNotFound.
+    // Effect: drops the stream from the cache. Call it when a partition was answered kNotFound.
     void forget(std::string_view name);
     // For Records::watch().
     void on_changed(GroupId set, const std::vector<std::string>& keys);
@@ -59,7 +59,7 @@ private:
     [[nodiscard]] Where reachable(Where preferred) const;
     void list_from(Where set, std::vector<StreamPtr> streams, Listed listed);
     void define(const streaming::Define& command, Known done);
-    // Until every set above `after` has followed the home's `revision`.
+    // Calls `done` when every set above `after` has the home set's `revision`, or at `until`.
     void await_sets(const std::string& name, std::uint64_t revision, bool erased, GroupId after,
                     MonoMs until, absl::AnyInvocable<void()> done);
 

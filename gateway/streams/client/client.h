@@ -11,7 +11,7 @@
 namespace causeway::partitions {
 
 struct Client {
-    // It watches the submitter's records, and must live while that has events.
+    // The client watches the submitter's records, and must live while the submitter has events.
     explicit Client(SetClient& over) : sets(over) {
         sets.submitter.records()->watch(
             [this](GroupId set, const auto& keys) { catalog.on_changed(set, keys); });

@@ -12,7 +12,7 @@
 namespace causeway::partitions {
 
 struct FetchRequest {
-    streaming::Fetch fetch;   // more than streaming::kFetchBytesMax is not given
+    streaming::Fetch fetch;   // gets at most streaming::kFetchBytesMax
     std::vector<Slot> slots;  // of each of its partitions
     std::uint32_t bytes_min = 1;
     MonoMs wait_ms = 0;
@@ -45,9 +45,9 @@ private:
         std::vector<streaming::Fetched> fetched{};
         std::uint64_t round = 0;
         std::size_t missing = 0;  // answers of this round
-        std::uint64_t wait = 0;   // for news; 0: some has come
+        std::uint64_t wait = 0;   // the wait for a notification; 0: one has come
         SetClient::Alarm alarm{};
-        std::size_t sets = 0;  // that there were when this round began
+        std::size_t sets = 0;  // how many there were when this round began
     };
     // What one round of a poll asks of one set.
     struct Part {
@@ -58,10 +58,10 @@ private:
     };
     struct Line {
         std::deque<Part> waiting;
-        std::size_t bytes = 0;  // that the reads under way may bring
+        std::size_t bytes = 0;  // the most that the reads in flight may bring
     };
 
-    // Null: that round is over.
+    // Null: that round of the poll has ended.
     Poll* current(std::uint64_t id, std::uint64_t round);
     void look(std::uint64_t id);
     void read_next(GroupId set);

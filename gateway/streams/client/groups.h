@@ -29,14 +29,14 @@ public:
 
     Groups(Calls& calls, Notifications& news) : calls_(calls), news_(news) {}
 
-    // Effect: the set of the group performs it. A Join or Sync waits for the other members, and
+    // Effect: the group's set applies the command. A Join or Sync waits for the other members, and
     // keeps its own member alive meanwhile. A set without a leader is waited for up to
     // `patience_ms`. Returns a number for cancel().
     std::uint64_t call(group::Command command, Done done, MonoMs patience_ms = 0);
     // Effect: nothing more is sent, and `done` is never called.
     void cancel(std::uint64_t call);
 
-    // With its members. The fault is kNotFound if there is no such group.
+    // Describes a group with its members. The fault is kNotFound if there is no such group.
     void describe(std::string_view name, bool with_positions, Described described);
     void list(bool with_positions, Listed listed);
 
@@ -45,9 +45,9 @@ private:
         group::Command command{};
         Done done{};
         MonoMs patience_ms = 0;
-        MonoMs answered_at = 0;  // or when it began
+        MonoMs answered_at = 0;  // before the first answer: when the request began
         bool under_way = false;
-        std::uint64_t wait = 0;  // for news; 0: some has come
+        std::uint64_t wait = 0;  // the wait for a notification; 0: one has come
         SetClient::Alarm alarm{};
     };
 

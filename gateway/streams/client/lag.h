@@ -1,4 +1,4 @@
-// What people are told of a survey: the sums of streams, and how far groups are behind. Pure.
+// Figures for people from a Survey: the sums of streams, and the lag of consumer groups. Pure.
 #pragma once
 
 #include <algorithm>
@@ -11,7 +11,7 @@
 
 namespace causeway::partitions {
 
-// Null: its stream was deleted, or its set did not answer.
+// Null: the partition's stream was deleted, or its set did not answer.
 [[nodiscard]] inline const streaming::PartitionStatus* status_in(const Survey& survey,
                                                                  streaming::PartitionId id) {
     const auto found = std::partition_point(survey.partitions.begin(), survey.partitions.end(),
@@ -28,7 +28,7 @@ namespace causeway::partitions {
     return counts;
 }
 
-// The records from `offset` on. What compaction has removed of them may still count.
+// The number of records from `offset` on. Those that compaction has removed may still count.
 [[nodiscard]] inline std::uint64_t lag_of(const streaming::PartitionStatus& partition,
                                           streaming::Offset offset) {
     const streaming::Offset from = std::clamp(offset, partition.start, partition.end);

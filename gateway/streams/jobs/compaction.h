@@ -1,9 +1,9 @@
 // Compacts the partitions that one set has of a stream. In a turn it looks at them all, and makes
 // one pass.
 //
-// A tombstone's time counts from the pass that left it alone of its key, and not from its append.
-// So a consumer that has read an older value has all that time to reach it. Deterministic; the
-// keeper's thread.
+// A tombstone's retention counts from the pass that left it as the only record of its key, and not
+// from its append. So a consumer that has read an older value has all that time to reach it.
+// Deterministic; the keeper's thread.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +29,7 @@ private:
     void go_on();
     void take(const streaming::Fetched& fetched);
     void conclude();
-    // Effect: the partition rests so long, and the others have their turn.
+    // Effect: the partition rests for `rest_ms`, and the other partitions have their turn.
     void end_pass(MonoMs rest_ms);
 
     partitions::StreamPtr stream_;
@@ -37,7 +37,7 @@ private:
     bool marks_ = false;  // No older tombstones wait, so this pass sets the cursor.
     std::size_t first_ = 0;
     std::map<std::uint32_t, MonoMs> not_before_;  // by partition
-    std::map<std::uint32_t, MonoMs> due_at_;      // for max.compaction.lag.ms; without one: now
+    std::map<std::uint32_t, MonoMs> due_at_;      // by max.compaction.lag.ms; no entry: due now
 };
 
 }  // namespace causeway::upkeep

@@ -16,8 +16,8 @@ struct Feeding {
     std::size_t records_max = cursor::kEffectsMax;
 };
 
-// The command for the first of what was fetched at the cursor. If its `to` is not behind its
-// `from`, there is nothing to do.
+// The command that moves the cursor over the first of the fetched records. If its `to` is not after
+// its `from`, there is nothing to do.
 [[nodiscard]] cursor::Advance advance_over(const streaming::Fetched& fetched,
                                            const cursor::Cursor& at, const Feeding& feeding);
 

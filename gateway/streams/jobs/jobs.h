@@ -26,10 +26,10 @@ void read_jobs(partitions::Calls& calls, GroupId set, const cursor::Query& query
 class JobWatcher {
 public:
     using Cares = std::function<bool(GroupId set)>;
-    // A set for which nobody cares is not read, and has no jobs.
+    // A set for which `Cares` returns false is not read, and is reported as having no jobs.
     using Seen = std::function<void(GroupId set, std::vector<cursor::Job> jobs)>;
 
-    // Effect: it looks at all sets soon. It must live while `calls` has events.
+    // Effect: reads all sets soon. The watcher must live while `calls` has events.
     JobWatcher(partitions::Calls& calls, Cares cares, Seen seen);
     JobWatcher(const JobWatcher&) = delete;
     JobWatcher& operator=(const JobWatcher&) = delete;

@@ -16,12 +16,12 @@ namespace causeway::upkeep {
 
 class Keeper {
 public:
-    // It must live while `client` has events.
+    // The keeper must live while `client` has events.
     Keeper(partitions::Client& client, Options options);
 
-    // For Records::watch(). Without keys, also when Options::leads has another answer.
+    // For Records::watch(). Also call it, without keys, when Options::leads changes for the set.
     void on_changed(GroupId set, const std::vector<std::string>& keys);
-    // Options::rule_of may have other answers.
+    // Call it when the results of Options::rule_of may have changed.
     void on_rules();
 
 private:

@@ -1,6 +1,6 @@
-// One pass of compaction over one partition. It first reads what is dirty, and notes the newest
-// offset of each key until it has no room for more. Then it sweeps from the partition's start to
-// there, and takes out each record whose key has a newer one. The rest is left to the next pass.
+// One pass of compaction over one partition. It first reads the dirty records, and notes the newest
+// offset of each key until its table is full. Then it sweeps from the partition's start to there,
+// and removes each record whose key has a newer one. The rest is left to the next pass.
 //
 // A record goes only when a later one of its key was seen, so a pass may end anywhere, and may run
 // beside another. A key is known by 128 bits of its SHA-256, so nobody can make a key that passes
@@ -27,11 +27,11 @@ public:
     using Offset = streaming::Offset;
     struct Plan {
         streaming::PartitionStatus status{};
-        Offset end = 0;         // Nothing from here on is looked at,
-        SetMs appended_by = 0;  // nor what was appended later than this.
-        Offset tombstones = 0;  // Those before this offset go.
+        Offset end = 0;         // Records from this offset on are not read.
+        SetMs appended_by = 0;  // Records appended later than this are not read.
+        Offset tombstones = 0;  // Tombstones before this offset are removed.
         std::size_t keys_max = 1;
-        bool is_due = false;  // It sweeps for any new record, whether or not that pays.
+        bool is_due = false;  // The pass sweeps for any new record, whether or not that pays.
     };
     enum class Phase : std::uint8_t {
         kNoting,
@@ -48,14 +48,14 @@ public:
 
     [[nodiscard]] const Plan& plan() const { return plan_; }
     [[nodiscard]] Phase phase() const { return phase_; }
-    // Where to fetch, with times.
+    // The offset of the next fetch, which must ask for times.
     [[nodiscard]] Offset next() const { return next_; }
     // Returns what to swap, which lives until the next call. The pass may go on only if all of it
     // was swapped.
     [[nodiscard]] streaming::Compact take(const streaming::Fetched& fetched);
 
-    // These are for kDone: whether some batch could not be rewritten, the last command, and the
-    // offset of compaction's cursor.
+    // For the phase kDone. stuck(): some batch could not be rewritten. conclusion(): the last
+    // command. mark(): the offset for compaction's cursor.
     [[nodiscard]] bool ran_out_of_keys() const { return newest_.size() >= plan_.keys_max; }
     [[nodiscard]] bool stuck() const { return stuck_at_ < upto_; }
     [[nodiscard]] streaming::Compact conclusion() const;
@@ -75,7 +75,7 @@ private:
     Offset upto_;  // where both phases end
     std::uint64_t noted_bytes_ = 0;
     absl::flat_hash_map<Digest, Offset> newest_;
-    // The first batch that could not be rewritten. Tombstones behind it may still hide a value.
+    // The first batch that could not be rewritten. Tombstones after it may still hide a value.
     Offset stuck_at_ = ~Offset{0};
     bool has_tombstones_ = false;
     std::deque<std::string> rewritten_;

@@ -1,5 +1,5 @@
 // A job as its set's leader does it: in turns, with rests between. Only a task that has a turn
-// holds records or has calls under way, so the number of turns bounds the memory. Deterministic;
+// holds records or has calls in flight, so the number of turns bounds the memory. Deterministic;
 // the keeper's thread.
 #pragma once
 
@@ -17,7 +17,7 @@ namespace causeway::upkeep {
 
 class Task;
 
-// It keeps a stopped task alive until its turn is over.
+// The tasks that have a turn or wait for one. A stopped task is kept alive until its turn ends.
 struct Turns {
     std::size_t count = 1;
     std::vector<std::shared_ptr<Task>> working{};
@@ -38,15 +38,15 @@ public:
     Task& operator=(const Task&) = delete;
     virtual ~Task() = default;
 
-    // Without its cursors.
+    // The job without its cursors.
     [[nodiscard]] const cursor::Job& job() const { return job_; }
-    // Effect: it gets a turn after this time, unless it gets one sooner.
+    // Effect: the task gets a turn after `delay_ms`, unless it gets one sooner.
     void wake_in(MonoMs delay_ms);
-    // Effect: it gets no more turns, and may be let go.
+    // Effect: the task gets no more turns, and its owner may release it.
     void stop();
 
 protected:
-    // A turn. It ends with one call of rest() or retry().
+    // Does one turn, which must end with one call of rest() or retry().
     virtual void work(const partitions::StreamPtr& stream) = 0;
     void rest();
     void retry();
@@ -68,8 +68,8 @@ private:
     cursor::Job job_;
     std::optional<MonoMs> due_;
     SetClient::Alarm alarm_;
-    std::uint64_t wait_ = 0;  // for news
-    bool busy_ = false;       // It has a turn, or waits for one.
+    std::uint64_t wait_ = 0;  // the wait for a notification
+    bool busy_ = false;       // The task has a turn, or waits for one.
     bool stopped_ = false;
 };
 

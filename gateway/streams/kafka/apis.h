@@ -11,7 +11,7 @@ namespace causeway::broker {
 
 struct Served {
     kafka::Api api{};
-    // False: the request is malformed. Null: it belongs to the login, which the connection serves.
+    // Returns false for a malformed request. Null for the login's APIs, which Connection serves.
     bool (*begin)(const CallPtr& call) = nullptr;
 };
 [[nodiscard]] std::span<const Served> served_apis();

@@ -12,20 +12,20 @@
 namespace causeway::broker {
 
 struct Options {
-    // The segments of the log are sized by it, so a larger batch than Kafka's default must fit it.
+    // The log's segments are sized by this limit, so a batch above Kafka's default must fit it.
     std::size_t packet_bytes_max = 1U << 20;
 };
 
 inline constexpr std::size_t kLoopBytesMax = 128U << 20;
 
-// It must outlive its connections. The client must outlive it, and get no events after its end.
+// A Broker must outlive its connections. `client` must outlive it, and get no events after its end.
 struct Broker {
     Broker(partitions::Client& client, const Options& given) : streams(client), options(given) {}
 
     partitions::Client& streams;
     Options options;
     Counters counters{};
-    // The hub had no room for another stream. Each refresh of metadata would try again.
+    // Set when the hub can hold no more streams, or each refresh of metadata would try again.
     MonoMs no_creation_until = 0;
     Room room{streams.calls, kLoopBytesMax};
     Turns turns{streams.calls};

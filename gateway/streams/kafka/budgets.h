@@ -12,20 +12,20 @@
 
 namespace causeway::broker {
 
-// The bytes of requests and of unsent responses.
+// The memory budget of a loop for requests and unsent responses.
 class Room {
 public:
-    // While room is short, a client may take so long to send a request or to read a response.
+    // While memory is short, a client has this long to send a request or to read a response.
     static constexpr MonoMs kPatienceMs = 5'000;
 
     class Tenant {
     public:
         virtual ~Tenant() = default;
-        // Room is short, or was a moment ago. Whoever waits tries again, and whoever dawdles ends.
+        // Memory is short, or just was. A waiting tenant tries again, and a slow one is closed.
         virtual void on_crowded() = 0;
     };
 
-    // Bytes that count while it lives. It may outlive the room.
+    // Bytes that count against the budget while the Share lives. It may outlive the Room.
     class Share {
     public:
         explicit Share(const Room& room) : held_(room.held_) {}
@@ -49,7 +49,7 @@ public:
     // Returns a number for leave().
     std::uint64_t enter(Tenant& tenant);
     void leave(std::uint64_t tenant) { tenants_.erase(tenant); }
-    // Whether so many more bytes fit. Effect: if not, all tenants soon get on_crowded().
+    // Whether `bytes` more fit. Effect: if not, all tenants soon get on_crowded().
     bool ask(std::size_t bytes);
     [[nodiscard]] std::size_t held_bytes() const { return *held_; }
 
@@ -65,7 +65,7 @@ private:
     SetClient::Alarm alarm_{};
 };
 
-// The work that is done before the loop turns to others, in bytes that were looked at.
+// Limits the work in one turn of the loop, counted in bytes that were looked at.
 class Turns {
 public:
     static constexpr std::size_t kBytesPerTurn = 4U << 20;
@@ -77,7 +77,7 @@ public:
 
     void spend(std::size_t bytes) { spent_ += bytes; }
     [[nodiscard]] bool exhausted() const { return spent_ >= kBytesPerTurn; }
-    // Effect: runs `task` in a later turn that is not exhausted, behind those that wait already.
+    // Effect: runs `task` in a later turn that is not exhausted, after the tasks already waiting.
     void defer(absl::AnyInvocable<void()> task);
 
 private:

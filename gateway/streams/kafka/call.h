@@ -27,16 +27,16 @@ public:
     [[nodiscard]] std::string host() const;
     [[nodiscard]] Broker& broker() const { return broker_; }
     [[nodiscard]] partitions::Client& streams() const { return broker_.streams; }
-    // Precondition: not gone().
+    // Precondition of cluster() and unsettled(): not gone().
     [[nodiscard]] const Cluster& cluster() const;
-    [[nodiscard]] Unsettled& unsettled() const;  // likewise
+    [[nodiscard]] Unsettled& unsettled() const;
     [[nodiscard]] bool may(Right right, std::string_view name) const;
-    // Whether it has any right to the stream.
+    // Whether the client has any right to the stream.
     [[nodiscard]] bool may_see(std::string_view stream) const;
-    // Its connection has ended, or its answer was written.
+    // Whether the call's connection has ended, or its answer was written.
     [[nodiscard]] bool gone() const { return connection_ == nullptr; }
 
-    // False: the request is malformed. Views in it live as long as the call.
+    // False: the request is malformed. Views in `request` live as long as the call.
     template <typename Request>
     [[nodiscard]] bool read(Request& request) {
         kafka::Reader reader(body_, kafka::encoding_of(api_, version()));
@@ -48,7 +48,7 @@ public:
         return reader.ok();
     }
 
-    // Effect: the response is written behind those of earlier requests. The connection's next
+    // Effect: the response is written after those of earlier requests. The connection's next
     // requests may begin within this call.
     template <typename Response>
     void answer(const Response& response) {
@@ -86,7 +86,7 @@ private:
     Room::Share share_;
     absl::AnyInvocable<void()> cancel_;
     std::vector<SharedBytes> response_;
-    std::string abandoned_;  // why
+    std::string abandoned_;  // the reason given to abandon()
     bool polls_ = false;
     bool finished_ = false;
     bool lets_next_begin_ = false;

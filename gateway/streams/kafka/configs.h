@@ -15,7 +15,7 @@ using ConfigEntries = std::vector<kafka::DescribeConfigsResponse::Entry>;
 // The defaults of new streams, under the names that they have in a broker.
 [[nodiscard]] ConfigEntries broker_configs(std::int32_t broker);
 
-// After a refusal, both leave `settings` partly changed.
+// After a refusal, both overloads of change_configs() leave `settings` partly changed.
 [[nodiscard]] Refusal change_configs(const std::vector<kafka::ConfigChange>& changes,
                                      streaming::Settings& settings);
 // Effect: the configs that are not named get their defaults. What has no name in Kafka stays.

@@ -20,33 +20,33 @@ namespace causeway::broker {
 inline constexpr std::size_t kLoginFrameBytesMax = 4U << 10;
 inline constexpr std::size_t kFrameBytesMax = 100U << 20;
 inline constexpr std::size_t kOtherFrameBytesMax = 8U << 20;  // of any request but Produce
-// No further request begins while a connection has reached one of these three.
+// No further request begins while a connection has reached one of the next three limits.
 inline constexpr std::size_t kCallsMax = 256;
 inline constexpr std::size_t kCallBytesMax = 8U << 20;
 inline constexpr std::size_t kUnsentBytesMax = 128U << 10;
-// One request of this size needs no room, so that heartbeats pass on a crowded loop.
+// One request up to this size is outside the memory budget, so heartbeats pass when that is full.
 inline constexpr std::size_t kOwnBytesMax = 64U << 10;
 
 class Connection final : Room::Tenant {
 public:
-    // All three must outlive it. `anonymous`: a client need not log in, though it may.
+    // The references must outlive the connection. `anonymous`: a login is optional.
     Connection(Broker& broker, const Cluster& cluster, Peer& peer, bool anonymous = false);
     ~Connection() override;
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
 
     void on_bytes(std::string_view bytes);
-    // Peer::unsent_bytes() has fallen.
+    // Call it when Peer::unsent_bytes() has fallen.
     void on_writable() { advance(); }
-    // The client sends no more. Effect: its whole requests are performed, and then it is closed.
+    // The client sends no more. Effect: serves its complete requests, then closes the connection.
     void on_left();
     // Effect: the peer is not called any more. For a connection that the driver closes itself.
     void stop();
 
     [[nodiscard]] bool logged_in() const { return anonymous_ || stage_ == Stage::kServing; }
-    // No request is under way.
+    // Whether no request is in progress.
     [[nodiscard]] bool idle() const { return calls_.empty(); }
-    // Its client id and software as one short line, as far as it has told them.
+    // The client's id and software as one short line, as far as it has told them.
     [[nodiscard]] const std::string& client() const { return client_; }
 
 private:
@@ -62,7 +62,7 @@ private:
     void on_crowded() override;
     void advance();
     void write_responses();
-    // Both return whether they got on.
+    // open_frame() and begin_request() return whether they made progress.
     bool open_frame();
     bool begin_request();
     [[nodiscard]] bool may_begin() const;
@@ -70,7 +70,7 @@ private:
     void settle();
 
     void dispatch(const kafka::RequestHeader& header, std::string frame);
-    // These three return false for a malformed request.
+    // The next three handlers return false for a malformed request.
     bool tell_versions(Call& call);
     bool shake_hands(Call& call);
     bool authenticate(Call& call);
@@ -87,7 +87,7 @@ private:
     Unsettled unsettled_;
     std::deque<CallPtr> calls_;
     Room::Share share_;  // for the open frame and the unsent bytes
-    // Since when it holds room for as long as the client likes.
+    // Since when the connection has held memory whose release depends on the client.
     std::optional<MonoMs> awaited_since_;
     std::shared_ptr<Connection*> awaits_turn_;
     bool anonymous_;

@@ -14,7 +14,7 @@ struct Counters {
     std::uint64_t refused_batches = 0;
     std::uint64_t fetched_bytes = 0;
     std::uint64_t unanswered = 0;   // connections that ended as Ending::kUnanswerable
-    std::uint64_t slow_closed = 0;  // and as Ending::kTooSlow
+    std::uint64_t slow_closed = 0;  // connections that ended as Ending::kTooSlow
 
     Counters& operator+=(const Counters& other) {
         requests += other.requests;

@@ -23,7 +23,7 @@ public:
     [[nodiscard]] std::string_view frame() const { return frame_; }
     // Precondition: whole().
     std::string take();
-    // What has come behind the open frame.
+    // The number of bytes that have come after the open frame.
     [[nodiscard]] std::size_t backlog_bytes() const { return backlog_.size() - taken_; }
 
 private:

@@ -15,14 +15,14 @@ void serve(const CallPtr& call, const kafka::DescribeGroupsRequest& request);
 void serve(const CallPtr& call, const kafka::ListGroupsRequest& request);
 void serve(const CallPtr& call, const kafka::DeleteGroupsRequest& request);
 
-// These three are in group_offsets.cc.
+// The requests about offsets are served in group_offsets.cc.
 void serve(const CallPtr& call, const kafka::OffsetCommitRequest& request);
 void serve(const CallPtr& call, const kafka::OffsetFetchRequest& request);
 void serve(const CallPtr& call, const kafka::OffsetDeleteRequest& request);
 
-// Effect: the group's set performs the command, if the client may use that group. `done` is called
+// Effect: the group's set applies the command, if the client may use that group. `done` is called
 // at once or later, unless the call is gone by then or is abandoned for an unknown outcome. A call
-// has only one such command under way.
+// has only one such command in flight.
 using GroupDone = absl::AnyInvocable<void(kafka::Error, const streaming::group::Answer&)>;
 void ask_group(const CallPtr& call, streaming::group::Command command, GroupDone done);
 

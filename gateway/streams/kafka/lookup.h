@@ -24,7 +24,7 @@ struct Refusal {
 [[nodiscard]] Refusal refusal_of_right(std::string_view verb);
 
 struct Found {
-    partitions::StreamPtr stream{};  // null: see the other two
+    partitions::StreamPtr stream{};  // null: see `denied` and `fault`
     bool denied = false;
     Fault fault{};
 
@@ -33,7 +33,7 @@ struct Found {
 };
 struct Lookup {
     std::vector<std::string> names{};
-    std::optional<Right> right{};  // nothing: any
+    std::optional<Right> right{};  // nothing: any right is enough
     bool fresh = false;            // the cache is not asked
 };
 // Effect: `done` gets one item for each name, perhaps at once. It is not called if the call is gone
@@ -50,7 +50,7 @@ void find_streams(const CallPtr& call, Lookup lookup,
     return names;
 }
 
-// Effect: begins `work` for each place below `count` in order, with a few under way at a time, so
+// Effect: begins `work` for each place below `count` in order, with a few in progress at a time, so
 // that one request cannot swamp the sets. Each calls its Next once, at once or later, and `done`
 // follows the last. Nothing more happens once the call is gone.
 using Next = absl::AnyInvocable<void()>;

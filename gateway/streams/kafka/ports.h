@@ -16,8 +16,8 @@
 namespace causeway::broker {
 
 enum class Right : std::uint8_t {
-    kRead,        // a stream
-    kWrite,       // a stream, or create it
+    kRead,        // read a stream
+    kWrite,       // write to a stream, or create it
     kAdminister,  // alter or delete a stream, or delete its records
     kUseGroup,
 };
@@ -29,11 +29,11 @@ public:
     [[nodiscard]] virtual std::string id() const = 0;
     // The broker that these clients have reached.
     [[nodiscard]] virtual std::int32_t self() const = 0;
-    // The live ones, self() among them.
+    // The live brokers, self() among them.
     [[nodiscard]] virtual std::vector<kafka::Node> brokers() const = 0;
     // The id of the one of brokers() that is nearest to the set. All nodes should name the same.
     [[nodiscard]] virtual std::int32_t hint(GroupId set) const = 0;
-    // A rule file declares the stream, so clients may neither alter nor delete it.
+    // Whether a rule file declares the stream, so that clients may neither alter nor delete it.
     [[nodiscard]] virtual bool declared(std::string_view stream) const = 0;
 };
 
@@ -43,7 +43,7 @@ enum class Ending : std::uint8_t {
     kTooLarge,
     kLoginRefused,  // also a request before the login
     kUnanswerable,  // an outcome is unknown, or a Produce without acks was refused
-    kTooSlow,       // it held memory that others waited for
+    kTooSlow,       // the client held memory that others waited for
 };
 
 // One client's socket and login. No call may destroy the Connection.
@@ -55,14 +55,14 @@ public:
     // What was written and is not yet taken by the socket.
     [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
     virtual void set_reading(bool reading) = 0;
-    // Effect: ends the connection, behind what was written unless it is kTooSlow. It is the last
-    // call. `why` is one line for the log.
+    // Effect: ends the connection, after sending what was written unless `ending` is kTooSlow. No
+    // other call follows. `why` is one line for the log.
     virtual void close(Ending ending, std::string_view why) = 0;
 
     // The error is one line for the client, which is then closed.
     virtual tl::expected<void, std::string> log_in(std::string_view user,
                                                    std::string_view password) = 0;
-    // It is asked anew for every request.
+    // Whether the client has the right. Asked anew for every request.
     [[nodiscard]] virtual bool may(Right right, std::string_view name) const = 0;
     // For the audit log: the client changes a stream or a group by this API.
     virtual void on_administered(std::string_view api, std::string_view name) = 0;

@@ -1,6 +1,6 @@
 // The oldest batch of each idempotent producer and partition that a connection has sent, and that
 // is not known to be stored. A partition that has lost track of the producer must begin with that
-// one, or the retry of a refused batch would come behind a later one. Pure.
+// one, or the retry of a refused batch would come after a later one. Pure.
 #pragma once
 
 #include <algorithm>
@@ -51,7 +51,7 @@ private:
     using Key = std::tuple<std::string, std::int32_t, std::int64_t>;
     struct Sent {
         std::int16_t epoch = 0;
-        std::int32_t oldest = 0;  // Both are the first sequence of a batch.
+        std::int32_t oldest = 0;  // `oldest` and `newest` are first sequence numbers of batches.
         std::int32_t newest = 0;
     };
 

@@ -27,12 +27,12 @@ struct Administered {
     std::string name{};
 };
 
-// The functions are called on every loop.
+// The callbacks in these options are called on every gateway loop.
 struct DriverOptions {
     broker::Options requests{};
     MonoMs login_timeout_ms = 10'000;
     MonoMs idle_timeout_ms = 600'000;
-    // Null: the node does not know them yet.
+    // Returns the tokens, or null if the node does not know them yet.
     std::function<std::shared_ptr<const access::Tokens>()> tokens{};
     std::function<void(const Administered&)> audit{};
     Declared declared{};
@@ -40,7 +40,7 @@ struct DriverOptions {
 
 struct DriverStatus {
     broker::Counters requests{};
-    std::uint64_t connections = 0;  // now
+    std::uint64_t connections = 0;  // open now
     std::uint64_t accepted = 0;
     std::uint64_t kept_out = 0;  // the address is banned or locked out
     std::uint64_t timed_out = 0;
@@ -59,14 +59,14 @@ struct LoopParts {
 
 class Connection final : transport::Protocol, broker::Peer {
 public:
-    // `parts` and `cluster` must outlive it.
+    // `parts` and `cluster` must outlive the connection.
     Connection(LoopParts& parts, const broker::Cluster& cluster, std::uint64_t nonce,
                transport::Lobby::Guest guest);
 
     void start();
-    // About once a second. Effect: ends it if its time, its token or its welcome is over.
+    // Call about once a second. Effect: closes on a timeout, a ban, or a token or trust that ended.
     void check();
-    // Effect: reads no more, and ends it when its requests are answered.
+    // Effect: reads no more, and ends the connection when its requests are answered.
     void shut_down();
     [[nodiscard]] transport::Channel& channel() { return channel_; }
 
@@ -93,14 +93,14 @@ private:
     [[nodiscard]] bool may(broker::Right right, std::string_view name) const override;
     void on_administered(std::string_view api, std::string_view name) override;
 
-    // Effect: the stream gets what is held, until it has `bytes_max` to send.
+    // Effect: moves held responses to the socket's stream, until that has `bytes_max` to send.
     void pass_on(std::size_t bytes_max);
-    // Both end the connection if they return false.
+    // check_address() and check_token() end the connection if they return false.
     bool check_address();
     bool check_token();
     // `cause` must be one of few texts, because the log writes each only once a minute.
     void tell(std::string_view cause, std::string_view more) const;
-    // It does not call the machine, so the machine may call it.
+    // Ends the connection without calling `machine_`, so `machine_` may call it.
     void end(bool flush);
 
     LoopParts& parts_;
@@ -108,12 +108,12 @@ private:
     std::string host_;
     transport::Channel channel_;
     access::Principal who_{};
-    std::string token_id_;  // empty: it has shown none
+    std::string token_id_;  // empty: the client has shown no token
     MonoMs began_at_;
     MonoMs active_at_;
     std::uint64_t trust_changes_;
     bool shutting_down_ = false;
-    std::deque<SharedBytes> held_;  // of responses, for later turns
+    std::deque<SharedBytes> held_;  // bytes of responses, to be sent in later turns
     std::size_t held_bytes_ = 0;
     broker::Connection machine_;
 };

@@ -17,12 +17,12 @@ namespace causeway::kafka {
 
 class Driver final : public transport::Driver {
 public:
-    // `streams` is this loop's, and must outlive it.
+    // `streams` is this loop's client, and must outlive the driver.
     Driver(io::Loop& loop, partitions::Client& streams, const DriverOptions& options,
            identity::Conduct conduct, const Topology& topology);
 
     void set_topology(const Topology& topology);
-    // As it was at the end of the last turn. Any thread.
+    // The status at the end of the last turn. Any thread.
     [[nodiscard]] DriverStatus status() const;
 
     void let_in(transport::Lobby::Guest guest) override;
@@ -41,11 +41,11 @@ private:
     void end_turn();
 
     LoopParts parts_;
-    std::vector<ListenerView> views_;  // they keep their addresses
+    std::vector<ListenerView> views_;  // the elements never move in memory
     transport::Slots<Connection> connections_;
     io::LoopTimers checks_;
     io::Task emptied_;
-    mutable std::mutex mutex_;  // of the next
+    mutable std::mutex mutex_;  // guards `published_`
     DriverStatus published_;
     io::TurnHook hook_;
 };

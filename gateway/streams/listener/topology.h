@@ -24,7 +24,7 @@ using Addresses = std::vector<Address>;
 
 // Between nodes, each address is a line "HOST PORT".
 [[nodiscard]] std::string text_of(const Addresses& addresses);
-// It ends before the first other line, so the answer of an older program has no address.
+// Reads up to the first line that is no address, so an older program's answer gives no address.
 [[nodiscard]] Addresses addresses_in(std::string_view text);
 
 struct Topology {
@@ -43,8 +43,8 @@ struct Topology {
 // Whether a rule file declares the stream.
 using Declared = std::function<bool(std::string_view stream)>;
 
-// The clients of a node's nth Kafka listener learn of the nth of every node. Nodes that advertise
-// the same address are one broker, which has the lowest of their ids.
+// The clients of a node's nth Kafka listener learn of the nth listener of every node. Nodes that
+// advertise the same address are one broker, which has the lowest of their ids.
 class ListenerView final : public broker::Cluster {
 public:
     // Precondition: this node has that listener.
@@ -63,7 +63,7 @@ private:
     Declared declared_;
     std::int32_t self_ = 0;
     std::vector<Node> brokers_;
-    std::map<GroupId, std::int32_t> leaders_;  // those that are brokers
+    std::map<GroupId, std::int32_t> leaders_;  // only leaders that are brokers
 };
 
 }  // namespace causeway::kafka
