@@ -12,12 +12,12 @@
 
 namespace causeway::rules {
 
-// Each is a JSON object.
+// The converted actions of one rule. Each action is a JSON object.
 struct NativeActions {
     std::vector<std::string> actions;
     std::vector<std::string> error_actions;
     NativeSinks sinks;
-    std::multimap<std::string, std::string> queues;  // by name: the URLs or names that became it
+    std::multimap<std::string, std::string> queues;  // by our name: the foreign URLs or names
 };
 
 // A rule that has no action gets one that fills a queue of the name `id`. The statement may be made

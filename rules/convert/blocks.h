@@ -28,14 +28,14 @@ struct Block {
 
     // Keys compare without case and underscores, so that queueUrl, QueueUrl and queue_url are one.
     [[nodiscard]] bool is(std::string_view name) const;
-    // The same for any of the words, which have blanks between them.
+    // Whether is() holds for any of the blank-separated `words`.
     [[nodiscard]] bool is_among(std::string_view words) const;
-    // The one whose key is exactly this name that a user chose; else an empty block.
+    // The child whose key is exactly `name`, which a user chose; else an empty block.
     [[nodiscard]] const Block& named(std::string_view name) const;
-    // The first with one of these keys; an empty block if there is none.
+    // The first child with one of these keys; an empty block if there is none.
     [[nodiscard]] const Block& child(std::initializer_list<std::string_view> names) const;
     [[nodiscard]] const Block& operator[](std::string_view name) const { return child({name}); }
-    // The first that this path of keys leads to, from here or from any depth below.
+    // The first block that this path of keys leads to, from here or from any depth below.
     [[nodiscard]] const Block& search(const std::vector<std::string_view>& path) const;
     [[nodiscard]] bool empty() const { return text.empty() && children.empty(); }
     [[nodiscard]] bool computed() const { return text.find(kUnresolved) != std::string::npos; }
@@ -43,7 +43,7 @@ struct Block {
     [[nodiscard]] std::optional<bool> flag() const;
 };
 
-// JSON is read under each of them.
+// JSON can be read with each of these syntaxes.
 enum class Syntax : std::uint8_t { kHocon, kTerraform, kYaml };
 // Text that is not YAML is taken to be `usual`.
 [[nodiscard]] Syntax syntax_of(std::string_view text, Syntax usual);

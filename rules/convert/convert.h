@@ -30,7 +30,7 @@ struct Note {
 
 struct ConvertedRule {
     std::string id;
-    bool written = false;  // false: it stands in the file only as a comment
+    bool written = false;  // false: the rule is in the file only as a comment
     std::vector<Note> notes;
 };
 
@@ -44,8 +44,7 @@ struct Conversion {
 };
 
 // `input` is one or more statements, or an export in JSON, YAML, HOCON or Terraform's language.
-// Rules without a name of their own are called `name`. Errors: it is none of those, or holds no
-// rule.
+// Unnamed rules are called `name`. Errors: `input` is none of those, or holds no rule.
 [[nodiscard]] Result<Conversion> convert(Dialect dialect, std::string_view input,
                                          std::string_view name);
 

@@ -15,7 +15,7 @@ namespace causeway::rules {
 struct ForeignAction {
     std::string kind;
     Block settings;
-    std::string name{};  // of one that stands elsewhere in the export, and has no settings here
+    std::string name{};  // of an action defined elsewhere in the export, without settings here
     bool stopped = false;
 };
 
@@ -26,7 +26,7 @@ struct ForeignRule {
     bool enabled = true;
     std::vector<ForeignAction> actions;
     std::vector<ForeignAction> error_actions;
-    Notes notes;  // on its keys
+    Notes notes;  // on the rule's keys
 };
 
 struct Export {
@@ -36,7 +36,7 @@ struct Export {
     Notes notes;       // on what belongs to no rule
 };
 
-// Errors: it cannot be read, or has no rule.
+// Errors: `input` cannot be read, or has no rule.
 [[nodiscard]] Result<Export> read_export(Dialect dialect, std::string_view input);
 
 // Effect: a note for each key of the object that has a value and is not among the words of `known`.

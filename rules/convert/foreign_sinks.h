@@ -11,28 +11,28 @@
 
 namespace causeway::rules {
 
-// Our type of sink for their kind of action; empty if there is none.
+// Our type of sink for another product's kind of action; empty if there is none.
 [[nodiscard]] std::string sink_type_of(const std::string& kind);
 
 // All settings of the action in one object, wherever they stand: in the action, its parameters, its
 // connector or its resource. It is empty if the input lacks them.
 [[nodiscard]] Block settings_of(const Block& whole, const ForeignAction& action);
 
-// Whatever a setting lacks gets a value that leads nowhere, and a note. No secret is copied.
+// Builds a sink. A missing setting gets a value that leads nowhere and a note. No secret is copied.
 class SinkDraft {
 public:
-    // `theirs` must outlive it.
+    // `theirs` must outlive the draft.
     SinkDraft(std::string id, const std::string& type, const Block& theirs, Notes& notes);
 
-    // Each reads the server and the login, and has a note for every key that is neither one of
-    // those nor among the words of `more`.
+    // Each of the next five reads the server and the login, and adds a note for every other key
+    // that is not among the words of `more`.
     void database(const std::string& database, std::string_view more);
     void kafka(const std::string& kind, std::string_view more);
     void mqtt(std::string_view more);
     void influxdb(std::string_view more);
     void s3(std::string_view more);
 
-    // A setting without which the sink cannot be.
+    // Sets a required setting. If `value` is not known, it gets `otherwise` and a note.
     void require(const std::string& key, const std::string& value,
                  std::string_view otherwise = "unknown");
     [[nodiscard]] Members& members() { return members_; }
@@ -56,7 +56,7 @@ private:
 // The SQL of a rule of EMQX with topics of ours in the place of its sources `$bridges/mqtt:NAME`.
 struct BridgedSql {
     std::string sql;
-    std::string prefix{};  // that a bridge puts before its topics here; empty: there is none
+    std::string prefix{};  // what a bridge puts before its local topics; empty: nothing
     NativeSinks sinks{};
 };
 [[nodiscard]] BridgedSql bridge_sources(const Block& whole, const std::string& sql, Notes& notes);

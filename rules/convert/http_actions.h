@@ -19,16 +19,16 @@ struct ForeignTls {
     std::string key_file;
     std::optional<bool> verify;
 
-    // As the "tls" of a sink.
+    // These settings as the "tls" object of a sink.
     [[nodiscard]] Members members() const;
 };
 
-// Effect: what `holder` or its "ssl" sets replaces what `made` had. `owner` names that for notes.
+// Effect: what `holder` or its "ssl" sets overrides `made`. `owner` names the holder in notes.
 void read_tls(const Block& holder, const std::string& owner, ForeignTls& made, Notes& notes);
 // Effect: a note if the sink does not verify, or if it does and EMQX did not.
 void report_verification(const ForeignTls& tls, bool of_emqx, Notes& notes);
 
-// Templates are still theirs. What the input lacks is empty.
+// Templates in these settings are not converted yet. What the input lacks is empty.
 struct HttpSettings {
     std::string url;
     std::string path;

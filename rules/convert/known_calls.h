@@ -14,16 +14,16 @@ namespace causeway::rules {
 
 struct KnownCall {
     std::string_view names;  // in lower case, with blanks between them
-    // A letter for each: n a number, i an integer, t a text or whatever else must be there, o an
-    // object, k a format or another constant, a anything, also what is missing. A capital may be
-    // left out, and + stands for any more like the last.
+    // A letter for each argument: n a number, i an integer, t a text or whatever else must be
+    // there, o an object, k a format or another constant, a anything, also what is missing. A
+    // capital may be left out, and + stands for any more like the last.
     std::string_view arguments;
     std::string_view form{};             // with $1, $2 …; empty: as it is written
     StaticType type = StaticType::kAny;  // of `form`
-    std::string_view caution{};          // the values for which it does not mean the same
+    std::string_view caution{};          // the values for which our form differs
 
     [[nodiscard]] bool takes(std::string_view function, std::size_t count) const;
-    // In lower case. Precondition: it takes that many.
+    // The argument's letter in lower case. Precondition: the call takes that many arguments.
     [[nodiscard]] char argument(std::size_t index) const;
 };
 

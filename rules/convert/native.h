@@ -17,7 +17,7 @@ public:
         text_.append(text_.empty() ? "" : ", ").append(json_string(key)).append(": ").append(json);
         return *this;
     }
-    // An empty one is left out.
+    // A member with an empty value is left out.
     Members& text(std::string_view key, std::string_view value) {
         return value.empty() ? *this : raw(key, json_string(value));
     }
@@ -34,12 +34,12 @@ private:
 struct NativeAction {
     std::string kind;
     Members members;
-    std::string body{};  // empty: the output
+    std::string body{};  // empty: the rule's output is the body
     bool whole = true;   // the other product sends all of its output
     Members fields{};    // if there are any, they are the body
 };
 
-// JSON objects by their ids.
+// The JSON objects of sinks, by sink id.
 using NativeSinks = std::map<std::string, std::string>;
 
 // What is no letter, digit, '_', '.' or '-' becomes '-'.

@@ -21,9 +21,9 @@ public:
     void changed(std::string text) { add(Note::Kind::kChanged, std::move(text)); }
     void check(std::string text) { add(Note::Kind::kCheck, std::move(text)); }
     void differs(std::string text) { add(Note::Kind::kDiffers, std::move(text)); }
-    // The rule is written without it.
+    // Notes a part that cannot be converted. The rule is written without that part.
     void cannot(std::string text) { add(Note::Kind::kCannot, std::move(text)); }
-    // The rule is not written.
+    // Notes why the rule is not written at all.
     void refuse(std::string text) {
         refused_ = true;
         cannot(std::move(text));

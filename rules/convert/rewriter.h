@@ -23,10 +23,10 @@ struct Sql {
     StaticType type = StaticType::kAny;
     bool whole_payload = false;
     bool missing = false;  // a field that the hub does not have
-    // Conditions without which AWS IoT has Undefined. Unless it is a boolean, `text` is then null
-    // or undefined.
+    // Conditions without which AWS IoT gives Undefined. If one fails, `text` is null or undefined,
+    // unless it is a boolean.
     std::vector<std::string> needs{};
-    bool implies_needs = false;  // `text` is true only if they hold
+    bool implies_needs = false;  // `text` is true only if all `needs` hold
 
     void need(const std::vector<std::string>& more);
 };
@@ -38,7 +38,7 @@ struct Sql {
 [[nodiscard]] std::string placeholders(std::size_t first, std::size_t count,
                                        std::string_view between);
 
-// Our event for a source of another product; nullopt: it is none, or we have no such event.
+// Our event for another product's source; nullopt: the source is no event, or we lack that event.
 [[nodiscard]] std::optional<EventKind> event_of(std::string_view source);
 
 inline constexpr EventMask kPlainMessage = EventMask{1} << 31;
@@ -52,11 +52,11 @@ public:
     // A field that the hub lacks refuses the rule; only item() leaves that to its caller.
     Sql rewrite(sql::ExprId id) { return settled(unsettled(id)); }
     Sql item(sql::ExprId id) { return settled(expression(query_.nodes[id])); }
-    // The same where it matters only whether it is true.
+    // Rewrites an expression of which it matters only whether it is true.
     Sql condition(sql::ExprId id);
-    // The same where EMQX reads a payload as JSON, and not as text.
+    // Rewrites an expression in a place where EMQX reads a payload as JSON, and not as text.
     Sql parsed(sql::ExprId id);
-    // What FOREACH goes through.
+    // Rewrites the array that FOREACH goes through.
     Sql array(sql::ExprId id);
 
     // Effect: what follows may use this name of ours, or gets `value` in its place.
@@ -65,7 +65,7 @@ public:
     void forget_aliases() { aliases_.clear(); }
 
     [[nodiscard]] bool reads_events() const { return !events_.empty(); }
-    // Whether it may have written one of our fields that an alias of the same name would hide.
+    // Whether the rewritten SQL may read a field of ours that an alias of the same name would hide.
     [[nodiscard]] bool reads_fields() const { return reads_fields_ || reads_events(); }
     // The whole payload, read as JSON.
     [[nodiscard]] std::string payload() const { return hides_payload_ ? "payload()" : "payload"; }
@@ -79,12 +79,12 @@ private:
     };
 
     Sql expression(const sql::Expr& expr);
-    // Those two leave `needs` to the caller, operand() only if it is no boolean.
+    // unsettled() leaves `needs` to the caller. operand() does so only for what is no boolean.
     Sql unsettled(sql::ExprId id);
     Sql operand(sql::ExprId id);
     static Sql settled(Sql value);
     std::vector<Sql> operands(const sql::Expr& expr);
-    // The same where EMQX reads any text as JSON.
+    // Rewrites an expression in a place where EMQX reads any text as JSON.
     Sql object(sql::ExprId id);
     [[nodiscard]] bool is_constant(sql::ExprId id) const;
     Sql object_literal(const sql::Expr& expr);
@@ -137,10 +137,10 @@ private:
     std::vector<EventKind> events_;
     EventMask sources_ = 0;  // `events_`, and kPlainMessage if there is a topic among them
     bool reads_fields_ = false;
-    bool hides_payload_ = false;  // an alias has that name
+    bool hides_payload_ = false;  // an alias is named "payload"
     std::vector<Alias> aliases_;
     std::map<std::string, Sql> substitutes_;
-    std::vector<std::string> elements_;  // their names of the nested SELECTs around; may be empty
+    std::vector<std::string> elements_;  // element names of enclosing SELECTs; each may be empty
     std::vector<std::string> schemas_;
 };
 

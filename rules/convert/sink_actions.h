@@ -14,12 +14,12 @@
 namespace causeway::rules {
 
 struct SinkActions {
-    std::string sink;  // its JSON
+    std::string sink;  // the sink as JSON
     std::vector<NativeAction> actions;
 };
 
 // Precondition: sink_type_of(theirs.kind) is not empty. `id` is that of the sink.
-// Errors: why no sink can do it. Nothing has been noted then.
+// Errors: why no sink can do the action. Nothing has been noted then.
 [[nodiscard]] Result<SinkActions> convert_sink_action(const Block& whole,
                                                       const ForeignAction& theirs,
                                                       const std::string& id,

@@ -13,8 +13,8 @@ namespace causeway::rules {
 
 class Statement {
 public:
-    // If `notes` is refused afterwards, nothing else may be asked. `prefix` stands before
-    // the topics here, and did not in the other product.
+    // If `notes` is refused afterwards, no other method may be called. `prefix` stands before the
+    // topics in the hub, and did not in the other product.
     Statement(Dialect dialect, std::string_view text, Notes& notes, std::string_view prefix = {});
 
     // Whether the output has this member for certain, and whether it is the payload as text.
@@ -24,19 +24,19 @@ public:
     [[nodiscard]] bool passes_fields() const {
         return query_.star || (query_.loop && query_.items.empty());
     }
-    // Whether the output is the element that FOREACH calls so.
+    // Whether the output is the element of FOREACH, and that element is called `name`.
     [[nodiscard]] bool outputs_element(std::string_view name) const {
         return query_.loop && query_.loop->name == name && query_.items.empty() && !query_.star;
     }
-    // Whether it is an object for certain, and all that the rule puts out.
+    // Whether the output is certainly an object, and is all that the rule puts out.
     [[nodiscard]] bool outputs_object() const {
         return !carries() && !query_.value && star_.empty() && !hides_field_;
     }
     // Whether any source, or with `all` each of them, has a QoS.
     [[nodiscard]] bool has_qos(bool all) const;
-    // How the output as a whole is not the other product's; empty if it is.
+    // How the output as a whole differs from the other product's; empty if it does not.
     [[nodiscard]] const std::string& difference() const { return difference_; }
-    // Our expression for that member. Precondition: selects(name).
+    // Our expression for the output's member `name`. Precondition: selects(name).
     [[nodiscard]] std::string value_of(std::string_view name) const;
     // An expression of the other product, as ours.
     [[nodiscard]] std::string expression(std::string_view theirs);
@@ -49,7 +49,7 @@ public:
     [[nodiscard]] bool carries() const { return !carried_.empty(); }
 
     [[nodiscard]] const std::vector<std::string>& schemas() const { return schemas_; }
-    // Our statement, with the comments of theirs.
+    // Our statement, with the SQL comments of the original.
     [[nodiscard]] std::string text() const;
 
 private:
@@ -58,7 +58,7 @@ private:
         Sql value;
         std::uint32_t offset = 0;
     };
-    // A part of our statement, and where its counterpart begins in theirs.
+    // A part of our statement, and where its counterpart begins in the original.
     struct Piece {
         std::string text;
         std::uint32_t offset = 0;
@@ -82,7 +82,7 @@ private:
     sql::Query query_;
     std::optional<Piece> loop_;
     std::vector<Column> columns_;
-    std::string star_;  // ours for the `*` of AWS IoT, Tencent and Aliyun
+    std::string star_;  // our SQL for the `*` of AWS IoT, Tencent and Aliyun
     std::string difference_;
     bool hides_field_ = false;  // an alias would hide a field that the statement reads
     std::vector<Piece> rest_;   // from INCASE on

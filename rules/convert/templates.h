@@ -17,10 +17,10 @@ public:
     ForeignTemplates(Dialect dialect, std::string tool, Statement& statement, Notes& notes)
         : dialect_(dialect), tool_(std::move(tool)), statement_(statement), notes_(notes) {}
 
-    // In a topic their values may hold several levels. The statement may be made to carry a value.
-    // What cannot be said here refuses the rule.
+    // Converts a template. In a `topic`, its values may hold several topic levels. The statement
+    // may be made to carry a value. What our templates cannot say refuses the rule.
     std::string text(std::string_view theirs, bool topic = false);
-    // For a template of EMQX that is one time in s, ms, us or ns. Empty: it cannot be had.
+    // Converts a template of EMQX for one time in s, ms, us or ns to ms. Empty: not possible.
     std::string milliseconds(const std::string& theirs, std::string_view unit);
     void set_body(const std::string& theirs, NativeAction& made);
     // Effect: what follows belongs to error actions, for which nothing can be carried.

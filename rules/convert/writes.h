@@ -23,7 +23,7 @@ struct Written {
     std::string name;
     Kind kind = Kind::kComputed;
     std::string value{};
-    bool integer = false;  // of InfluxDB
+    bool integer = false;  // InfluxDB is to store an integer
 };
 
 struct ForeignInsert {
@@ -34,7 +34,7 @@ struct ForeignInsert {
 };
 
 // `folds`: a name without quotes means its lower case, as in PostgreSQL.
-// Nothing: it is not the plain INSERT of one row into named columns.
+// Nothing: `sql` is not the plain INSERT of one row into named columns.
 [[nodiscard]] std::optional<ForeignInsert> read_insert(const std::string& sql, bool folds);
 
 struct ForeignPoint {
@@ -44,10 +44,10 @@ struct ForeignPoint {
     std::string time;  // may be empty
 };
 
-// One for each line. None: a line is not of the protocol.
+// One point for each line. Empty if any line is not of the line protocol.
 [[nodiscard]] std::vector<ForeignPoint> read_points(std::string_view write_syntax);
 
-// The parts between the separators. What stands behind a backslash, in ${…}, or between one of
+// The parts between the separators. What stands after a backslash, in ${…}, or between one of
 // `pairs`, such as "()''", is not split.
 [[nodiscard]] std::vector<std::string> split_outside(std::string_view text, char separator,
                                                      std::string_view pairs);

@@ -23,9 +23,9 @@ public:
     // Gets the outcomes of a feed's oldest deliveries, on any thread and under the writer's lock.
     using Tell = std::function<void(std::vector<DeliveryOutcome>)>;
 
-    // What one sink hands over. Only the writer touches its members.
+    // One sink's source of deliveries for this writer. Only the writer touches its members.
     struct Feed {
-        Tell tell;  // null: it has left
+        Tell tell;  // null: the feed has left
         bool halted = false;
     };
 
@@ -37,15 +37,15 @@ public:
 
     [[nodiscard]] const DestinationOptions& options() const { return options_; }
 
-    // Null: the last feed has left, and the writer ends.
+    // Adds a feed. Returns null if the last feed has left, so that the writer is ending.
     [[nodiscard]] std::shared_ptr<Feed> join(Tell tell);
-    // Effect: each is told once, in order. `afresh`: all that came before has been told.
+    // Effect: each outcome is told once, in order. `afresh`: all earlier outcomes have been told.
     void add(const std::shared_ptr<Feed>& feed, std::vector<Delivery> deliveries, bool afresh);
-    // Effect: what is not being written yet is told as kUntried.
+    // Effect: the feed's deliveries that are not being written yet are told as kUntried.
     void withdraw(Feed& feed);
-    // Effect: nothing is told any more.
+    // Effect: the feed's `tell` is not called any more.
     void leave(Feed& feed);
-    // The last feed has left, and destroying it does not wait.
+    // Whether the last feed has left, and destroying the writer would not wait.
     [[nodiscard]] bool ended() const { return ended_; }
 
 private:
@@ -68,8 +68,8 @@ private:
 
     const DestinationOptions options_;
     const MakeDestination make_;
-    std::unique_ptr<Destination> destination_;  // the thread's; null: not connected
-    Pace pace_;                                 // the thread's
+    std::unique_ptr<Destination> destination_;  // writer's thread only; null: not connected
+    Pace pace_;                                 // writer's thread only
     std::atomic<bool> stop_{false};
     std::atomic<bool> ended_{false};
 
@@ -78,7 +78,7 @@ private:
     std::deque<Waiting> waiting_;  // bounded by what the dispatchers have in flight
     std::size_t waiting_bytes_ = 0;
     std::size_t feeds_ = 0;
-    bool withdrawn_ = false;  // some feed has, since the last give_back_halted()
+    bool withdrawn_ = false;  // a feed has halted since the last give_back_halted()
     std::thread thread_;
 };
 

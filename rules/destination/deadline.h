@@ -15,18 +15,18 @@ public:
     // No wait may be longer than this without a look at over(), so that a hub stops in time.
     static constexpr int kSliceMs = 100;
 
-    // `stop` outlives it.
+    // `stop` must outlive the deadline.
     Deadline(std::uint32_t timeout_ms, const std::atomic<bool>& stop);
 
     // Effect: the time begins again. For a destination whose server has just made progress.
     void renew();
-    // The time has passed, or the hub stops.
+    // Whether the time has passed, or the hub is stopping.
     [[nodiscard]] bool over() const;
     // Effect: waits until poll() reports one of `events` or an error, and renews the time while the
-    // line carries what was written. False: it is over.
+    // socket makes progress in sending. False: the deadline is over.
     [[nodiscard]] bool wait(int descriptor, short events);
-    // For whoever waits by turning a loop. Effect: renews the time if a line of that loop has
-    // carried something since the last look, and says so.
+    // For a destination that waits by running a loop. Effect: renews the time if a socket of that
+    // loop has made progress in sending since the last look. Returns whether it did.
     bool watch(io::Loop& loop);
 
 private:

@@ -42,24 +42,24 @@ struct DestinationOptions {
     std::uint32_t items_max = 1'000;  // of a batch
     std::uint32_t bytes_max = 1U << 20U;
     std::uint32_t wait_ms = 0;
-    bool keeps_refused = false;     // else what is refused is lost
+    bool keeps_refused = false;     // false: refused deliveries are lost
     std::uint32_t node_number = 1;  // in the cluster
     std::uint32_t per_s_max = 0;    // of deliveries; 0: no limit
-    std::size_t files_max = 0;      // that a connection has open
+    std::size_t files_max = 0;      // the most files that a connection has open
 
     friend bool operator==(const DestinationOptions&, const DestinationOptions&) = default;
 };
 
 // One delivery. The views are into its bytes.
 struct Record {
-    // The same in every attempt, and in no other delivery of any hub: kDeliveryIdBytes of ASCII.
+    // The same in every attempt, and unique among all hubs' deliveries: kDeliveryIdBytes of ASCII.
     std::string_view id;
     std::uint64_t made_at_ms = 0;  // since the Unix epoch; the same in every attempt
     std::string_view key;          // any bytes; may be empty
     std::string_view body;
-    // Of the action: its templates as ":name", and the entries of its map. All are UTF-8.
+    // The action's templates as ":name", and the entries of its map. All are UTF-8.
     std::vector<HttpHeaderView> properties;
-    std::string_view bytes;  // all of it, for trace::onward_context()
+    std::string_view bytes;  // the whole delivery, for trace::onward_context()
 
     // What the template ":name" has made; empty if there is none.
     [[nodiscard]] std::string_view property(std::string_view name) const;
@@ -68,7 +68,7 @@ struct Record {
 // Nothing: these bytes are no delivery to a destination.
 [[nodiscard]] std::optional<Record> parse_record(std::string_view bytes, std::string_view key);
 
-// Of `causeway sink test`: "TLS", "login", "table" and the like, with what the other side said.
+// A step of `causeway sink test`, such as "TLS", "login" or "table", with what the server said.
 struct TrialStep {
     std::string name;
     bool passed = false;
@@ -81,22 +81,22 @@ public:
 
     // Effect: connects if need be, and writes the records in their order. Returns an outcome for
     // each. kDelivered: the server has it for good. kPermanent: this record is refused as it is,
-    // while the others are not held up. kRetry: anything else, such as a server
-    // that is away or full, a refused login or a missing table. Where the server allows it, no
-    // record is written behind one that is to be retried.
-    // After a kRetry the next batch gets a new destination, unless it was `over_quota`.
+    // while the others are not held up. kRetry: anything else, such as a server that is offline or
+    // full, a refused login or a missing table. Where the server allows it, no record is written
+    // after one that is to be retried. After a kRetry the next batch gets a new destination, unless
+    // the outcome was `over_quota`.
     virtual std::vector<DeliveryOutcome> write(std::span<const Record> records,
                                                Deadline& deadline) = 0;
 
-    // Called about once a second while there is nothing to write. False: it is to be destroyed.
+    // Called about once a second while there is nothing to write. False: destroy this destination.
     virtual bool idle(Deadline& /*deadline*/) { return true; }
 
-    // Effect: tries what comes behind the name and the connection, step by step until one fails.
-    // The last step writes `sample` if there is one, and takes that back where it can.
+    // Effect: tries the steps that follow name lookup and connecting, until one fails. The last
+    // step writes `sample` if there is one, and undoes that where it can.
     virtual std::vector<TrialStep> examine(const Record* sample, Deadline& deadline) = 0;
 };
 
-// Makes one that is not connected yet, so it cannot fail. Called on the destination's thread.
+// Makes an unconnected destination, so it cannot fail. Called on the destination's thread.
 using MakeDestination = std::function<std::unique_ptr<Destination>(const DestinationOptions&)>;
 
 // `reason` begins with a class, such as "connect: ", "tls: ", "login: ", "timeout: " or "row: ".

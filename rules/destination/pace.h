@@ -31,14 +31,14 @@ public:
     Pace(std::size_t items_max, std::size_t bytes_max, std::uint32_t per_s_max = 0)
         : items_max_(items_max), bytes_max_(bytes_max), per_s_max_(per_s_max), bytes_(bytes_max) {}
 
-    // Returns true if a lower rate answers its failure, which then counts as none.
+    // Returns true if the batch's failure lowers the rate, and so does not count as a failure.
     bool note(const WrittenBatch& batch);
 
     [[nodiscard]] std::size_t items(MonoMs now) const;
-    // A batch takes one delivery of any size.
+    // The byte limit of the next batch. A batch may still take one delivery of any size.
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
     [[nodiscard]] MonoMs not_before() const { return not_before_; }
-    // What waits has waited before, so it does not wait for more.
+    // Whether the waiting deliveries were held up before, so that no batch waits to fill up.
     [[nodiscard]] bool catches_up() const { return failed_ || (bytes_ < bytes_max_ && held_ == 0); }
 
 private:
@@ -46,7 +46,7 @@ private:
 
     void resize(const WrittenBatch& batch);
     void count(const WrittenBatch& batch);
-    // A second. 0: there is none.
+    // Deliveries a second. 0: no limit.
     [[nodiscard]] double rate(MonoMs now) const;
 
     const std::size_t items_max_;
@@ -54,11 +54,11 @@ private:
     const double per_s_max_;
     std::size_t bytes_;
     std::size_t passed_bytes_ = 0;  // of the last batch, if that has passed
-    bool failed_ = false;           // the last batch has
+    bool failed_ = false;           // the last batch has failed
     std::uint32_t held_ = 0;        // so many more batches pass before the size grows
     std::uint32_t next_hold_ = kFirstHold;
 
-    MonoMs second_ = 0;  // in which the last batch began, on the clock
+    MonoMs second_ = 0;  // the second of the clock in which the last batch began
     std::size_t in_second_ = 0;
     std::size_t in_second_before_ = 0;
     double first_rate_ = 0;

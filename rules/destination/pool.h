@@ -3,7 +3,7 @@
 // not one of each set. Any thread.
 //
 // What one set hands over is written in that order. When a delivery is to be retried, all that the
-// set has handed over behind it comes back as kUntried, until none of it is in flight any more.
+// set has handed over after it comes back as kUntried, until none of it is in flight any more.
 // retire() has the same effect, and the sink can be used again after it.
 #pragma once
 
@@ -28,7 +28,7 @@ public:
     DestinationPool(const DestinationPool&) = delete;
     DestinationPool& operator=(const DestinationPool&) = delete;
 
-    // A sink for use on `loop`. Those with equal options share a connection, so a change of rules
+    // A sink for use on `loop`. Sinks with equal options share a connection, so a change of rules
     // leaves it open. The thread begins with the first delivery, and ends with the last such sink.
     [[nodiscard]] std::unique_ptr<Sink> sink_for(io::Loop& loop, const DestinationOptions& options);
 

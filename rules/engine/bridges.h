@@ -18,7 +18,7 @@ namespace causeway::rules {
 // True if the action is for a bridge that the message has passed.
 [[nodiscard]] bool has_passed_bridge(const Action& action, const MessageView& message);
 
-// Effect: checks what the templates have made, and adds what goes on with the message.
+// Effect: checks what the templates have made, and adds what is forwarded with the message.
 [[nodiscard]] std::optional<RenderError> make_bridged(const Action& action,
                                                       const MessageView& message, Output& made);
 

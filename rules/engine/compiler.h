@@ -60,7 +60,7 @@ private:
     Compiled expression(const sql::Expr& expr);
     Compiled element(std::uint32_t offset, std::span<const sql::Segment> path);
     Compiled constant(Value value, std::uint32_t offset);
-    // The text for as long as the program lives.
+    // A copy of the text that lives as long as the program.
     std::string_view keep(const std::string& text) {
         program_.texts.push_back(std::make_unique<const std::string>(text));
         return *program_.texts.back();
@@ -114,10 +114,10 @@ private:
     Compiled input(sql::ExprId id, std::string_view where);
     std::uint64_t fingerprint(const sql::Expr& expr, std::size_t visible);
     SetMs duration(sql::ExprId id, SetMs least);
-    // Of a function: a literal, or an expression that each message gives a value.
+    // How long a function waits: a literal, or an expression that each message gives a value.
     Period period(sql::ExprId id);
     void time_by();
-    // Nothing: it is no such call or name.
+    // Nothing: the expression is no call with memory, or no name of a window's bound.
     std::optional<Compiled> call_with_memory(const sql::Expr& call);
     std::optional<Compiled> window_bound(const sql::Expr& expr);
     Compiled once_per(const sql::Expr& call);
@@ -132,10 +132,9 @@ private:
     std::optional<CompileError> error_;
     std::vector<std::vector<std::string>> names_;  // of the items, as output
     std::vector<Compiled> items_;
-    std::vector<std::string_view>
-        elements_;             // of the FOREACH in parentheses around, outermost first
-    std::size_t visible_ = 0;  // items whose aliases can be used now
-    bool in_loop_ = false;     // the element of FOREACH can be used now
+    std::vector<std::string_view> elements_;  // element names of enclosing FOREACH, outermost first
+    std::size_t visible_ = 0;                 // items whose aliases can be used now
+    bool in_loop_ = false;                    // the element of FOREACH can be used now
     bool constant_ = true;
     std::string_view input_of_;       // see input(); empty: not inside one
     std::uint32_t memory_reads_ = 0;  // so far, also through aliases

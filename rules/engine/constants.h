@@ -11,7 +11,7 @@
 namespace causeway::rules {
 
 // The calls and operations that fail for every message. Takes at most the steps of one evaluation.
-// Effect: the time zones that it names are read, so that no message waits for that.
+// Effect: the time zones that the program names are read, so that no message waits for that.
 [[nodiscard]] std::vector<OtherMeaning> check_constants(const Program& program);
 
 }  // namespace causeway::rules

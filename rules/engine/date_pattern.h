@@ -14,8 +14,8 @@ enum class DateNotation : std::uint8_t { kPercent, kLetters };
 enum class DatePart : std::uint8_t {
     // Numbers.
     kYear,
-    kYearOf2000,  // its last two digits, which are read as 2000 to 2099
-    kYearOf1969,  // the same, as 1969 to 2068
+    kYearOf2000,  // the year's last two digits, read as 2000 to 2099
+    kYearOf1969,  // the year's last two digits, read as 1969 to 2068
     kMonth,
     kDay,
     kDayOfYear,
@@ -26,12 +26,12 @@ enum class DatePart : std::uint8_t {
     kMinute,
     kSecond,
     kWeekday,            // Monday is 1, and Sunday 7
-    kWeekdayFromSunday,  // which is 0
+    kWeekdayFromSunday,  // Sunday is 0
     kWeek,               // of ISO 8601
     kYearOfWeek,
     kFraction,
     kEpoch,
-    // Words. With a width of 3 they are cut to that.
+    // Words. With a width of 3 they are cut to three letters.
     kMonthName,
     kDayName,
     kHalfOfDay,

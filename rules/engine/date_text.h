@@ -17,7 +17,7 @@ struct TimeZone {
     const Zone* named = nullptr;
     std::int64_t offset_s = 0;  // east of UTC
 
-    // Z, UTC, +08:00, -0330, +08, UTC+8 or Europe/Berlin.
+    // Parses a zone such as Z, UTC, +08:00, -0330, +08, UTC+8 or Europe/Berlin.
     [[nodiscard]] static std::optional<TimeZone> of(std::string_view text);
     [[nodiscard]] ZoneOffset offset_at(std::int64_t time) const {
         return named != nullptr ? named->offset_at(time) : ZoneOffset{offset_s, {}};
@@ -35,11 +35,11 @@ struct Moment {
 struct DateForm {
     std::string_view pattern;
     DateNotation notation = DateNotation::kPercent;
-    TimeZone zone{};  // for reading: unless the text has one
+    TimeZone zone{};  // in reading, used only if the text names no zone
 };
 
-// Result of both: a part of the pattern that cannot be used, whatever the date is; or empty.
-// Effect: appends. Precondition: the year is 0 to 9999.
+// write_date() and read_date() return a part of the pattern that no date can use, or else empty.
+// Effect: appends the date to `out`. Precondition: the year is 0 to 9999.
 [[nodiscard]] std::string_view write_date(const DateForm& form, Moment moment, std::string& out);
 // Effect: `out` is empty if the text is no date of this form.
 [[nodiscard]] std::string_view read_date(const DateForm& form, std::string_view text,

@@ -25,10 +25,10 @@ public:
 
     // The key that makes the object a definition: "table", "schema" or "product"; else empty.
     [[nodiscard]] static std::string_view kind_of(const JsonNode& object);
-    // Effect: adds it, or reports what is wrong. Precondition: a product comes after all schemas.
+    // Effect: adds a definition, or reports its faults. Precondition: products follow all schemas.
     void read(const FileReader& file, const JsonNode& object);
 
-    // Null: there is none.
+    // These three lookups return null for an unknown name.
     [[nodiscard]] const Table* table(std::string_view name) const;
     [[nodiscard]] const Codec* schema(std::string_view name) const;
     [[nodiscard]] const Codec* decoder_of(std::string_view product) const;
@@ -48,9 +48,9 @@ private:
     std::vector<DecoderInfo> decoder_infos_;
 };
 
-// One that is built in, or a schema of `definitions`, which may be null. Null: there is none.
+// A built-in codec, or a schema of `definitions`, which may be null. Null: the format is unknown.
 [[nodiscard]] const Codec* find_codec(const Definitions* definitions, std::string_view format);
-// Whether decode() and encode() know it, and what to say if they do not.
+// Whether decode() and encode() know the format, and what to say if they do not.
 [[nodiscard]] bool is_format(const Definitions* definitions, std::string_view format);
 [[nodiscard]] std::string unknown_format_text(std::string_view format);
 

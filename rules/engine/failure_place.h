@@ -1,4 +1,4 @@
-// Where in its file and in its SQL a rule failed. Pure; for people, not for the way of a message.
+// Where in its file and in its SQL a rule failed. Pure; for people, not for the hot path.
 #pragma once
 
 #include <cstdint>
@@ -13,9 +13,9 @@ namespace causeway::rules {
 struct SqlExcerpt {
     std::uint32_t line = 1;    // of the SQL as it was written, from 1
     std::uint32_t column = 1;  // from 1, in characters
-    std::string text;          // of that line, around the place
-    std::string masked;  // the same with a * for each character of a string, which may be a key
-    std::uint32_t caret = 0;  // characters of either before the place
+    std::string text;          // the part of `line` around the place
+    std::string masked;        // `text` with a * for each character of a string, which may be a key
+    std::uint32_t caret = 0;   // characters of `text` or `masked` before the place
 };
 
 struct FailurePlace {
@@ -26,7 +26,7 @@ struct FailurePlace {
 // Precondition: an evaluation of `set` made the failure.
 [[nodiscard]] FailurePlace locate(const RuleSet& set, const Failure& failure);
 
-// With a star for each character of its strings, which may be keys.
+// The query with a * for each character of its strings, which may be keys.
 [[nodiscard]] std::string masked_sql(std::string_view query);
 
 }  // namespace causeway::rules

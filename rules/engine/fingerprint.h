@@ -11,8 +11,8 @@ namespace causeway::rules {
 
 struct FoundRule {
     std::uint32_t index = 0;
-    // Of its SQL and its actions as they are written, but not of the tables, schemas and sinks that
-    // they name. Backfills store it, so a change of its recipe pauses them.
+    // A hash of the rule's SQL and actions as written, but not of the tables, schemas and sinks
+    // that they name. Backfills store it, so a change in how it is computed pauses them.
     std::uint64_t fingerprint = 0;
 };
 

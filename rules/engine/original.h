@@ -14,7 +14,7 @@ namespace causeway::rules {
 struct Rule;
 
 // Elements of FOREACH count from 1, and a rule without it has the one element 0. An action is known
-// by its kind and target, so that a mended rule may have its actions in another order.
+// by its kind and target, so that a fixed rule may have its actions in another order.
 struct OwedOutputs {
     static constexpr std::uint32_t kAllActions = 0xFFFF;
 
@@ -25,13 +25,13 @@ struct OwedOutputs {
     };
     std::vector<std::uint64_t> names;  // of the actions that the rule had
     std::vector<Range> ranges;         // ascending; none: everything is owed
-    std::uint64_t array = 0;           // a hash of the one that FOREACH went through; 0: none
+    std::uint64_t array = 0;           // a hash of the array of FOREACH; 0: none
 
     void add(std::uint32_t element, std::uint32_t actions);
-    // Effect: it is complete. `rule` has the actions that add() was told of.
+    // Effect: completes this list. `rule` has the actions that add() was told of.
     void finish(const Rule& rule);
-    // A bit for each action of today's `rule` that is owed for the element. A new action is. In
-    // another array the numbers say nothing, so each of its elements gets what any was owed.
+    // A bit for each action of the current `rule` that is owed for the element. New actions are
+    // owed. If the array has changed, each of its elements is owed what any element was owed.
     [[nodiscard]] std::uint32_t actions_for(const Rule& rule, std::uint64_t todays_array,
                                             std::uint32_t element) const;
 };
@@ -40,7 +40,7 @@ struct Original {
     std::string rule;
     OwedOutputs owed;
     keyed::Message message;    // by keep_message()
-    bool has_payload = false;  // else that is the payload of the parked message
+    bool has_payload = false;  // false: the payload is that of the parked message
     std::string recall;        // an encoded keyed::Recall without its message; empty: a first run
 };
 

@@ -31,34 +31,34 @@ public:
         }
     }
 
-    // The size of the largest one that fits.
+    // The size of the largest output that fits `part`.
     [[nodiscard]] std::size_t room(Part part) const {
         const std::size_t held = part == kMany ? std::min(shared_, for_errors_) : 0;
         return std::min(left_[part] + shared_ - held, kOneBytesMax);
     }
-    // The same without what is shared.
+    // The bytes left in `part` itself, without the shared part.
     [[nodiscard]] std::size_t own_room(Part part) const { return left_[part]; }
-    // No more results of one rule than these can fit.
+    // An upper bound on how many results of one rule can fit.
     [[nodiscard]] std::size_t results_max() const {
         return std::max(outputs_max_, shared_ / kFramingBytes);
     }
-    // Effect: kMany leaves room for an error action with so many bytes.
+    // Effect: kMany leaves room for an error action of `bytes`.
     void keep_for_errors(std::size_t bytes) {
         for_errors_ = bytes - std::min(bytes, left_[kErrors]);
     }
-    // Effect: takes the room for one output, which has so many properties and tags. False: there is
-    // none, and nothing has changed.
+    // Effect: takes the bytes for one output, which has `lists` properties and tags. False: the
+    // output does not fit, and nothing has changed.
     [[nodiscard]] bool take_output(Part part, std::size_t bytes, std::size_t lists);
-    // Precondition: there is room for them.
+    // Precondition: `bytes` fit `part`.
     void take(Part part, std::size_t bytes) {
         const std::size_t shared = bytes <= left_[part] ? 0 : std::min(bytes, shared_);
         left_[part] -= bytes - shared;
         shared_ -= shared;
         shared_is_used_ = shared_is_used_ || shared != 0;
     }
-    // The same as take_output() for a failure that is parked. Some room is kept only for those.
+    // Takes the bytes for a parked failure, for which there is a reserve. False: they do not fit.
     [[nodiscard]] bool take_to_park(std::size_t bytes);
-    // Effect: a large payload that a bridge forwards gets its room from the other two parts.
+    // Effect: moves bytes from kErrors and kKept to kOutputs for a large payload of a bridge.
     void make_room_to_forward(std::size_t payload_bytes);
 
 private:
@@ -74,10 +74,10 @@ private:
     std::size_t to_park_ = 0;
     bool shared_is_used_ = false;
     std::size_t for_errors_ = 0;  // of shared_
-    std::size_t outputs_ = 0;     // that have not paid for their framing
+    std::size_t outputs_ = 0;     // outputs that have not paid for their framing
     std::size_t outputs_max_ = 0;
-    std::size_t origin_ = 0;   // Each output is stored with the topic and the client id,
-    std::size_t context_ = 0;  // and carries the sender's trace context.
+    std::size_t origin_ = 0;   // bytes of the topic and client id, stored with each output
+    std::size_t context_ = 0;  // bytes of the sender's trace context, carried by each output
 };
 
 }  // namespace causeway::rules

@@ -44,21 +44,21 @@ public:
         return run.owed == nullptr ? OwedOutputs::kAllActions
                                    : run.owed->actions_for(rule, array_hash(), element);
     }
-    // Effect: these outputs of the rule at hand were not made. If it is not called, none was.
+    // Effect: notes outputs of the current rule that were not made. With no call, none was made.
     void miss(std::uint32_t element, std::uint32_t actions) {
         array_hash();
         missing_.add(element, actions);
     }
 
-    // Effect: the message joins `out` as parked, or is counted there if the budget has no room.
+    // Effect: the message joins `out` as parked, or is only counted there if the budget is full.
     void park(const Rule& rule, const RuleRun& run, const Failure& why, OutputBudget& budget,
               Evaluation& out);
-    // Of a delivery that one action has made of one element. Empty: the budget has no room.
+    // The original for a delivery that one action made of one element. Empty: the budget is full.
     [[nodiscard]] std::string original_of(const Rule& rule, const RuleRun& run,
                                           OwedOutputs::Range made, OutputBudget& budget);
 
 private:
-    // Effect: missing_ has it too. Precondition: the values of the rule at hand are still there.
+    // Effect: also stores the hash in missing_. Precondition: the current rule's values still live.
     std::uint64_t array_hash();
 
     OwedOutputs missing_;

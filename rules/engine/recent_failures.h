@@ -29,7 +29,7 @@ public:
                    ? 0
                    : static_cast<std::uint32_t>(100 * failures / count_);
     }
-    // When these failures began.
+    // When the current series of failures began.
     [[nodiscard]] std::uint64_t first_at() const { return first_at_; }
 
 private:

@@ -16,12 +16,12 @@ namespace causeway::rules {
 
 // The type of a value if it is neither undefined nor null.
 enum class StaticType : std::uint8_t { kAny, kBoolean, kNumber, kText, kArray, kObject };
-// "a number".
+// The type in words, such as "a number".
 [[nodiscard]] std::string_view described(StaticType type);
 
-// Of the field itself, without a path behind it.
+// The type of the field itself, without a path after it.
 [[nodiscard]] StaticType type_of(Field field);
-// Precondition: `function` is in lower case, as in all that follow.
+// Precondition: `function` is in lower case, here and in all functions below.
 [[nodiscard]] StaticType result_of(std::string_view function);
 
 // Whether the call reads the message, the clock or chance, besides its arguments.
@@ -29,20 +29,20 @@ enum class StaticType : std::uint8_t { kAny, kBoolean, kNumber, kText, kArray, k
 
 // What a function does with an argument that is neither a string nor bytes.
 enum class TextUse : std::uint8_t {
-    kNone,          // it is not meant as text
-    kOnlyText,      // it fails
-    kTextOrArray,   // it takes an array as such, and fails for others
-    kWrittenAgain,  // it takes the value's JSON
+    kNone,          // the argument is not meant as text
+    kOnlyText,      // the function fails
+    kTextOrArray,   // the function takes an array as such, and fails for other values
+    kWrittenAgain,  // the function takes the value's JSON
 };
 [[nodiscard]] TextUse text_use(std::string_view function, std::size_t argument);
 
-// False for a path that `device` or `product` does not have. Precondition: it is not empty.
+// False for a path that `device` or `product` does not have. Precondition: `path` is not empty.
 [[nodiscard]] bool is_path_of(Field field, std::span<const sql::Segment> path);
 inline constexpr std::string_view kRegistryPaths =
     "there are device.name, device.tags.NAME and product.name";
 
 [[nodiscard]] bool event_has(EventKind kind, Field field);
-// The values of `reason`; empty: it has none, or any text.
+// The values of the event's field `reason`; empty: it has no such field, or that may be any text.
 [[nodiscard]] std::span<const std::string_view> reasons_of(EventKind kind);
 
 // ASCII only.

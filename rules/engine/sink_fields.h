@@ -29,7 +29,7 @@ struct SinkField {
 // In the order in which the rules first name them. Disabled rules and error actions count too.
 [[nodiscard]] std::vector<SinkField> fields_sent_to(const RuleSet& set, std::string_view sink);
 
-// Effect: each sink for a database gets the names of those fields as its list kFieldsSetting.
+// Effect: each sink for a database gets the names of the fields sent to it as kFieldsSetting.
 void note_fields(RuleSetImpl& set);
 
 }  // namespace causeway::rules

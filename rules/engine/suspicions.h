@@ -1,6 +1,6 @@
 // What is good SQL and can hardly be meant: conditions that never hold or always do, fields that
-// the sources lack, and operations that must fail. They are told, not refused, because such rules
-// were always accepted. Internal to rules/engine; pure.
+// the sources lack, and operations that must fail. They get a warning and are not refused, because
+// such rules were always accepted. Internal to rules/engine; pure.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace causeway::rules {
 
-// In the order of their places. Precondition: each argument was made of the one before.
+// Sorted by offset. Precondition: `query` was made of `text`, and `program` of `query`.
 [[nodiscard]] std::vector<OtherMeaning> suspicions(std::string_view text, const sql::Query& query,
                                                    const Program& program);
 

@@ -27,7 +27,7 @@ public:
         std::string reason;
     };
 
-    // After so many accounts it no longer looks for the condition.
+    // After `detailed_max` accounts, the condition that was not true is no longer looked for.
     explicit Witness(std::size_t detailed_max);
     ~Witness();
 
@@ -51,7 +51,7 @@ private:
     const RuleSet* set_ = nullptr;
     EvalContext context_{0, random_};
     std::vector<Account> accounts_;
-    // As they were before the rule.
+    // The counters and sizes as they were before the current rule ran.
     RuleCounters counters_;
     std::size_t outputs_ = 0;
     std::size_t failures_ = 0;

@@ -25,10 +25,10 @@ inline constexpr std::string_view kBridgedIsUtf8 = ":payload_is_utf8";
 inline constexpr std::string_view kBridgedExpiry = ":expiry_s";
 inline constexpr std::string_view kBridgedContentType = ":content_type";
 inline constexpr std::string_view kBridgedResponseTopic = ":response_topic";
-// In base64. Data that is too long for one property is spread over two.
+// Correlation data in base64. Data that is too long for one property is spread over two.
 inline constexpr std::string_view kBridgedCorrelation = ":correlation_data";
 
-// It is the same on all nodes of a hub, and no other bridge has it.
+// A bridge's name is the same on all nodes of a hub, and no other bridge has it.
 [[nodiscard]] std::string bridge_name(const SinkSettings& settings);
 [[nodiscard]] std::string incoming_client_id(const SinkSettings& settings);
 
@@ -47,8 +47,8 @@ struct MappedTopic {
     std::string topic;
     std::uint8_t qos_max = 2;
 };
-// By the first way whose filters match on both sides. So no wildcard leads to a topic that begins
-// with "$". Precondition: valid_topic_name(topic).
+// Maps the topic by the first of `ways` whose filters match on both sides. So no wildcard leads to
+// a topic that begins with "$". Precondition: valid_topic_name(topic).
 [[nodiscard]] std::optional<MappedTopic> map_topic(std::span<const TopicWay> ways,
                                                    std::string_view topic);
 

@@ -33,7 +33,7 @@ struct SettingKey {
     std::string_view choices{};  // with blanks between them
     std::uint32_t low = 0;
     std::uint32_t high = 0;
-    bool since_1_13 = false;  // older programs refuse it
+    bool since_1_13 = false;  // programs before 1.13 refuse this key
 };
 
 // A template of an action. What it makes is the delivery's property ":name".
@@ -64,15 +64,15 @@ struct SinkKind {
     std::string_view body = "${.}";  // of an action that names none
     bool json_only = false;          // the body must be JSON
     BatchDefaults batch{};
-    // Secrets that the file names are "?" here. May be null.
+    // Checks the settings as a whole, in which secrets that the file names are "?". May be null.
     std::optional<SettingFault> (*check)(const SinkSettings&) = nullptr;
-    // Where deliveries go, for lists. It has no secret.
+    // Returns where deliveries go, without any secret, for lists of sinks.
     std::string (*target)(const SinkSettings&) = nullptr;
 };
 
 // In the order of ActionKind, from kPostgres on.
 [[nodiscard]] std::span<const SinkKind> sink_kinds();
-// Null: there is none.
+// Null: there is no kind of that name.
 [[nodiscard]] const SinkKind* find_sink_kind(std::string_view name);
 
 }  // namespace causeway::rules

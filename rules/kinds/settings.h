@@ -14,8 +14,8 @@ namespace causeway::rules {
 // A list that the rule set gives to each sink for a database: the fields that its rules send.
 inline constexpr std::string_view kFieldsSetting = "fields";
 
-// Of a bridge. A topic here is `local_prefix` + X and at the other broker `remote_prefix` + X,
-// where X matches `filter`.
+// A topic map of a bridge. A topic is `local_prefix` + X in the hub and `remote_prefix` + X at the
+// other broker, where X matches `filter`.
 struct TopicMap {
     std::string filter;
     std::string local_prefix;

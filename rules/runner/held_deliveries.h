@@ -1,7 +1,7 @@
 // The deliveries that a Dispatcher has in memory, and which of them may be tried next. Pure.
 //
-// One that waits and may be tried is offered: it is startable, or delayed until its time has come.
-// In the line of a key only the head is offered, and only while none of the line is in flight.
+// A waiting delivery that may be tried is "offered": it is startable, or delayed until its time. In
+// the line of a key only the head is offered, and only while none of the line is in flight.
 #pragma once
 
 #include <cstddef>
@@ -21,15 +21,15 @@
 
 namespace causeway::rules {
 
-// A strike is an answer of 500 that came when others had gone in since the attempt before. It takes
-// so many, and so long, that a receiver which fails at random gets hardly any delivery blamed.
+// A strike is an answer of 500 to a delivery when others have succeeded since its last attempt.
+// Blame takes so many, over so long, that a receiver which fails at random causes hardly any.
 struct Strikes {
     static constexpr std::uint32_t kMax = 8;
     static constexpr MonoMs kLastingMs = 60'000;
 
     std::uint32_t count = 0;
     MonoMs first_at = 0;
-    std::optional<std::uint64_t> delivered_before{};  // how many were at its last such answer
+    std::optional<std::uint64_t> delivered_before{};  // count of successes at the last 500
 
     // Returns whether the delivery is at fault.
     bool note(std::uint64_t delivered, MonoMs now) {
@@ -46,7 +46,7 @@ struct HeldDelivery {
     SharedBytes request;
     std::int64_t born = 0;  // by our monotonic clock; may lie before its zero
     std::uint32_t attempts = 0;
-    Attempt attempt;  // the last, or the next
+    Attempt attempt;  // the last attempt, or the next
     Strikes strikes;
     bool in_flight = false;
     bool lined = false;
@@ -60,22 +60,22 @@ public:
     using Items = std::map<std::uint64_t, HeldDelivery>;  // A B-tree would move them all the time.
     using At = Items::iterator;
 
-    // Effect: it waits. `by_key`: in the line of its key, if it has one.
+    // Effect: adds the delivery as waiting. `by_key`: in the line of its key, if it has one.
     HeldDelivery& hold(OwedDelivery owed, SetMs set_now, MonoMs now, bool by_key);
-    // Effect: all stand in lines from now on, or none does.
+    // Effect: from now on all deliveries stand in the lines of their keys, or none does.
     void line_up(bool by_key);
-    // Effect: those that were delayed until `now` are startable.
+    // Effect: the deliveries that were delayed until `now` are startable.
     void promote(MonoMs now);
-    // Effect: it is in flight. Precondition: it is startable.
+    // Effect: the delivery is in flight. Precondition: it is startable.
     void start(At at);
-    // Effect: it is not in flight any more. wait() or release() must follow.
+    // Effect: the delivery is not in flight any more. wait() or release() must follow.
     void land(At at);
     void wait(At at) { wait(at->first, at->second); }
-    // Effect: forgets it, and returns the next. Precondition: it is not in flight.
+    // Effect: forgets the delivery, and returns the next. Precondition: it is not in flight.
     At release(At at);
     void release_waiting();
 
-    // It is mostly the oldest that ends, and the newest or none that is read.
+    // Fast for the usual cases: the oldest delivery ends, and the newest or none is read.
     [[nodiscard]] At find(std::uint64_t n) {
         if (items_.empty() || n > items_.rbegin()->first) {
             return items_.end();
@@ -95,7 +95,7 @@ public:
     [[nodiscard]] std::optional<MonoMs> delayed_until() const {
         return delayed_.empty() ? std::nullopt : std::optional(delayed_.begin()->first);
     }
-    // How many are delayed after so many attempts or more.
+    // How many deliveries are delayed after `attempts` or more attempts.
     [[nodiscard]] std::size_t delayed_after(std::uint32_t attempts) const;
     [[nodiscard]] std::size_t count() const { return items_.size(); }
     [[nodiscard]] std::size_t in_flight() const { return in_flight_; }

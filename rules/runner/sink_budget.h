@@ -11,7 +11,7 @@
 
 namespace causeway::rules {
 
-// Those for a socket and the lookup of a name. All but the databases also have a loop of their own.
+// Open files for a socket and a name lookup. All kinds but the databases also have their own loop.
 [[nodiscard]] inline std::size_t files_of_connection(ActionKind type) {
     if (type == ActionKind::kPostgres || type == ActionKind::kMysql) {
         return 2;
@@ -29,7 +29,7 @@ public:
           threads_max_(reach.threads_max),
           sets_(std::max<std::size_t>(reach.sets, 1)) {}
 
-    // Effect: counts the sink, unless it does not fit behind those that were counted.
+    // Effect: counts the sink, unless it does not fit beside the sinks counted before.
     Result<> admit(const SinkConfig& sink) {
         const std::size_t later =
             std::min<std::size_t>(sink.connections, sets_) * files_of_connection(sink.type);
@@ -41,7 +41,7 @@ public:
                         " open files; raise that limit (ulimit -n, or LimitNOFILE of the service) "
                         "and restart the node, or use fewer sinks");
         }
-        // One writes, and one looks up a name.
+        // Each connection has one thread that writes, and one that looks up a name.
         const std::size_t threads =
             later == 0 ? 0 : 2 * std::min<std::size_t>(sink.connections, sets_);
         if (threads_max_ != 0 && threads_ + threads > threads_max_ / 2) {

@@ -14,7 +14,7 @@
 
 namespace causeway::rules {
 
-// Of a bridge with `in` maps. The counts are those since this node started.
+// The health of a bridge with `in` maps. The counts are those since this node started.
 struct IncomingHealth {
     bool wanted = false;  // this node is to hold the connection
     bool connected = false;
@@ -27,10 +27,10 @@ struct IncomingHealth {
 struct SinkHealth {
     std::string sink;
     bool configured = false;
-    // Deliveries wait behind a failed attempt, or the newest attempt failed within the last minute,
-    // or a share of the deliveries fails while others go in.
+    // Deliveries wait after a failed attempt, or the newest attempt failed within the last minute,
+    // or a share of the deliveries fails while others succeed.
     bool failing = false;
-    std::uint32_t given_up_percent = 0;  // of the last ones, in the worst set
+    std::uint32_t given_up_percent = 0;  // of the latest deliveries, in the worst set
     std::uint64_t failing_for_ms = 0;
     std::uint64_t oldest_age_ms = 0;               // 0: nothing is owed
     BreakerState breaker = BreakerState::kClosed;  // the worst of those that hold something back
@@ -38,14 +38,14 @@ struct SinkHealth {
     std::uint64_t failed = 0;  // attempts, since this node started
     std::string last_error;    // empty: there was none
     std::uint64_t last_error_ago_ms = 0;
-    std::string problem;  // why it cannot be made as configured
+    std::string problem;  // why the sink cannot be made as configured
     std::optional<IncomingHealth> incoming{};
 };
 
-// Of one sink, from what each set says; without the problem. Pure.
+// The health of one sink, from what each set says; `problem` stays empty. Pure.
 [[nodiscard]] SinkHealth health_of(std::span<const SinkStatus> sets, MonoMs now);
 
-// Of every sink that is named, sorted by name. Pure.
+// The health of every sink that the arguments name, sorted by name. Pure.
 [[nodiscard]] std::vector<SinkHealth> health_by_sink(std::span<const SinkStatus> sets,
                                                      std::span<const SinkProblem> problems,
                                                      MonoMs now);

@@ -1,8 +1,8 @@
-// What the program's log says of sinks. Of deliveries that one gave up: the first at once, then a
-// line a minute with the number of the others. Of one whose breaker opens: that it fails, at most
-// once a minute, and that it works again. One for all runners of a node, so that a sink that many
-// sets owe to speaks once. Any thread may call it. `loop` has its timer, and does not run any more
-// when it is destroyed.
+// Writes the program's log lines about sinks. Of the deliveries that a sink gave up, the first is
+// logged at once, and the number of the others once a minute. A sink whose breaker opens is logged
+// as failing, at most once a minute, and later as working again. All runners of a node share one
+// SinkLog, so that a sink of many sets is logged once. Any thread may call it. `loop` has its
+// timer, and must have stopped when the SinkLog is destroyed.
 #pragma once
 
 #include <cstdint>
@@ -26,14 +26,14 @@ public:
     using Write = absl::AnyInvocable<void(std::string_view line)>;
     SinkLog(io::Loop& loop, Write write, std::uint64_t every_ms = 60'000);
 
-    // Effect: counts it, and writes it unless the sink has spoken lately. Precondition: not
-    // delivered.
+    // Effect: counts the delivery, and logs it unless the sink had a line lately. Precondition: it
+    // was not delivered.
     void gave_up(std::string_view sink, const EndDelivery& end);
-    // Effect: writes that nothing gets through, unless it said so already or lately.
+    // Effect: logs that nothing gets through to the sink, unless that was logged already or lately.
     void fails(std::string_view sink, const DeliveryOutcome& outcome);
-    // Effect: if fails() was written, writes that it is over.
+    // Effect: logs that the sink works again, if fails() has logged it.
     void works(std::string_view sink);
-    // Its configuration is new: if it goes on failing, fails() writes so again.
+    // The sink's configuration is new: if it goes on failing, fails() logs that again.
     void changed(std::string_view sink);
 
 private:
@@ -45,7 +45,7 @@ private:
     struct Failure {
         MonoMs said_at = 0;
         bool over = false;
-        bool stale = false;  // written of another configuration
+        bool stale = false;  // logged under an earlier configuration
     };
     void say();
 
@@ -54,8 +54,8 @@ private:
     std::uint64_t every_ms_;
     io::Timer timer_;                                      // runs while sinks_ is not empty
     std::mutex mutex_;                                     // for write_ and the two maps
-    std::map<std::string, One, std::less<>> sinks_;        // that have spoken lately
-    std::map<std::string, Failure, std::less<>> failing_;  // ... or were over lately
+    std::map<std::string, One, std::less<>> sinks_;        // sinks that had a line lately
+    std::map<std::string, Failure, std::less<>> failing_;  // sinks that fail, or did lately
 };
 
 }  // namespace causeway::rules

@@ -2,11 +2,11 @@
 // the receiver are at fault. Pure; part of Dispatcher. Source:
 // docs/decisions/0065-blame-by-evidence.md.
 //
-// A suspect is passed over: it stays in the outbox and leaves memory, so there can be any number.
-// A recall reads suspects back. While nothing goes in, a few are recalled after each back-off, as
-// probes. Once an attempt that came behind their refusals is delivered, they are recalled for a
-// trial, and one that is refused again is at fault. But if one of a trial goes in, the receiver was
-// at fault before, and that trial blames no more.
+// A suspect is passed over: it stays in the outbox and leaves memory, so there can be any number. A
+// recall reads suspects back. While nothing is delivered, a few are recalled after each back-off,
+// as probes. Once an attempt that began after their refusals is delivered, they are recalled for a
+// trial, and one that is refused again is at fault. But if a suspect on trial is delivered, the
+// receiver was at fault before, and that trial blames no more.
 #pragma once
 
 #include <cstddef>
@@ -27,36 +27,36 @@ class Suspects {
 public:
     static constexpr std::size_t kProbes = 32;
 
-    // It is for the numbers behind `after`, and up to `until`.
+    // Reads back the suspects with numbers above `after` and up to `until`.
     struct Recall {
         std::uint64_t after = 0;
         std::uint64_t until = 0;
         std::size_t left = SIZE_MAX;
         std::uint64_t trial = 0;
-        std::uint64_t probe = 0;  // of probes: the number of the next contrast
-        bool asked = false;       // the read that is under way is for this one
+        std::uint64_t probe = 0;  // for probes: contrasts_ + 1 when the recall began
+        bool asked = false;       // the read in progress is for this recall
     };
 
-    // The refusal of this attempt shows that its delivery is at fault.
+    // Whether a refusal of this attempt shows that its delivery is at fault.
     [[nodiscard]] bool blames(const Attempt& attempt) const { return attempt.trial > void_upto_; }
     // Effect: delivery `n` is passed over. The attempts up to `serial` may have reached the
     // receiver before the one that it has refused. A probe keeps the evidence that came while it
-    // was under way.
+    // was in flight.
     void add(std::uint64_t n, std::uint64_t serial, std::uint64_t probe = 0);
     void delivered(const Attempt& attempt);
 
-    // Effect: begins the recall that is due, if none is under way.
+    // Effect: begins the recall that is due, if none is in progress.
     void plan(MonoMs now);
-    // The probes need a time, and probe_at() gives them one.
+    // Whether the next probes still need a time, which probe_at() gives them.
     [[nodiscard]] bool unscheduled() const { return any() && !recall_ && !probe_at_; }
     void probe_at(MonoMs at) { probe_at_ = at; }
-    // Effect: all are tried again, and none is blamed for it.
+    // Effect: all suspects are tried again, and none is blamed if that fails.
     void recall_all();
-    // Null: none is under way. Its reader moves `after` on, and counts `left` down.
+    // The recall in progress, or null. Its reader moves `after` on, and counts `left` down.
     [[nodiscard]] Recall* recall() { return recall_ ? &*recall_ : nullptr; }
     // Effect: what the recall has not reached is passed over again.
     void end_recall();
-    // Effect: there are none, and no trial that has begun blames.
+    // Effect: forgets all suspects, and no trial that has begun blames a delivery.
     void forget();
 
     [[nodiscard]] bool any() const { return all_.upto != 0; }
@@ -69,7 +69,7 @@ public:
     }
 
 private:
-    // The suspects up to a number. An attempt above `serial` has come behind their refusals.
+    // The suspects up to a number. An attempt above `serial` began after their refusals.
     struct Group {
         std::uint64_t upto = 0;
         std::uint64_t serial = 0;
@@ -79,15 +79,15 @@ private:
     void wait_from(std::uint64_t n);
 
     Group all_;
-    Group older_;  // It does not grow, so that quick refusals cannot outrun slow deliveries.
-    std::uint64_t first_ = 0;            // of those that no recall is coming for; 0: there is none
-    std::uint64_t contrasted_upto_ = 0;  // a delivery has gone in behind the refusals of these
-    std::uint64_t contrasts_ = 0;        // how often that was so
-    std::uint64_t evidence_upto_ = 0;    // as contrasted_upto_, but it outlasts their trial
-    std::uint64_t highest_ = 0;          // that was ever one, be it under way now
+    Group older_;  // Does not grow, so that quick refusals cannot outrun slow deliveries.
+    std::uint64_t first_ = 0;            // the first suspect that no recall will reach; 0: none
+    std::uint64_t contrasted_upto_ = 0;  // a delivery succeeded after the refusals up to here
+    std::uint64_t contrasts_ = 0;        // how often a delivery succeeded after refusals
+    std::uint64_t evidence_upto_ = 0;    // as contrasted_upto_, but outlasts the trial
+    std::uint64_t highest_ = 0;          // the highest suspect ever, even if in flight now
     std::uint64_t probed_upto_ = 0;
     std::uint64_t trials_ = 0;
-    std::uint64_t void_upto_ = 0;  // of the trials
+    std::uint64_t void_upto_ = 0;  // trials up to this number blame no delivery
     std::optional<Recall> recall_;
     std::optional<MonoMs> probe_at_;
     std::uint32_t rounds_ = 0;

@@ -11,11 +11,11 @@
 
 namespace causeway::rules {
 
-// The first two properties of such a delivery. The time is in milliseconds since the Unix epoch.
+// The first two properties of a delivery to a destination. The time is in ms since the Unix epoch.
 inline constexpr std::string_view kIdProperty = ":id";
 inline constexpr std::string_view kMadeAtProperty = ":made_at";
 
-// The incarnation in 16 hex digits, a dash, and a counter in 12.
+// An id is the incarnation in 16 hex digits, a dash, and a counter in 12.
 inline constexpr std::size_t kDeliveryIdBytes = 29;
 
 class DeliveryIds {

@@ -11,12 +11,12 @@ namespace causeway::rules {
 
 struct HttpSinkOptions;
 
-// Of the headers those that come from a file or the environment, and those whose names tell of
-// secrets; of the URL the user, the query and what shown_url() hides of the path.
+// The secrets of a request: headers that come from a file or the environment or whose names tell of
+// secrets, and the URL's user, its query and what shown_url() hides of its path.
 [[nodiscard]] std::vector<std::string> secrets_in(const curl::Call& call,
                                                   const HttpSinkOptions& options);
 
-// The text with "…" for each of them.
+// The text with "…" in place of each of the secrets.
 [[nodiscard]] std::string without_secrets(std::string text, std::vector<std::string> secrets);
 
 }  // namespace causeway::rules

@@ -21,16 +21,16 @@ public:
 
     [[nodiscard]] virtual std::string_view name() const = 0;
     [[nodiscard]] virtual ZoneOffset offset_at(std::int64_t time) const = 0;
-    // A local time that comes twice is the first. One that is skipped has the offset from before.
+    // A local time that occurs twice means the first. A skipped one has the offset from before.
     [[nodiscard]] virtual std::int64_t time_of(std::int64_t local) const = 0;
     // The first moment after `time` at which the clocks are changed.
     [[nodiscard]] virtual std::optional<std::int64_t> next_change(std::int64_t time) const = 0;
 };
 
-// It lives as long as the program. Null: there is none of this name, or its file is damaged.
+// A zone lives as long as the program. Null: there is none of this name, or its file is damaged.
 [[nodiscard]] const Zone* find_zone(std::string_view name);
 
-// Effect: lists the names, if that has not been done. False: the system has none.
+// Effect: lists the zones' names, if that has not been done. False: the system has no zones.
 bool has_zones();
 
 }  // namespace causeway::rules

@@ -11,10 +11,10 @@
 namespace causeway::rules {
 
 enum class KafkaBlame : std::uint8_t {
-    kCluster,  // or its operator
-    kTopic,    // there is none of that name, or it is not ours to write
-    kSize,     // of the batch
-    kRecord,   // one or more of the batch
+    kCluster,  // the cluster or its operator
+    kTopic,    // the topic does not exist, or we may not write to it
+    kSize,     // the size of the batch
+    kRecord,   // one or more records of the batch
 };
 
 struct KafkaFault {

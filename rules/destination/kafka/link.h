@@ -28,12 +28,12 @@ public:
     }
     // Effect: the session ends with a fault that says what was waited for.
     void time_out();
-    // It has failed, its login is about to end, or it has been unused for minutes.
+    // Whether the link has failed, its login is about to expire, or it was unused for minutes.
     [[nodiscard]] bool spent() const;
-    // The version and the cipher. Empty: no handshake is done.
+    // The TLS version and cipher. Empty: no handshake is done.
     [[nodiscard]] const std::string& tls_text() const { return tls_text_; }
 
-    // Effect: throttled() is true for so long, since the broker reads nothing meanwhile.
+    // Effect: throttled() is true for `time_ms`, since the broker reads nothing meanwhile.
     void throttle(std::int32_t time_ms);
     [[nodiscard]] bool throttled() const { return loop_.now_ms() < throttled_until_; }
 

@@ -10,7 +10,7 @@
 
 namespace causeway::rules {
 
-// Fewer would let a false server guess the password cheaply, and more would hold up the thread.
+// Fewer iterations let a false server guess the password cheaply, and more hold up the thread.
 inline constexpr int kScramIterationsMin = 4'096;
 inline constexpr int kScramIterationsMax = 65'536;
 

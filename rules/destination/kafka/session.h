@@ -33,18 +33,18 @@ public:
     void receive(std::string_view bytes);
     [[nodiscard]] std::vector<SharedBytes> take_output() { return std::exchange(output_, {}); }
 
-    // It is logged in, and no request is under way.
+    // Whether the session is logged in, and no request is in flight.
     [[nodiscard]] bool ready() const { return stage_ == Stage::kReady; }
-    // Precondition: ready(). It is ready again when the answer has been taken.
+    // Precondition: ready(). The session is ready again when the answer has been taken.
     void ask(const kafka::MetadataRequest& request);
     void ask(const kafka::ProduceRequest& request);
     // False: the answer has not come, or cannot be read, which is a fault.
     [[nodiscard]] bool take(kafka::MetadataResponse& response);
     [[nodiscard]] bool take(kafka::ProduceResponse& response);
 
-    // Effect: it ends with the reason "`kind`: place: `what`", unless it has a fault already.
+    // Effect: ends the session with the reason "`kind`: place: `what`", unless it has a fault.
     void end(std::string_view kind, std::string_view what, std::string_view remedy = {});
-    // Null: there is none.
+    // Why the session has ended; null: it has not.
     [[nodiscard]] const DeliveryOutcome* fault() const { return fault_ ? &*fault_ : nullptr; }
 
     [[nodiscard]] const std::string& place() const { return place_; }
@@ -53,7 +53,7 @@ public:
     [[nodiscard]] std::int64_t lifetime_ms() const { return lifetime_ms_; }
 
 private:
-    // Up to kAsked, each names the answer that is awaited.
+    // Each stage up to kAsked names the answer that is awaited.
     enum class Stage : std::uint8_t {
         kVersions,
         kHandshake,

@@ -1,9 +1,9 @@
 // The records of one write on their way to the leaders of their partitions: which go where, in
 // which batches, and what each answer means for them. Pure; any thread.
 //
-// A partition has one batch under way. If that fails, all that waits behind it is given back with
-// it, so the records of a key first arrive in their order. A batch that is refused for its size or
-// for a record is halved, until the record at fault is alone.
+// A partition has one batch in flight. If that fails, all records that wait after it are given back
+// with it, so the records of a key first arrive in their order. A batch that is refused for its
+// size or for a record is halved, until the record at fault is alone.
 #pragma once
 
 #include <cstdint>
@@ -20,8 +20,8 @@
 
 namespace causeway::rules {
 
-// Of a batch, and of all batches in one request. It is just below the max.message.bytes that every
-// version of Kafka has by default, and the 1,046,528 bytes that Event Hubs takes in a request.
+// The limit of a batch, and of all batches in one request. It is just below every Kafka version's
+// default max.message.bytes, and the 1,046,528 bytes that Event Hubs takes in a request.
 inline constexpr std::size_t kKafkaBatchBytesMax = 1'000'000;
 
 struct KafkaTopic {
@@ -30,7 +30,7 @@ struct KafkaTopic {
     std::size_t batch_bytes_max = kKafkaBatchBytesMax;  // falls when a batch is too large
 };
 
-// What Metadata has told.
+// The topics and brokers that Metadata responses have named.
 struct KafkaRoutes {
     std::map<std::string, KafkaTopic, std::less<>> topics;
     std::map<std::int32_t, kafka::Node> brokers;  // among them every leader of `topics`
@@ -44,26 +44,26 @@ struct KafkaSettings {
     streaming::Compression compression{};
 
     [[nodiscard]] std::string_view topic_of(const Record& record) const;
-    // For the records of a topic with this error. Only the sink's own topic is waited for.
+    // The outcome for records of a topic with this error. Only the sink's own topic is waited for.
     [[nodiscard]] DeliveryOutcome outcome_for(std::string_view name, kafka::Error error) const;
 };
 
 class KafkaShipment {
 public:
     // Effect: takes on the records whose outcome is kRetry, and sets their outcomes as they become
-    // known. Precondition: `routes` knows their topics. All four outlive it.
+    // known. Precondition: `routes` knows their topics. All arguments outlive the shipment.
     KafkaShipment(const KafkaSettings& settings, KafkaRoutes& routes,
                   std::span<const Record> records, std::span<DeliveryOutcome> outcomes);
 
     // The brokers for which records are left.
     [[nodiscard]] std::vector<std::int32_t> leaders() const;
-    // The next batch of each of its partitions, as far as they fit. The request is valid until the
-    // next call for it.
+    // The next batch of each partition that `leader` leads, as far as they fit. The request is
+    // valid until the next call for that leader.
     [[nodiscard]] kafka::ProduceRequest next_request(std::int32_t leader);
-    // Effect: takes the answer, in that version, to the last request.
+    // Effect: takes the leader's response, which has `version`, to its last request.
     void settle(std::int32_t leader, const kafka::ProduceResponse& response,
                 kafka::Version version);
-    // Effect: all that is left for it gets this outcome.
+    // Effect: all records that are left for `leader` get this outcome.
     void give_up(std::int32_t leader, const DeliveryOutcome& outcome);
 
 private:
@@ -73,8 +73,8 @@ private:
         KafkaTopic* topic = nullptr;
         std::int32_t partition = 0;
         std::vector<std::size_t> records{};
-        std::size_t done = 0;  // so many have their outcome
-        std::size_t sent = 0;  // so many behind those are in `batch`
+        std::size_t done = 0;  // how many of `records` have their outcome
+        std::size_t sent = 0;  // how many after the done ones are in `batch`
         std::size_t count_max = SIZE_MAX;
         std::size_t plain_bytes = 0;  // of `batch`, before it was compressed
         std::string batch{};

@@ -19,14 +19,14 @@ namespace causeway::rules {
 
 struct SqlCell {
     enum class State : std::uint8_t { kMissing, kNull, kValue };
-    State state = State::kMissing;  // the column's default applies then
+    State state = State::kMissing;  // kMissing: the column's default applies
     std::uint32_t offset = 0;
     std::uint32_t size = 0;
 };
 
 class SqlRows {
 public:
-    // `table` outlives it, and is not unfit().
+    // `table` must outlive the rows, and must not be unfit().
     SqlRows(const SqlTable& table, SqlDialect dialect, const TableUse& use);
     ~SqlRows();
     SqlRows(const SqlRows&) = delete;
@@ -43,9 +43,9 @@ public:
     }
 
     [[nodiscard]] std::size_t size() const { return starts_.size() - 1; }
-    // Those that some record has named. The first key_size() are those of the unique index, which
-    // for kOnce begins with the id. For kUpsert the time follows them, and then the id if it has
-    // one.
+    // The columns that some record has named. The first key_size() are those of the unique index,
+    // which for kOnce begins with the id. For kUpsert the time column follows them, and then the id
+    // column if the table has one.
     [[nodiscard]] std::span<const SqlColumn* const> columns() const { return columns_; }
     [[nodiscard]] std::size_t key_size() const { return key_size_; }
     [[nodiscard]] TableUse::Mode mode() const { return mode_; }
@@ -73,10 +73,10 @@ private:
     TimeUnit time_unit_;
     std::size_t key_size_ = 0;
     std::optional<std::size_t> id_at_;
-    bool rules_send_time_ = false;  // Then a number in the upsert's time column may have any unit.
+    bool rules_send_time_ = false;  // if so, numbers in the upsert's time column may have any unit
     std::vector<std::pair<std::string, std::size_t>> fields_;  // with their columns
     std::size_t last_field_ = 0;
-    std::vector<SqlCell> row_;  // that is being made
+    std::vector<SqlCell> row_;  // the row that is being made
     std::vector<SqlCell> cells_;
     std::vector<std::size_t> starts_{0};  // of each row's cells, and the end of the last
     std::string values_;

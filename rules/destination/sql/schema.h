@@ -8,7 +8,7 @@
 namespace causeway::rules {
 
 // CREATE TABLE, with a column for each field that the rules of `set` send to the sink.
-// Precondition: it is a sink of `set`, and of type postgres or mysql.
+// Precondition: `sink` is a sink of `set`, and of type postgres or mysql.
 [[nodiscard]] std::string create_table_statement(const RuleSet& set, const SinkConfig& sink);
 
 }  // namespace causeway::rules

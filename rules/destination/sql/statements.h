@@ -21,14 +21,14 @@ using SqlAnswer = std::vector<std::vector<std::string>>;
 
 struct PostgresInsert {
     std::string sql;
-    std::vector<std::string> arrays;  // its parameters, in the binary format
+    std::vector<std::string> arrays;  // the statement's parameters, in the binary format
 };
-// One statement, whatever fields the rows have. Their mode says what becomes of those whose key the
-// table has.
+// One statement, whatever fields the rows have. SqlRows::mode() says what becomes of rows whose key
+// is in the table already.
 [[nodiscard]] PostgresInsert postgres_insert(const std::string& table, const SqlRows& rows,
                                              RowIndexes chosen);
 
-// It has a parameter for each cell with a value, row by row.
+// An INSERT with a parameter for each cell that has a value, row by row.
 [[nodiscard]] std::string mysql_insert(const std::string& table, const SqlRows& rows,
                                        RowIndexes chosen);
 

@@ -20,7 +20,7 @@ struct SqlFault {
     std::string reason;  // begins with its class, as destination.h says
     std::string remedy{};
     bool of_rows = false;   // one of the rows is at fault, or they are too many; none was written
-    bool doubtful = false;  // with of_rows: it may as well be the server
+    bool doubtful = false;  // with of_rows: the server may as well be at fault
     bool certain = false;   // with of_rows: no change at the server can help
 };
 
@@ -39,10 +39,10 @@ struct SqlColumn {
     std::string name;
     ColumnKind kind = ColumnKind::kOther;
     std::string type;  // as the server writes it, without a size
-    // The characters of a text, or the digits behind the point of a time's seconds. A server would
+    // The most characters of a text, or digits after the point of a time's seconds. A server would
     // cut a text that has more, and in some cases say nothing.
     std::optional<std::int64_t> limit{};
-    std::string fallback{};  // of PostgreSQL: its default as SQL; empty: NULL
+    std::string fallback{};  // PostgreSQL only: the column's default as SQL; empty: NULL
 
     friend bool operator==(const SqlColumn&, const SqlColumn&) = default;
 };
@@ -54,8 +54,8 @@ struct TableUse {
     std::string id_column;
     Mode mode = Mode::kOnce;
     std::vector<std::string> key{};     // of an upsert
-    std::string time_column{};          // the same
-    std::vector<std::string> fields{};  // that the rules send
+    std::string time_column{};          // of an upsert
+    std::vector<std::string> fields{};  // the fields that the rules send
     TimeUnit time_unit = TimeUnit::kNone;
 };
 [[nodiscard]] TableUse table_use(const SinkSettings& settings);
@@ -64,7 +64,7 @@ struct SqlTable {
     std::vector<SqlColumn> columns;
     // The columns of each unique index that always holds, and is over whole values.
     std::vector<std::vector<std::string>> unique_indexes;
-    std::string unsafe{};  // why it would not keep a batch whole through a crash; empty: it would
+    std::string unsafe{};  // why a crash could leave a part of a batch; empty: it cannot
 
     // The column of that name, or else one whose name differs only in case. Null: there is none.
     [[nodiscard]] const SqlColumn* find(std::string_view name) const;
@@ -79,9 +79,8 @@ struct SqlTable {
 [[nodiscard]] std::optional<SqlFault> unfit(const SqlTable& table, SqlDialect dialect,
                                             const std::string& name, const TableUse& use);
 
-// A name as SQL.
 [[nodiscard]] std::string quoted_name(SqlDialect dialect, std::string_view name);
-// The table of a sink as SQL.
+// The name of a sink's table, quoted for SQL.
 [[nodiscard]] std::string quoted_table(SqlDialect dialect, const SinkSettings& settings);
 
 }  // namespace causeway::rules

@@ -14,7 +14,7 @@
 
 namespace causeway::rules {
 
-// One connection. After a fault that is not of rows, all that follows may fail.
+// One connection to a database. After a fault without `of_rows`, all later calls may fail.
 class Database {
 public:
     struct Greeting {
@@ -28,7 +28,7 @@ public:
     // Effect: logs in, once. `addresses` are those of the sink's host.
     virtual tl::expected<Greeting, SqlFault> connect(const std::vector<std::string>& addresses,
                                                      Deadline& deadline) = 0;
-    // It has no columns if there is none.
+    // Describes the sink's table. The result has no columns if the table does not exist.
     virtual tl::expected<SqlTable, SqlFault> describe(Deadline& deadline) = 0;
     // Effect: commits all of the rows whose id the table does not have, in their order, or none.
     virtual std::optional<SqlFault> insert(const SqlRows& rows, RowIndexes chosen,
@@ -37,7 +37,7 @@ public:
     [[nodiscard]] virtual int socket() const = 0;
 };
 
-// `options` outlive what it makes.
+// `options` must outlive the Database that is made.
 using MakeDatabase = std::unique_ptr<Database> (*)(const DestinationOptions& options);
 
 [[nodiscard]] std::unique_ptr<Destination> make_table_writer(const DestinationOptions& options,

@@ -12,7 +12,7 @@ namespace causeway::rules {
 
 struct SqlValue {
     std::string_view json;            // not null
-    std::string_view text;            // of a string what it holds, and otherwise the JSON
+    std::string_view text;            // a string's content, and otherwise the JSON
     TimeUnit unit = TimeUnit::kNone;  // if it is a number for a time
 };
 

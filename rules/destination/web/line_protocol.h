@@ -15,7 +15,7 @@
 
 namespace causeway::rules {
 
-// VictoriaMetrics may drop the rest of a request behind a longer one.
+// VictoriaMetrics may drop the rest of a request after a line longer than this.
 inline constexpr std::size_t kLineBytesMax = std::size_t{256} << 10U;
 inline constexpr std::size_t kFieldNameBytesMax = 1'024;
 
@@ -23,7 +23,7 @@ inline constexpr std::size_t kFieldNameBytesMax = 1'024;
 enum class LineDialect : std::uint8_t {
     // InfluxDB 1 and 2 keep a line break in a string. In a name, a backslash cannot be escaped.
     kInfluxDb,
-    // VictoriaMetrics ends the line there, and would take the rest of the string for a point.
+    // VictoriaMetrics ends the line at a break in a string, and would take the rest for a point.
     kOther,
 };
 
@@ -42,11 +42,11 @@ struct PointLine {
 // Errors: the record is no point, or the dialect has no way to write one of its names.
 [[nodiscard]] Result<PointLine> point_line(const Record& record, const LineFormat& format);
 
-// This is no point, so it stores nothing. But a server reads it only if the login and the database
-// are good, and its answer tells the dialect.
+// The probe is no point, so it stores nothing. But a server reads it only if the login and the
+// database are good, and its answer tells the dialect.
 inline constexpr std::string_view kProbeLine = "causeway_checks_the_connection";
 
-// The server has read the probe as line protocol. VictoriaMetrics drops it without a complaint.
+// Whether the server has read the probe as line protocol. VictoriaMetrics drops it silently.
 [[nodiscard]] bool has_read_probe(const curl::Reply& reply);
 [[nodiscard]] LineDialect dialect_of(const curl::Reply& to_probe);
 

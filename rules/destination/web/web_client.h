@@ -25,7 +25,7 @@ public:
     [[nodiscard]] curl::Reply request(const curl::Call& call, std::string_view body,
                                       Deadline& deadline);
 
-    // Effect: answers do not show this either.
+    // Effect: `secret` is hidden in answers, like the sink's own secrets.
     void hide(std::string secret) { secrets_.push_back(std::move(secret)); }
 
     // The steps of a trial up to `place`, which is the database or the bucket, by the outcome of a
@@ -42,7 +42,7 @@ private:
     curl::Client client_;
 };
 
-// For a request that failed through no fault of its records. `words` are the server's.
+// The outcome of a request that failed through no fault of its records. `words` are the server's.
 [[nodiscard]] DeliveryOutcome retry_of(const curl::Reply& reply, std::string_view words);
 
 // `done` is what the step says if the outcome is good.

@@ -21,7 +21,7 @@ inline constexpr std::string_view kBirthsId = "$sparkplug";
 inline constexpr keyed::Budget kBirthsBudget{1'000'000, 1U << 30U, SetMs{366} * 86'400'000};
 inline constexpr std::string_view kSparkplugPrefix = "spBv1.0/";
 
-// Of spBv1.0/GROUP/TYPE/NODE[/DEVICE].
+// A parsed topic of the form spBv1.0/GROUP/TYPE/NODE[/DEVICE].
 struct SparkplugTopic {
     std::string key;  // of the node or device; it is in the topic's set
     bool is_birth = false;
@@ -32,10 +32,10 @@ struct SparkplugTopic {
            sparkplug_topic(topic).value_or(SparkplugTopic{}).is_birth;
 }
 
-// It replaces what is known of the key. Metrics beyond `bytes_max` are left out.
+// An observation that replaces what is known of the key. Metrics beyond `bytes_max` are left out.
 [[nodiscard]] keyed::Observation birth_observation(std::string key, std::string_view payload,
                                                    std::size_t bytes_max);
-// It asks for what the payload's metrics lack. The answer's cell is `asker`.
+// An observation that asks for what the payload's metrics lack. The answer's cell is `asker`.
 [[nodiscard]] keyed::Observation birth_question(std::string key, std::string_view payload,
                                                 std::uint64_t asker);
 

@@ -40,34 +40,34 @@ struct CsvLayout {
 };
 [[nodiscard]] std::unique_ptr<const Codec> make_csv(CsvLayout layout);
 
-// Errors of all: what is wrong with the schema.
+// Errors of each make_ function below: what is wrong with the schema.
 // `format` is as for unpack(). Without `fields` the values are an array.
 [[nodiscard]] MadeCodec make_struct(std::string_view format, std::vector<std::string> fields);
 [[nodiscard]] MadeCodec make_avro(const JsonNode& schema);
-// Of the text of a .proto file, or of a FileDescriptorSet. `message` is the type that is meant
-// where none is named; it may be empty.
+// A codec from the text of a .proto file, or from a FileDescriptorSet. `message` is the type that
+// is meant where none is named; it may be empty.
 [[nodiscard]] MadeCodec make_protobuf_of_source(std::string_view source, std::string_view message);
 [[nodiscard]] MadeCodec make_protobuf_of_set(std::string_view set, std::string_view message);
 
 // Fails the machine with "the bytes are no FORMAT: WHY", unless it has failed already.
 Value undecodable(Machine& machine, std::string_view format, std::string_view why);
 
-// The decimal that is written as this float is, so that 21.1f is 21.1. Null if it is not finite.
+// The decimal with the same text as this float, so that 21.1f is 21.1. Null if it is not finite.
 [[nodiscard]] Value value_of_float(float number);
 [[nodiscard]] Value value_of_double(double number);
-// Above the largest integer it keeps its digits, as in JSON.
+// A number above the largest integer of SQL keeps its digits, as in JSON.
 [[nodiscard]] Value value_of_unsigned(Machine& machine, std::uint64_t number);
-// An integer if `whole` and one holds it, else a decimal. If a double would lose digits, it keeps
-// them. Precondition: a `whole` one has no fraction, and few zeros at its end.
+// An integer if `whole` and the number fits one, else a decimal, which keeps digits that a double
+// would lose. Precondition: a `whole` number has no fraction, and few zeros at its end.
 [[nodiscard]] Value value_of_digits(Machine& machine, const Scientific& number, bool whole);
 // What `bytes` hold by this letter of unpack(), which is neither s nor x.
 [[nodiscard]] Value packed_number(Machine& machine, char letter, std::string_view bytes,
                                   bool little);
-// A copy: a string if it is UTF-8, else bytes.
+// A copy of `text`: a string if it is UTF-8, else bytes.
 [[nodiscard]] Value value_of_text(Machine& machine, std::string_view text);
-// Of an integer from 0 on, also one above the largest.
+// The value if it is an integer from 0 on, also one above the largest integer of SQL.
 [[nodiscard]] std::optional<std::uint64_t> unsigned_of(const Value& value);
-// The same; otherwise the machine fails.
+// Returns what unsigned_of() gives, and fails the machine if that is nothing.
 [[nodiscard]] std::uint64_t want_unsigned(Machine& machine, const Value& value);
 
 // Makes a value of the parts that a decoder meets in turn. In an object, keys and values alternate.
@@ -80,7 +80,7 @@ public:
     bool open_array() { return open(false); }
     bool open_object() { return open(true); }
     bool close();
-    // What was added or closed last. Precondition: there is one.
+    // The value that was added or closed last. Precondition: there is one.
     Value& last() { return parts_.back(); }
 
     [[nodiscard]] std::size_t depth() const { return open_.size(); }

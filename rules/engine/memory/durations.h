@@ -14,7 +14,7 @@ inline constexpr std::uint64_t kDurationMaxMs = 366 * kDayMs;
 inline constexpr std::string_view kDurationsAre =
     "a time such as '500ms', '30s', '2m', '1h30m' or '7d', of at most 366 days";
 
-// In milliseconds. Nothing: it is no such text, or too long.
+// In milliseconds. Nothing: `text` is no duration, or the duration is too long.
 [[nodiscard]] std::optional<std::uint64_t> parse_duration(std::string_view text);
 [[nodiscard]] std::string duration_text(std::uint64_t ms);
 

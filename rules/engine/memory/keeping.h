@@ -16,8 +16,8 @@ class Zone;
 // How long a function waits.
 struct Period {
     SetMs fixed = 0;
-    std::optional<std::uint32_t> node{};  // in its place
-    std::uint64_t fingerprint = 0;        // of that node
+    std::optional<std::uint32_t> node{};  // an expression in place of `fixed`
+    std::uint64_t fingerprint = 0;        // of `node`
 
     [[nodiscard]] bool given() const { return fixed != 0 || node; }
 };
@@ -63,14 +63,14 @@ struct Keeping {
     std::vector<KeptCell> cells;        // with a window, the first counts all messages
     std::vector<KeptCall> calls;
     keyed::Window window;        // without a size, only `late` counts
-    const Zone* zone = nullptr;  // of the window, if it has a name
+    const Zone* zone = nullptr;  // the window's time zone, if that is a named one
     std::optional<std::uint32_t> time;
     std::optional<std::uint32_t> distinct;
     std::optional<std::uint32_t> having;
     Period once_per;
     std::string new_in_1_5;  // the first thing that needs kLevelOfDeviceTime; empty: none
     bool uses_chance = false;
-    bool needs_payload = false;  // when it runs again
+    bool needs_payload = false;  // when the rule runs again
     keyed::Budget budget;
 
     // How long after a key's last message one of its functions may still need it, apart from

@@ -25,7 +25,7 @@ struct KeptMessage {
 };
 
 [[nodiscard]] keyed::Message keep_message(const MessageView& message, bool with_payload);
-// False: it is damaged. The views point into `message`.
+// False: `message` is damaged. The views in `out` point into `message`.
 [[nodiscard]] bool read_kept_message(const keyed::Message& message, KeptMessage& out);
 
 }  // namespace causeway::rules

@@ -7,7 +7,7 @@
 
 namespace causeway::rules {
 
-// A byte that says whether it is there, and then a string or a varint.
+// An optional field: a byte that says whether it is present, and then a string or a varint.
 void maybe_field(auto& a, const char* name, auto& value) {
     bool there = value.has_value();
     a.boolean(name, there);

@@ -13,14 +13,14 @@ namespace causeway::rules {
 
 inline constexpr std::size_t kKeptValueBytesMax = 4'096;
 
-// The machine fails if it is larger than kKeptValueBytesMax. Precondition: it is not undefined.
+// Fails the machine if the result exceeds kKeptValueBytesMax. Precondition: `value` is defined.
 [[nodiscard]] std::string kept_value(Machine& machine, const Value& value);
-// The same for values that `=` calls equal. A large one becomes its digest, and cannot be read
-// back.
+// An encoding that is equal for values that `=` calls equal. A large value becomes its digest, and
+// cannot be read back.
 [[nodiscard]] std::string comparable_value(Machine& machine, const Value& value);
 // Undefined if `kept` is empty. A text points into `kept`.
 [[nodiscard]] Value value_of_kept(Machine& machine, std::string_view kept);
-// For people; null for a digest.
+// A kept value as JSON, for people; null for a digest.
 [[nodiscard]] std::string json_of_kept(std::string_view kept);
 
 [[nodiscard]] Value value_of_number(keyed::Number number);

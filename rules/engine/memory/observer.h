@@ -13,11 +13,11 @@ namespace causeway::rules {
 
 enum class Observed : std::uint8_t {
     kNothing,      // the rule has no result, or the machine has failed
-    kObservation,  // it is in `out`
+    kObservation,  // the observation is in `out`
     kFires,
 };
 
-// Precondition of both: Machine::begin_rule() for the rule, which has memory.
+// Precondition of both functions: the rule has memory, and Machine::begin_rule() was called for it.
 [[nodiscard]] Observed observe_message(Machine& machine, const Rule& rule, keyed::Observation& out);
 [[nodiscard]] Observed observe_recall(Machine& machine, const Rule& rule,
                                       const keyed::Recall& recall, keyed::Observation& out);

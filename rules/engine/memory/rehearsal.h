@@ -13,17 +13,16 @@ namespace causeway::rules {
 
 class Rehearsal {
 public:
-    // In all, counted in recalls and in KiB of their messages and outputs.
+    // The work of a whole rehearsal, counted in recalls and in KiB of their messages and outputs.
     static constexpr std::uint64_t kBoundedWork = 50'000;
     static constexpr std::uint64_t kAnyWork = ~std::uint64_t{0};
 
-    // `set` must outlive it. When `work` is used up, no recall runs any more.
+    // `set` must outlive the rehearsal. When `work` is used up, no recall runs any more.
     explicit Rehearsal(const RuleSet& set, std::uint64_t work = kBoundedWork)
         : set_(set), counters_(set.make_counters()), work_left_(work) {}
 
-    // Effect: the clock goes on to the next timer or end of a window, and its rule runs. Null:
-    // there is none by `until`, and the clock has gone there. Results are valid until the next
-    // call.
+    // Effect: moves the clock to the next timer or end of a window, and runs its rule. Null: none
+    // is due by `until`, and the clock has moved there. Results are valid until the next call.
     const Evaluation* next_timer(SetMs until, const EvalContext& context);
     // The message counts at its time stamp, or now if that is past. Call next_timer() first.
     const Evaluation& run(const MessageView& message, const EvalContext& context);
@@ -33,7 +32,7 @@ public:
     [[nodiscard]] bool exhausted() const { return work_left_ == 0; }
     [[nodiscard]] const keyed::OfflineKeys& keys() const { return keys_; }
     [[nodiscard]] const std::vector<RuleCounters>& counters() const { return counters_; }
-    // The last one of the last call.
+    // The last recall that ran in the last call.
     [[nodiscard]] const std::optional<keyed::Recall>& last_recall() const { return last_recall_; }
 
 private:
