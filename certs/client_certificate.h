@@ -1,6 +1,6 @@
-// What a connection keeps of its client's certificate, so that it can be held to other CAs and
-// revocation lists later. A parsed certificate takes 5 KiB. This takes about 150 bytes, because all
-// that it has in common with the other certificates of its CA is shared with them. Any thread.
+// What a connection keeps of its client's certificate, to check it later against other CAs and
+// revocation lists. A parsed certificate takes 5 KiB. This takes about 150 bytes, because what it
+// has in common with the other certificates of its CA is shared with them. Any thread.
 #pragma once
 
 #include <array>
@@ -15,21 +15,19 @@ namespace causeway::certs {
 
 class ClientCertificate {
 public:
-    // The arguments are what io::TlsSession::shown() says, and may be freed afterwards. `leaf` is
-    // not null.
+    // The arguments come from io::TlsSession::shown(), and may be freed later. `leaf` is not null.
     ClientCertificate(x509_st* leaf, const stack_st_X509* chain, SslContext* made_by);
 
-    // Whether a server context would let it in: it, and those above it, are of a CA that is trusted
-    // and on no revocation list. Dates are not looked at again, nor signatures but where only they
-    // tell of whom a certificate is. One of a resumed session that is not directly of a trusted CA
-    // is not: what was between them is not known any more. True for the context of its handshake.
-    // About 1 us.
+    // Whether a server context would accept the certificate: its chain has a trusted CA and nothing
+    // revoked. Dates are not checked again, and signatures only where nothing else tells the
+    // issuer. A resumed TLS session has lost its intermediates, so a trusted CA must have issued
+    // its certificate directly. Always true for the context of the handshake. About 1 us.
     [[nodiscard]] bool trusted_by(SslContext* context) const;
-    // Its notAfter, in seconds since 1970. That of a resumed session may be over.
+    // The certificate's notAfter, in seconds since 1970. After TLS resumption it may be past.
     [[nodiscard]] std::uint64_t end_s() const { return end_s_; }
     [[nodiscard]] bool expired() const;
-    // Effect: the context takes no ticket any more that holds this certificate: who has another by
-    // now is asked for it. It remembers about 1,000.
+    // Effect: the context refuses session tickets that hold this certificate, so the client must
+    // show its current one. The context remembers about 1,000 such certificates.
     void stop_resuming(SslContext* context) const;
 
 private:

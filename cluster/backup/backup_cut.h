@@ -1,6 +1,6 @@
 // A cut: the state of every set of a cluster at one instant, which a backup then copies at leisure
-// (docs/decisions/0024-backup.md). Here is what nodes say of one, as values and as bytes
-// (docs/formats/backup.md), and when one is sound. Pure; any thread.
+// (docs/decisions/0024-backup.md). This file has the messages about a cut, as values and as bytes
+// (docs/formats/backup.md), and the check that a cut is consistent. Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -15,11 +15,11 @@ namespace causeway::node {
 // Each record names its members once, in each(): with the tag they have between nodes, and the key
 // they have in JSON.
 
-// The numbered streams between a set and another one.
+// The item counts of the peer channels between a set and another set, one in each direction.
 struct CutStream {
     std::uint64_t set = 0;
     std::uint64_t made = 0;      // items for the other set
-    std::uint64_t acked = 0;     // of them, deleted here because it has applied them
+    std::uint64_t acked = 0;     // of `made`, deleted here because the other set has applied them
     std::uint64_t accepted = 0;  // items of the other set that were applied here
 
     bool operator==(const CutStream&) const = default;
@@ -32,7 +32,7 @@ struct CutStream {
     }
 };
 
-// What a set holds. A restore must arrive at the same.
+// A summary of what a set holds. A restore must arrive at the same numbers.
 struct CutContent {
     std::uint64_t level = 0;
     std::uint64_t sessions = 0;
@@ -61,13 +61,13 @@ struct CutContent {
 
 struct CutSet {
     std::uint64_t set = 0;   // 0: the control group
-    std::uint64_t node = 0;  // that led it, in `term`, with these voters
+    std::uint64_t node = 0;  // the set's leader in `term`, with `voters`
     std::uint64_t term = 0;
     std::vector<std::uint64_t> voters;
     std::uint64_t index = 0;  // the last entry that is in the cut
-    std::uint64_t since = 0;  // the entries behind this one are copied; 0: the whole state is
+    std::uint64_t since = 0;  // the entries after this one are copied; 0: the whole state is
     CutContent content;
-    std::uint64_t layout = 0;  // how many sets there are by its own word; 0: it is below level 9
+    std::uint64_t layout = 0;  // the number of sets as this set knows it; 0: it is below level 9
 
     template <typename Self, typename Visit>
     static void each(Self& self, Visit visit) {
@@ -82,7 +82,7 @@ struct CutSet {
     }
 };
 
-// A file that one node has for itself: "nodes/n1/audit/audit-00000001.jsonl".
+// A file that belongs to a single node, such as "nodes/n1/audit/audit-00000001.jsonl".
 struct CutFile {
     std::uint64_t node = 0;
     std::string name;
@@ -94,15 +94,15 @@ struct CutFile {
     }
 };
 
-// The whole, or one node's share of it.
+// A cut of the whole cluster, or one node's share of it.
 struct Cut {
     std::string id;
     std::string cluster;
     std::uint64_t at_ms = 0;    // wall clock
-    std::uint64_t held_ms = 0;  // so long at most did sets stand still for it
-    std::vector<CutSet> sets;   // of the whole: ascending from 0
+    std::uint64_t held_ms = 0;  // the longest time that sets were paused for the cut
+    std::vector<CutSet> sets;   // in a whole cut: ascending from 0
     std::vector<CutFile> files;
-    std::vector<std::string> missing_nodes;  // whose files are not in it
+    std::vector<std::string> missing_nodes;  // nodes whose files are not in the cut
 
     template <typename Self, typename Visit>
     static void each(Self& self, Visit visit) {
@@ -121,10 +121,10 @@ enum class CutStep : std::uint8_t { kOpen = 1, kHold, kRelease, kRead, kTouch, k
 struct CutRequest {
     CutStep step{};
     std::string id;
-    // kOpen: increments are to follow. kEnd: the backup is whole, so keep the log behind it.
+    // kOpen: incremental backups will follow. kEnd: the backup is complete; keep the log after it.
     bool keep_log = false;
     std::string base;  // kOpen: the backup to go on from; empty: none
-    std::string part;  // kRead: which, and where the piece before said to go on
+    std::string part;  // kRead: the part; `at` is CutPiece::next of the previous piece
     std::uint64_t at = 0;
     std::vector<std::uint64_t> indexes;  // kEnd: of the cut, by the set's id; 0: there is none
 
@@ -140,13 +140,13 @@ struct CutRequest {
     }
 };
 
-// What a node has for a backup beside its sets.
+// What a node contributes to a backup besides its sets.
 struct BackupFiles {
     struct Text {
         std::string name;  // a relative path
         std::string text;
     };
-    std::vector<Text> rules;  // of its own folder, while it evaluates them
+    std::vector<Text> rules;  // the node's own rule folder, while it evaluates those rules
     std::string audit_dir;
 };
 
@@ -163,8 +163,8 @@ std::string part_of(const CutSet& set);
 // "nodes/n1": always two levels of a path, whatever the name is.
 std::string folder_of_node(std::string_view name);
 
-// Whether `sets` are the control group and all sets of one layout, and every stream between two of
-// them goes on without a gap and without a number that is given twice.
+// Checks that `sets` are the control group and all sets of one layout, and that every peer channel
+// between two of them continues without a gap and without a number that is used twice.
 Result<> check_sets(const std::vector<CutSet>& sets);
 
 }  // namespace causeway::node

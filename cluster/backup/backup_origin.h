@@ -1,5 +1,5 @@
-// The file by which a data directory says that it was made from a backup, and from which
-// (docs/formats/backup.md, "In a data directory"). Before the node runs.
+// The file that records from which backup a data directory was restored (docs/formats/backup.md,
+// "In a data directory"). Used before the node runs.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 namespace causeway::node {
 
-// A restore writes the first before anything else, and renames it to the second after all else.
+// A restore writes kRestoringFile first of all, and renames it to kRestoredFile last of all.
 inline constexpr std::string_view kRestoringFile = "restoring";
 inline constexpr std::string_view kRestoredFile = "restored-from";
 // While this folder is there, a recovery has not put all of its data in place.

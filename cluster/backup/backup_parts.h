@@ -20,15 +20,15 @@ struct CutPiece {
     std::string bytes;       // about 256 KiB, or one larger record
     std::uint64_t next = 0;  // where the next piece is; 0: this is the last
 };
-// The first piece is at 0. The piece that was read last may be read again.
+// Reads the piece at `at`; the first is at 0. The piece that was read last may be read again.
 using CutPart = absl::AnyInvocable<Result<CutPiece>(std::uint64_t at)>;
 using CutParts = std::map<std::string, CutPart>;
 
 CutPart text_part(std::string text);
 CutPart state_part(std::unique_ptr<state::SnapshotReader> reader);
-// The entries behind `set.since` up to `set.index`. `log` must outlive it.
+// The log entries after `set.since` up to `set.index`. `log` must outlive the part.
 CutPart log_part(const wal::Log& log, const CutSet& set);
-// The files of the node of this name, as long as they are now. Error: they cannot be listed.
+// One part for each file of the node `node`, at its current length. Error: they cannot be listed.
 Result<CutParts> file_parts(const BackupFiles& files, const std::string& node);
 
 CutContent content_of(const state::Machine& machine);

@@ -1,7 +1,7 @@
-// One node's share in backups. At the word of the node that takes a cut (backup_taker.h) it lets
-// the sets it leads stand still for a moment, keeps their state of that moment, and hands it out
-// piece by piece. Between incremental backups, and for a second campus, it keeps the log from
-// being compacted.
+// One node's share in backups. On request of the node that takes a cut (backup_taker.h) it pauses
+// the sets that it leads for a moment, keeps their state of that moment, and hands it out piece by
+// piece. Between incremental backups, and for a second campus, it keeps the log from being
+// compacted.
 //
 // Core loop. Pieces are read on a thread of its own, so that apply does not wait for them.
 #pragma once
@@ -21,7 +21,7 @@
 
 namespace causeway::node {
 
-// The call between nodes; its body is a CutRequest.
+// The method name of backup calls between nodes. The body of such a call is a CutRequest.
 inline constexpr std::string_view kBackupMethod = "backup";
 // A cut keeps the store from freeing what is overwritten, so one that nobody reads is given up.
 inline constexpr MonoMs kCutIdleMs = 120'000;
@@ -31,7 +31,7 @@ using CutAnswered = absl::AnyInvocable<void(Result<std::string>)>;
 
 class BackupSource {
 public:
-    // All must outlive it.
+    // All of these must outlive the BackupSource.
     struct Of {
         Core& core;
         Control& control;
@@ -43,17 +43,17 @@ public:
         std::string name;                  // of the node
         std::uint64_t kept_bytes_max = 0;  // a log that is larger keeps nothing for backups
     };
-    // Before the loop runs: it reads a file.
+    // Reads a file, so construct it before the loop runs.
     explicit BackupSource(Of node);
 
     void set_files(BackupFiles files) { files_ = std::move(files); }
-    // Effect: performs a step. The answer to kRead is u64 next and the piece, that to the others is
-    // this node's share of the Cut. It may come from within.
+    // Effect: executes the request's step. kRead is answered with u64 next and the piece, other
+    // steps with this node's share of the Cut. `answered` may be called before take() returns.
     void take(const CutRequest& request, CutAnswered answered);
     // Effect: gives up cuts that are idle.
     void on_tick();
     [[nodiscard]] bool busy() const { return !shares_.empty(); }
-    // The log of the set may be compacted up to here. On the set's lane.
+    // The index up to which the set's log may be compacted. Call it on the set's lane.
     [[nodiscard]] Index compaction_limit(const SetReplica& held, bool disk_low) const;
 
 private:
@@ -63,7 +63,7 @@ private:
         CutRequest opened;
         MonoMs used_at = 0;
         std::shared_ptr<Gate> gate;
-        std::shared_ptr<CutParts> parts = std::make_shared<CutParts>();  // the reader thread's
+        std::shared_ptr<CutParts> parts = std::make_shared<CutParts>();  // reader thread only
     };
 
     void open(const CutRequest& request, CutAnswered answered);
@@ -76,7 +76,7 @@ private:
     void drop(const std::string& id);
     void add_part(std::shared_ptr<CutParts> parts, std::string name, CutPart part);
     void on_reader(absl::AnyInvocable<Result<std::string>()> task, CutAnswered answered);
-    // Where the last incremental backup ended, if the log goes back to there; else 0.
+    // The index at which the last incremental backup ended, if the log reaches back to it; else 0.
     [[nodiscard]] std::uint64_t marked(const SetReplica& held) const;
 
     Of node_;

@@ -11,8 +11,8 @@
 
 namespace causeway::node {
 
-// Whether a majority of the set's voters knew of no later term when they reported. If that was
-// after the cut, nobody else can have led the set during it.
+// Whether a majority of the set's voters knew of no later term when they reported. If they reported
+// after the cut, no other node can have led the set during the cut.
 [[nodiscard]] bool led_throughout(const CutSet& set, const Reports& reports);
 
 class BackupTaker {
@@ -20,15 +20,15 @@ public:
     BackupTaker(Core& core, Control& control, BackupSource& source)
         : core_(core), control_(control), source_(source) {}
 
-    // kOpen takes a cut and answers with it, encoded; after an error nothing is left of the try,
-    // and another may succeed. kRead answers as BackupSource does. kEnd lets go of the cut.
+    // kOpen takes a cut and answers with it, encoded; a failed attempt leaves nothing behind, and a
+    // retry may succeed. kRead answers as BackupSource does. kEnd releases the cut.
     void take(CutRequest request, CutAnswered answered);
 
 private:
     struct Taking {
         Cut cut;
         std::set<NodeId> nodes;  // that were asked to take part
-        std::string fault;       // the first
+        std::string fault;       // the first error
         MonoMs used_at = 0;
         MonoMs touched_at = 0;
         CutAnswered answered;
@@ -40,11 +40,11 @@ private:
                  const Reports& reports);
     void hold(const Shared& taking, const std::set<NodeId>& leaders);
     void confirm(const Shared& taking, const ClusterView& view);
-    // True: there was a fault; it is answered, and the try is over.
+    // True: the attempt has failed, its error has been sent as the answer, and it is over.
     bool gave_up(const Shared& taking);
     void read(const Shared& taking, const CutRequest& request, CutAnswered answered);
     void ask(NodeId node, const CutRequest& request, CutAnswered answered);
-    // Effect: adds what each answers to the cut, or to its fault; then calls `then`.
+    // Effect: adds each node's answer to the cut, or to Taking::fault; then calls `then`.
     void ask_each(const Shared& taking, const std::set<NodeId>& nodes, const CutRequest& request,
                   absl::AnyInvocable<void()> then);
 

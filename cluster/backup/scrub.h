@@ -1,7 +1,7 @@
-// Gets values that were overwritten off one node's disk. Once they have been sealed anew, their
-// earlier bytes are still in the store's files, in DATA/control and in the log's segments, spare
-// ones included (docs/decisions/0044-sealing.md). Nothing of it is durable: after a crash it is
-// asked for again, and begins anew.
+// Removes overwritten values from one node's disk. After values have been sealed anew, their old
+// bytes are still in the store's files, in DATA/control and in the log's segments, spare ones
+// included (docs/decisions/0044-sealing.md). A scrub's progress is not durable: after a crash it is
+// requested again, and starts over.
 //
 // Core loop.
 #pragma once
@@ -19,7 +19,7 @@ namespace causeway::node {
 
 class Scrub {
 public:
-    // All must outlive it.
+    // All of these must outlive the Scrub.
     struct Of {
         Core& core;
         Control& control;
@@ -31,9 +31,9 @@ public:
     };
     explicit Scrub(Of node) : node_(std::move(node)) {}
 
-    // `upto` has an index for each group, the control group first. Effect: takes the next step
-    // towards a disk that has nothing which the entries up to there have replaced. `take` gets what
-    // it waits for, or nothing when it is done. Call it again until then.
+    // `upto` has an index for each group, the control group first. Effect: takes the next step to
+    // remove from the disk what the entries up to `upto` have replaced. `take` gets a text that
+    // says what the scrub waits for, or an empty one when it is done. Call again until then.
     void advance(const std::vector<std::uint64_t>& upto,
                  absl::AnyInvocable<void(std::string)> take);
 
@@ -44,7 +44,7 @@ private:
     std::string step(GroupId behind);
     [[nodiscard]] std::string obstacle(GroupId behind) const;
     void rewrite_store();
-    // True: the durable log and DATA/control begin behind `upto_`.
+    // True: the durable log and DATA/control begin after `upto_`.
     bool compact_logs();
 
     Of node_;

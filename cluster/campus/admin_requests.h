@@ -1,4 +1,4 @@
-// What an operator may ask of a campus. Core loop of the control group's leader.
+// Handles an operator's requests to a campus. Core loop of the control group's leader.
 #pragma once
 
 #include <functional>
@@ -11,12 +11,12 @@ namespace causeway::campus {
 
 class AdminRequests {
 public:
-    // `describe` gives both campuses as they are known now, without the reasons against anything.
+    // `describe` gives the known status of both campuses, with the `against_…` lists left empty.
     AdminRequests(const Site& site, const Orders& orders, StateChanges& changes,
                   std::function<Status()> describe)
         : site_(site), orders_(orders), changes_(changes), describe_(std::move(describe)) {}
 
-    // For any step of an operator. `answered` is called even if this object has gone meanwhile.
+    // Takes any request of an operator. `answered` is called even if this object is gone by then.
     void take(const Request& request, Answered answered);
     // The first campus has given a cut, or has failed to.
     void note_cut(bool given) { cut_at_ = given ? site_.now() : 0; }
@@ -33,7 +33,7 @@ private:
     const Orders& orders_;
     StateChanges& changes_;
     std::function<Status()> describe_;
-    MonoMs cut_at_ = site_.now();  // A new leader takes the first campus for alive until it knows.
+    MonoMs cut_at_ = site_.now();  // A new leader assumes at first that the first campus is alive.
     Guard guard_;
 };
 

@@ -1,5 +1,5 @@
-// A node's part in having a second campus (docs/decisions/0052-second-campus.md). It brings each
-// request to the node that it is for, and has the coordinator while this node leads the control
+// A node's part in having a second campus (docs/decisions/0052-second-campus.md). It routes each
+// request to the node that it is for, and owns the Coordinator while this node leads the control
 // group.
 //
 // Deterministic; core loop only.
@@ -15,13 +15,13 @@ namespace causeway::campus {
 
 class Campus {
 public:
-    // The other three must outlive it.
+    // `core`, `control` and `ports` must outlive this object.
     Campus(Options options, node::Core& core, node::Control& control, Ports& ports);
 
-    // From an operator, a node of this campus, or the other campus. The answer may come from
-    // within.
+    // Takes a request from an operator, a node of this campus, or the other campus. `answered` may
+    // be called before take() returns.
     void take(Request request, Answered answered);
-    // Every 10 ms on a node that holds replicas.
+    // Call every 10 ms on a node that holds replicas.
     void on_tick();
 
 private:
@@ -33,11 +33,11 @@ private:
     Site site_;
     Source source_{site_};
     std::optional<Coordinator> coordinator_;
-    Term term_;  // in which that has begun
+    Term term_;  // in which `coordinator_` was created
     control::Campus noted_;
 };
 
-// What the gateway loops of a node with this control state are told.
+// Returns what a node tells its gateway loops about whether, or where else, clients are served.
 [[nodiscard]] node::Elsewhere elsewhere_of(const control::Campus& campus);
 
 }  // namespace causeway::campus

@@ -8,10 +8,10 @@
 
 namespace causeway::campus {
 
-// It is another number whenever they have changed, and never 0.
+// A digest of the rules and documents. It changes whenever they do, and is never 0.
 [[nodiscard]] std::uint64_t digest_of(const control::Model& model);
 
-// What makes those of `own` the same as those of `first`, in order. Sealed values stay as they are.
+// The commands, in order, that give `own` the content of `first`. Sealed values stay as they are.
 [[nodiscard]] std::deque<control::Adopt> adoptions(const control::Model& own,
                                                    const control::Model& first);
 

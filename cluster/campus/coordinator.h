@@ -1,6 +1,6 @@
-// What the leader of the control group does about the other campus: it exchanges words with it,
-// changes the role when they call for that, and has the sets do what the role asks of them
-// (docs/decisions/0052-second-campus.md). It keeps nothing that another leader would miss.
+// What the control group's leader does about the other campus: it exchanges heartbeats with it,
+// changes this campus's role when they call for that, and has the sets do what the role requires
+// (docs/decisions/0052-second-campus.md). It keeps no state that another leader would miss.
 //
 // Deterministic; core loop. It lives for as long as this node leads.
 #pragma once
@@ -18,7 +18,7 @@ class Coordinator {
 public:
     explicit Coordinator(const Site& site);
 
-    // For a step of which Request::is_for_steward() holds.
+    // Takes a request for which Request::is_for_steward() is true.
     void take(const Request& request, Answered answered);
     void tick();
 
@@ -48,7 +48,7 @@ private:
         MonoMs call_at = 0;
         std::string fault{};  // of the last call
     };
-    // The last try at a cut of this campus.
+    // The last attempt to take a cut of this campus.
     struct Latest {
         Cut cut{};
         MonoMs tried_at = 0;

@@ -1,6 +1,6 @@
-// Has the sets of a second campus stage the first one's entries up to a cut. A set that cannot go
-// on by entries is sent the whole table first. All progress is in the sets, so another leader of
-// the control group goes on where this one was. Core loop of that leader.
+// Has the sets of a second campus stage the first campus's entries up to a cut. A set that cannot
+// catch up by entries is sent the whole table first. All progress is stored in the sets, so a new
+// leader of the control group continues the work. Core loop of that leader.
 #pragma once
 
 #include <map>
@@ -23,12 +23,12 @@ public:
 
     Copier(const Site& site, Orders& orders) : site_(site), orders_(orders) {}
 
-    // Effect: gives the next orders. `origin` is that of the era of `cut`, or empty. `may_copy`:
-    // that era is not over. Anything but kUnderWay ends the work for this cut.
+    // Effect: gives the sets their next orders. `origin`: the cut at which the era of `cut` began,
+    // or empty. `may_copy`: that era is not over. Any result but kUnderWay ends work on this cut.
     Progress go_on(const Cut& cut, const Cut& origin, bool may_copy);
-    // Of the last kFailed.
+    // The reason for the last kFailed.
     [[nodiscard]] const std::string& fault() const { return fault_; }
-    // Which tables are on their way; empty: none is.
+    // Says in words which tables are being copied; empty: none is.
     [[nodiscard]] std::string doing() const;
     // When the first campus last sent a piece; 0: never.
     [[nodiscard]] MonoMs piece_at() const { return piece_at_; }
@@ -41,7 +41,7 @@ private:
     const Site& site_;
     Orders& orders_;
     std::set<GroupId> fetching_;
-    std::set<GroupId> stranded_;  // what they need next is gone
+    std::set<GroupId> stranded_;  // sets whose next entries are gone
     bool failed_ = false;
     std::string fault_;
     MonoMs piece_at_ = 0;

@@ -1,7 +1,6 @@
-// Takes a cut of the campus that serves. Every leader holds its committed entries back from apply
-// until all do, which takes one round trip. At that instant no set has had an effect that is not in
-// the cut, and all that is in it was committed (INV-one-cut). Core loop of the control group's
-// leader.
+// Takes a cut of the serving campus. Each set's leader holds its committed entries back from apply
+// until all do, which takes one round trip. At that instant no set has had an effect outside the
+// cut, and all of the cut is committed (INV-one-cut). Core loop of the control group's leader.
 #pragma once
 
 #include <map>
@@ -11,8 +10,8 @@
 
 namespace causeway::campus {
 
-// A hold ends by itself after twice the time that the leaders last took to answer, within these
-// bounds, and that try is dropped.
+// Bounds for how long sets are held for a cut. A hold times out after twice the time that the
+// leaders last took to answer, and that attempt is then dropped.
 inline constexpr MonoMs kHoldMs = 50;
 inline constexpr MonoMs kHoldMsMax = 1'000;
 
@@ -23,7 +22,7 @@ public:
     explicit CutTaker(const Site& site) : site_(site) {}
     // A cut is being taken, or the sets rest after a long hold.
     [[nodiscard]] bool busy() const { return pace_->taking || site_.now() < pace_->rests_until; }
-    // `taken` may be called from within. It is called even if this object has gone meanwhile.
+    // `taken` may be called before take() returns. It is called even if this object is gone.
     void take(Taken taken);
 
 private:

@@ -1,6 +1,6 @@
-// The rounds of a second campus. In each, all sets stage the entries up to a cut, the control group
-// takes the rules and documents, and then it records the cut. Only then do the sets perform it.
-// Core loop of the control group's leader; it lives for as long as the campus follows.
+// The rounds in which a second campus follows the first. In each, all sets stage the entries up to
+// a cut, and the control group adopts the rules and documents and then records the cut. Only then
+// do the sets apply it. Core loop of the control group's leader; lives while the campus follows.
 #pragma once
 
 #include <deque>
@@ -18,22 +18,22 @@ public:
         : site_(site), changes_(changes), copier_(site, orders) {}
 
     [[nodiscard]] bool wants_cut() const { return !round_; }
-    // `asked_ms`: the wall clock here when the question left.
+    // Takes the first campus's answer. `asked_ms`: this node's wall clock when it sent the request.
     void on_answer(const Heartbeat& first, std::uint64_t asked_ms);
     void tick();
 
-    // The recorded cut, with the last time at which the first campus was known to be there.
+    // The recorded cut, with the latest time at which the first campus was known to be at that cut.
     [[nodiscard]] Cut cut() const;
     [[nodiscard]] MonoMs piece_at() const { return copier_.piece_at(); }
-    // Effect: fills in what a second campus says of itself.
+    // Effect: fills in the fields of `own` in which a second campus reports its progress.
     void describe(Heartbeat& own) const;
 
 private:
     struct Round {
         Cut cut{};
         Cut origin{};
-        bool era_is_over = false;  // It only leads to the origin of the next one.
-        bool is_last = false;      // The first campus is sealed behind it.
+        bool era_is_over = false;  // This round only leads to the origin of the next era.
+        bool is_last = false;      // The first campus is sealed after this cut.
         std::uint64_t digest = 0;
         std::deque<control::Adopt> adoptions{};
         enum class Stage : std::uint8_t { kStaging, kAdopting, kWaiting } stage = Stage::kStaging;
@@ -50,9 +50,9 @@ private:
     StateChanges& changes_;
     Copier copier_;
     std::optional<Round> round_;
-    std::uint64_t digest_ = 0;        // of what was adopted
-    std::uint64_t given_up_era_ = 0;  // its end cannot be reached by entries
-    Cut confirmed_;                   // the newest with the same entries as the recorded one
+    std::uint64_t digest_ = 0;        // of the rules and documents that were adopted
+    std::uint64_t given_up_era_ = 0;  // an era whose end cannot be reached by entries
+    Cut confirmed_;                   // the newest cut with the same entries as the recorded one
     MonoMs founded_at_ = 0;
     std::string trouble_;
     Guard guard_;

@@ -1,6 +1,6 @@
-// Brings the coordinator's orders to the leaders of the sets, one at a time for each, and knows
-// what each set said after the last. Nothing else changes a CampusStatus, so that stays true until
-// an order's outcome is unknown. Core loop of the control group's leader.
+// Sends the coordinator's orders to the sets' leaders, one at a time per set, and remembers the
+// CampusStatus with which each set answered. Only orders change that status, so it stays valid
+// until an order's outcome is unknown. Core loop of the control group's leader.
 #pragma once
 
 #include <map>
@@ -15,25 +15,25 @@ class Orders {
 public:
     explicit Orders(const Site& site) : site_(site) {}
 
-    // Effect: orders carry this number from now on, and all that was known is forgotten.
+    // Effect: orders carry this coordinator number from now on, and all statuses are forgotten.
     void begin(std::uint64_t coordinator);
-    // 0: none has begun, or a set has heard of a higher one, which highest() then says.
+    // The number from begin(). 0: there is none, or a set knows a higher one, see highest().
     [[nodiscard]] std::uint64_t coordinator() const {
         return highest_ > coordinator_ ? 0 : coordinator_;
     }
     [[nodiscard]] std::uint64_t highest() const { return highest_; }
 
-    // Null: an order is under way. If nothing is known, this gives one that only looks.
+    // The set's status. Null: an order is in flight. If it is unknown, an empty order is sent.
     [[nodiscard]] const CampusStatus* look(GroupId set);
-    // The last that was heard, which may be old.
+    // The status that the set last reported, which may be stale.
     [[nodiscard]] const CampusStatus* last_heard(GroupId set) const;
-    // Effect: gives it with its number and the recorded cut. Nothing happens if one is under way.
+    // Effect: sends the order with its number and the recorded cut, unless one is in flight.
     void give(GroupId set, CampusOrder order);
-    // That took the last order.
+    // The node that took the set's last order.
     [[nodiscard]] NodeId leader_of(GroupId set) const;
-    // Of a set that has taken no order for some seconds; empty: there is none.
+    // Describes a set that has taken no order for some seconds; empty: there is none.
     [[nodiscard]] std::string trouble() const;
-    // Why the set has not taken the last chunk or entries; empty: it has, or this was asked before.
+    // Returns and clears why the set refused the last chunk or entries; empty: no new refusal.
     [[nodiscard]] std::string take_refusal(GroupId set);
 
 private:
@@ -42,11 +42,11 @@ private:
         bool current = false;
         bool under_way = false;
         NodeId node;
-        NodeId turn;  // that was last asked without being named as the leader
+        NodeId turn;  // the node that was last tried without being known as the leader
         MonoMs next_at = 0;
         MonoMs failing_since = 0;
         std::string fault;
-        bool stages = false;  // the last order
+        bool stages = false;  // the last order carried a chunk or entries
         std::string refusal;
     };
     NodeId next_node(GroupId set, Known& known);
@@ -60,7 +60,7 @@ private:
     Guard guard_;
 };
 
-// Where the recorded cut has the set; nothing: it is a newcomer, or there is no cut.
+// The set's position in the recorded cut; empty: the set is a newcomer, or there is no cut.
 [[nodiscard]] Position position_in(const Cut& cut, GroupId set);
 // A node that has the entries of a sealed set. The one that sealed it may have gone since.
 [[nodiscard]] NodeId holder_of(const Site& site, const control::SetInCut& sealed);

@@ -11,23 +11,23 @@
 
 namespace causeway::campus {
 
-// The other campus counts as there if it has spoken within this time.
+// The other campus counts as alive if it was heard within this time.
 inline constexpr std::uint64_t kFreshMs = 3'000;
 
 [[nodiscard]] const char* name_of(Role role);
-// They have the same entries of the same logs.
+// Whether both cuts have the same entries of the same logs.
 [[nodiscard]] bool is_same_instant(const Cut& one, const Cut& other);
-// It is sealed, and Campus::cut says where each set has stopped.
+// Whether the campus is sealed, and Campus::cut says where each set has stopped.
 [[nodiscard]] bool is_wholly_sealed(const control::Campus& own);
-// It has acknowledged what the other campus lacks, and waits for an operator.
+// Whether a campus has acknowledged messages that the other lacks, and waits for an operator.
 [[nodiscard]] bool is_superseded(Role role, control::SealCause cause);
-// The second campus holds a cut of the first that is at most a few seconds old.
+// Whether the second campus holds a cut of the first that is at most a few seconds old.
 [[nodiscard]] bool is_caught_up(const Heartbeat& first, const Heartbeat& second);
 
-// Effect: what the other campus's word calls for. `new_era` is a random number that is not 0.
+// Effect: changes `own` as the other campus's heartbeat requires. `new_era`: random and not 0.
 void react(const Heartbeat& other, std::uint64_t new_era, control::Campus& own);
 void seal(control::SealCause cause, control::Campus& own);
-// Precondition: it has a cut, and does not serve.
+// Precondition: the campus has a cut, and does not serve.
 void promote(bool forced, std::uint64_t new_era, control::Campus& own);
 // Effect: `second` follows this campus from now on. An error leaves `own` as it is.
 Result<> pair(const Heartbeat& second, std::uint64_t new_era, control::Campus& own);
@@ -35,17 +35,17 @@ Result<> pair(const Heartbeat& second, std::uint64_t new_era, control::Campus& o
 Result<> begin_following(const Heartbeat& first, const control::Model& model, std::uint64_t new_era,
                          control::Campus& own);
 
-// Why a cluster with this model cannot hold that campus's sets, with the remedy. Empty: it can.
+// Why a cluster with this model cannot hold the other campus's sets, with the remedy, or empty.
 [[nodiscard]] std::string misfit(const control::Model& model, const Heartbeat& other);
-// The same, and also why a second campus must not go on following by itself.
+// As misfit(), and also why a second campus must not go on following without an operator.
 [[nodiscard]] std::string against_following(const control::Model& model, const Heartbeat& other);
 
-// Why this campus could not be promoted. `trouble` is that of a set which takes no orders. Whether
-// the first campus is down is not asked, so that this can be checked while it serves.
+// Why this campus could not be promoted. `trouble` is Orders::trouble(). Whether the first campus
+// is down is not considered, so that this can be checked while it serves.
 [[nodiscard]] std::vector<std::string> against_promote(const control::Campus& own,
                                                        const Status& status,
                                                        const std::string& trouble);
-// The same, and also why it must not be promoted now: the first campus `gives_cuts`, or serves.
+// As against_promote(), and also that the first campus is alive: it `gives_cuts`, or serves.
 [[nodiscard]] std::vector<std::string> against_force(const control::Campus& own,
                                                      const Status& status,
                                                      const std::string& trouble, bool gives_cuts);
@@ -54,7 +54,7 @@ Result<> begin_following(const Heartbeat& first, const control::Model& model, st
 // What an operator should know, although it prevents nothing yet.
 [[nodiscard]] std::vector<std::string> remarks_on(const control::Campus& own, const Status& status);
 
-// For the program's log. Empty: nothing that an operator cares about has changed.
+// A line for the program's log about the change. Empty: nothing that concerns an operator.
 [[nodiscard]] std::string news_of(const control::Campus& before, const control::Campus& now);
 
 }  // namespace causeway::campus

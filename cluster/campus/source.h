@@ -15,7 +15,7 @@ class Source {
 public:
     explicit Source(const Site& site) : site_(site) {}
 
-    // For a step of which Request::is_for_steward() does not hold.
+    // Takes a request for which Request::is_for_steward() is false.
     void take(const Request& request, Answered answered);
     // Effect: gives up copies that nobody reads, since they keep the store from freeing anything.
     void tick();

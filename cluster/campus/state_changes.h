@@ -1,5 +1,5 @@
-// The coordinator's changes of control::Campus, one after another, each made of the state that the
-// one before has left. Core loop of the control group's leader.
+// Proposes the coordinator's changes of control::Campus one at a time, so that each edits the state
+// that the previous one has left. Core loop of the control group's leader.
 #pragma once
 
 #include <deque>
@@ -16,7 +16,7 @@ public:
     using Done = absl::AnyInvocable<void(Result<>)>;
 
     explicit StateChanges(const Site& site) : site_(site) {}
-    // Effect: those that wait are told that their outcome is not known.
+    // Effect: the `done` of each waiting change is told that its outcome is unknown.
     ~StateChanges();
     StateChanges(const StateChanges&) = delete;
     StateChanges& operator=(const StateChanges&) = delete;
@@ -35,8 +35,8 @@ private:
 
     const Site& site_;
     std::deque<Change> waiting_;
-    bool proposed_ = false;            // the first
-    std::optional<Result<>> outcome_;  // of that
+    bool proposed_ = false;            // the first of `waiting_` has been proposed
+    std::optional<Result<>> outcome_;  // of that proposal
     Guard guard_;
 };
 

@@ -1,6 +1,5 @@
-// The tail of a campus that was superseded: what it has acknowledged behind the cut to which the
-// other one was promoted. It is read from the logs, without the commands that apply has not
-// performed. Pure.
+// The tail of a superseded campus: what it acknowledged after the cut to which the other campus was
+// promoted. It is read from the logs, without the commands that apply refused. Pure.
 #pragma once
 
 #include <cstdint>
@@ -14,20 +13,20 @@
 
 namespace causeway::campus {
 
-// A page is made in these three steps. The first two are on the set's lane. Effect of the first:
-// `after` is where the log can be read from. `first`: the page is the set's first.
+// begin_tail(), fill_tail() and annotate_tail() make a page, the first two on the set's lane.
+// Effect of begin_tail(): `after` is where the log can be read from. `first`: the set's first page.
 [[nodiscard]] Tail begin_tail(const node::SetReplica& held, bool first, Index& after);
 void fill_tail(const CampusStatus& status, const std::vector<raft::Entry>& entries, Index end,
                Tail& page);
 void annotate_tail(const state::Machine& machine, Tail& page);
 
-// A command of a client that was performed. Its views live as long as the page.
+// A client's command that was applied. Its views live as long as the page.
 struct Performed {
     SetMs at = 0;
     CommandKind kind{};
-    std::string_view fields{};                // behind its header
+    std::string_view fields{};                // the command after its header
     Publish publish{};                        // of kPublish, also for each message of a run
-    std::span<const std::uint64_t> failed{};  // the places of outcomes that were no success
+    std::span<const std::uint64_t> failed{};  // the positions of the outcomes that failed
 };
 void for_each_performed(const Tail& page, absl::FunctionRef<void(const Performed&)> visit);
 

@@ -1,5 +1,5 @@
-// What two campuses say to each other, and the nodes of one among themselves, as values and as
-// bytes (docs/formats/campus.md). Pure; any thread.
+// The messages between two campuses, and between the nodes of one campus, as values and as bytes
+// (docs/formats/campus.md). Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -20,25 +20,25 @@ using Role = control::CampusRole;
 using Cut = control::CampusCut;
 using Answered = absl::AnyInvocable<void(Result<std::string>)>;
 
-// The call between the nodes of a campus, and between campuses. Its body is a Request.
+// The method name of calls about campuses, within one and between two. The body is a Request.
 inline constexpr std::string_view kMethod = "campus";
 
-// The numbers are sent. Behind each is what it is answered with.
+// The kind of a Request. The numbers go on the wire. Each comment begins with the answer's type.
 enum class Step : std::uint8_t {
     // The other campus may ask these of the node that a request names.
-    kEntries = 1,  // Piece: those of `set` behind `after`, up to `upto`
+    kEntries = 1,  // Piece: the entries of `set` after `after`, up to `upto`
     kOpenCopy,     // Piece: only the index of the table that is read from now on
     kChunk,        // Piece: chunk `number` of the table at `after`
-    // And these of the leader of the control group.
-    kWord,    // Heartbeat: `bytes` is its own
+    // The other campus may ask these of the control group's leader.
+    kWord,    // Heartbeat; `bytes` is the sender's heartbeat
     kSwitch,  // nothing; an operator may ask it too
-    // An operator asks these of that leader.
+    // An operator asks these of the control group's leader.
     kStatus,   // Status
-    kFollow,   // nothing; `sure`: its data may be discarded
+    kFollow,   // nothing; `sure`: this campus's data may be discarded
     kPromote,  // nothing
     kLeave,    // nothing
-    kExport,   // Tail: of the first set from `set` on, behind `after`
-    // That leader asks these of a node.
+    kExport,   // Tail: of the first set from `set` on, after entry `after`
+    // The control group's leader asks these of a node.
     kHold,       // Replicas: those that are held for the cut `number`
     kRelease,    // Replicas: all
     kOrder,      // Replicas: that of `set`; `bytes` is the command
@@ -58,42 +58,42 @@ struct Request {
     bool sure = false;
     bool forwarded = false;
     std::string bytes{};
-    std::uint64_t hold_ms = 0;  // kHold: the longest that it lasts; 0: kHoldMs
+    std::uint64_t hold_ms = 0;  // kHold: the longest time to hold; 0: kHoldMs
 
     [[nodiscard]] bool may_come_from_other() const { return step <= Step::kSwitch; }
     [[nodiscard]] bool is_for_steward() const {
         return step >= Step::kWord && step <= Step::kExport;
     }
-    // It counts against the limit of bandwidth.
+    // Whether the request counts against the bandwidth limit.
     [[nodiscard]] bool is_bulk() const { return step == Step::kEntries || step == Step::kChunk; }
 };
 
-// What a campus says of itself, in a question and in the answer.
+// What a campus reports about itself to the other campus, both in a request and in the answer.
 struct Heartbeat {
     enum class Wish : std::uint8_t {
         kNone = 0,
-        kCut,   // a second campus wants the next one
-        kPair,  // it wants to follow from now on
-        kBack,  // a sealed one wants to serve again
+        kCut,   // a second campus wants the next cut
+        kPair,  // the sender wants to follow from now on
+        kBack,  // a sealed campus wants to serve again
     };
     std::string name{};
     std::string reference{};
     Role role = Role::kAlone;
     control::SealCause cause{};
-    std::uint64_t generation = 0;  // These, the cuts too, are as in control::Campus.
+    std::uint64_t generation = 0;  // The fields from here to `origin` are as in control::Campus.
     bool forced = false;
     std::uint64_t era = 0;
     std::uint64_t follows = 0;
     std::uint64_t refused = 0;
-    Cut cut{};  // Of a campus that is followed: only if one was wanted.
+    Cut cut{};  // A campus that is followed fills this in only if a cut was wanted.
     Cut origin{};
     Wish wish = Wish::kNone;
     std::uint32_t level = 0;
     struct Sets {
-        std::uint32_t founded = 0;  // how many it began with
+        std::uint32_t founded = 0;  // how many sets the campus began with
         Cut now{};                  // only their ids and first slots; older programs do not say
     } sets{};
-    bool has_own_rules = false;  // Its nodes read their folders.
+    bool has_own_rules = false;  // The campus's nodes read their own rule folders.
     std::uint64_t wall_ms = 0;
     std::uint64_t digest = 0;  // Of rules and documents (content.h).
     std::string content{};     // With a cut, if the digests differ: the control group's snapshot.
@@ -101,15 +101,15 @@ struct Heartbeat {
         std::uint64_t lag_ms = 0;
         std::uint64_t lag_bytes = 0;
         std::string doing{};    // What takes long at the moment.
-        std::string trouble{};  // What keeps it from that, and the remedy.
+        std::string trouble{};  // What blocks progress, and the remedy.
     } progress{};
 };
 
 struct Status {
     Heartbeat own{};
-    Heartbeat other{};  // The last that was heard; it has no name if there was none.
+    Heartbeat other{};  // The last heartbeat that was heard; it has no name if there was none.
     std::string other_name{};
-    std::uint64_t silent_ms = 0;  // Since then, or since this node leads.
+    std::uint64_t silent_ms = 0;  // Since that heartbeat, or since this node leads.
     std::vector<std::string> against_promote{};
     std::vector<std::string> against_switch{};
     std::vector<std::string> remarks{};
@@ -127,7 +127,7 @@ struct ReplicaWord {
     NodeId leader{};
     Term term{};
     std::vector<NodeId> voters{};
-    bool done = false;  // It is held, was held until now, or has applied the order's entry.
+    bool done = false;  // The replica is held, was held until now, or has applied the order.
     Index index{};
     std::uint32_t layout = 0;  // SplitStatus::sets
     std::uint32_t level = 0;
@@ -150,7 +150,7 @@ struct Tail {
         std::string name{};
     };
     GroupId set{};  // 0: there is no further set
-    Index next{};   // The next page begins behind this entry; 0: the set has none.
+    Index next{};   // The next page begins after this entry; 0: the set has no next page.
     std::vector<Entry> entries{};
     std::vector<Stream> streams{};  // that the entries append to
     std::vector<std::string> gaps{};

@@ -1,11 +1,11 @@
 // A gateway loop's part in covers (INV-cover-fence, docs/decisions/0053-standby-sets.md). When a
-// set has been silent for a while, the loop asks another one to cover it. While that lasts, the
-// set's standby commands go to this partner, and the stream to the set is kept.
+// set has been silent for a while, the loop asks another set to cover it. Meanwhile the set's
+// standby commands go to this partner, and the command channel to the set is kept.
 //
-// The loop puts a *return* into the stream to the set as soon as it uses a cover. The set's leader
-// takes nothing from there on before it has all that the partner held. So commands can go back into
-// that stream at any time, and the answer to the return says that the set serves again. Until then
-// the loop uses no other partner, because two would hand back side by side.
+// As soon as the loop uses a cover, it puts a *return* into the channel to the set. The set's
+// leader takes no later command before it has all that the partner held. So commands can go back
+// into that channel at any time, and the answer to the return says that the set serves again. Until
+// then the loop uses no other partner, because two would hand back concurrently.
 //
 // Part of Streams. Pure.
 #pragma once
@@ -25,11 +25,11 @@ namespace causeway::node {
 
 class Covers {
 public:
-    // Five beats of a leader. A new one is elected sooner.
+    // Five heartbeats of a leader. Electing a new leader takes less.
     static constexpr MonoMs kSilentMs = 2'500;
     static constexpr MonoMs kAskEveryMs = 250;
 
-    // What it needs of Streams.
+    // What Covers needs of Streams.
     struct Uses {
         std::map<GroupId, LoopStream>& streams;
         SubmitterEvents& events;
@@ -42,26 +42,26 @@ public:
     void want() { wanted_ = true; }
     [[nodiscard]] bool wanted() const { return wanted_; }
     [[nodiscard]] GroupId taker_of(GroupId set) const;
-    // The return to this set has no answer.
+    // Whether the return that was sent to this set is still unanswered.
     [[nodiscard]] bool is_away(GroupId set) const;
     // When a partner last said that it covers the set; 0: none has.
     [[nodiscard]] MonoMs confirmed_at(GroupId set) const;
     [[nodiscard]] std::uint64_t sent_twice() const { return sent_twice_; }
 
-    // Of a standby command, as kept_bytes() gives it. True: it has gone to the partner.
+    // Takes a standby command, as kept_bytes() gives it. True: it has gone to the set's partner.
     bool divert(GroupId set, const std::string& command, const CommandTag& tag, Slot slot);
     void on_tick(MonoMs now);
-    // The first of the stream's commands gets this result. True: it is a send that goes back to its
-    // set, and is gone from this stream.
+    // The channel's first command gets this result. True: it is a queue send that goes back to its
+    // own set, and has been removed from this channel.
     bool on_result(LoopStream& stream, ResultCode code);
-    // The stream has the result of a CoverOrder.
+    // Takes the result of a CoverOrder that was sent on this channel.
     void on_answer(LoopStream& stream, const std::string& command, const CommandResult& result,
                    MonoMs now);
-    // Effect: no cover of that set or by it is used any more, until a partner confirms it again.
+    // Effect: stops using every cover of `set` or by `set`, until a partner confirms it again.
     void leave(GroupId set);
-    // Effect: as leave() for the covers of this set alone.
+    // Effect: stops using the cover of `set`, and moves its commands back from the partner.
     void take_back(GroupId set);
-    // The stream is new, and all that it had is lost.
+    // The command channel starts anew, and all that it had is lost.
     void on_lost(LoopStream& stream);
 
 private:
@@ -72,7 +72,7 @@ private:
         bool away = false;
         MonoMs asked_at = 0;
         MonoMs confirmed_at = 0;
-        std::set<GroupId> asked{};  // and have not answered
+        std::set<GroupId> asked{};  // partners that were asked and have not answered
     };
 
     [[nodiscard]] static bool is_silent(const LoopStream& stream, MonoMs now);

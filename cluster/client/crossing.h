@@ -1,10 +1,10 @@
-// Keeps the order of each connection's commands when a split puts them into two streams
-// (INV-in-turn). In one stream they needed nothing for it. A command that could now pass an earlier
-// one is held here, with all that follow it, until the earlier ones are answered and barriers have
-// gone from the client's home to the other half and back. A session does the same for packets that
-// it has not read yet (docs/decisions/0042).
+// Keeps the order of each connection's commands when a split spreads them over two command channels
+// (INV-in-turn); one channel keeps it by itself. A command that could now overtake an earlier one
+// is held here, with all that follow it, until the earlier ones are answered and barriers have gone
+// from the client's home to the other half and back. A session does the same for packets that it
+// has not read yet (docs/decisions/0042).
 //
-// It holds no more than the stream's window did, and what the sessions' own limits let follow.
+// It holds no more than the channel's window did, plus what the sessions' own limits let follow.
 // Part of Streams. Pure.
 #pragma once
 
@@ -23,11 +23,11 @@ namespace causeway::node {
 
 class Crossing {
 public:
-    // `slots` outlives it.
+    // `slots` must outlive this object.
     explicit Crossing(const SlotMap& slots) : slots_(slots) {}
 
-    // Effect: a division begins. Offer holds() what was unanswered and then what this returns,
-    // which was held since an earlier division, and call end().
+    // Effect: begins the division of a channel. The caller passes to holds() the unanswered
+    // commands, then the returned ones, which an earlier division held, and then calls end().
     [[nodiscard]] std::vector<Unnumbered> begin(const std::vector<GroupId>& halves, MonoMs now);
     void end();
 
@@ -38,8 +38,8 @@ public:
     }
     [[nodiscard]] bool empty() const { return lines_.empty(); }
 
-    // Effect: takes out what may be numbered now. `busy`: connection_of() each command that is
-    // under way. The results of the barriers among them are for nobody.
+    // Effect: takes out the commands that may be numbered now. `busy`: connection_of() each command
+    // in flight. The returned commands may include barriers, whose results nobody awaits.
     [[nodiscard]] std::vector<Unnumbered> go_on(const std::set<std::uint64_t>& busy, MonoMs now);
     [[nodiscard]] static std::uint64_t connection_of(const CommandTag& tag) {
         return std::uint64_t{tag.slot} << 32U | (tag.generation != 0 ? tag.generation : tag.token);
@@ -47,14 +47,14 @@ public:
     // Effect: takes out the chosen commands, whatever they wait for.
     std::vector<Unnumbered> take_if(const std::function<bool(const Unnumbered&)>& chosen);
 
-    // After so long without an answer the order gives way.
+    // After this time without an answer, held commands go on even if that breaks the order.
     static constexpr MonoMs kWaitMs = 5'000;
 
 private:
     enum class Way : std::uint8_t {
         kNone,
         kDirect,     // a publish that goes to the set of its topic
-        kForwarded,  // one that goes through the home
+        kForwarded,  // a publish that goes through the client's home
         kFilter,     // SUBSCRIBE or UNSUBSCRIBE
         kWill,       // a CLOSE that publishes the will
     };
@@ -64,13 +64,13 @@ private:
         std::vector<std::string_view> names{};  // the topic, or the filters
     };
     struct UnderWay {
-        std::map<std::string, Way, std::less<>> abroad;  // topics that are not the home's
+        std::map<std::string, Way, std::less<>> abroad;  // topics that are not in the client's home
         std::set<std::string, std::less<>> filters;
     };
     enum class Stage : std::uint8_t { kAnswers, kOutward, kBack };
-    // Of one connection.
+    // The commands in flight and the held commands of one connection.
     struct Line {
-        std::string client_id;  // empty until a publish has told it
+        std::string client_id;  // empty until a publish has named it
         Slot home;
         UnderWay under_way;
         std::deque<Unnumbered> held;
@@ -79,7 +79,7 @@ private:
     };
 
     [[nodiscard]] static Meaning meaning_of(std::string_view command);
-    // False: it could pass what is under way, and nothing was noted.
+    // Notes the command as in flight. False, and not noted: it could overtake one in flight.
     bool note(Line& line, const Meaning& meaning) const;
     void add_barriers(std::uint64_t connection, Line& line, std::vector<Unnumbered>& out) const;
     void drop_idle_lines();

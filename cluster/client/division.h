@@ -1,8 +1,8 @@
-// How the stream to a set becomes two when the set splits (docs/decisions/0051-splits.md).
+// Divides the command channel to a set in two when the set splits (docs/decisions/0051-splits.md).
 //
-// An open stream is divided on the word of its own set alone, which stands at its place among the
-// results: what is unanswered then was not performed, and will never be under its old number. A
-// stream that is not open yet has sent nothing, so any newer layout will do for it.
+// An open channel is divided only when its own set reports the split, in order with the results: a
+// command that is unanswered then was not applied, and never will be under its old number. A
+// channel that is not open yet has sent nothing, so any newer layout will do for it.
 #pragma once
 
 #include <cstdint>
@@ -34,7 +34,7 @@ public:
     void follow_told_layout(LoopStream& stream);
     void take_split(LoopStream& parent, GroupId child);
 
-    // Commands still wait in the crossing for their turn.
+    // Whether commands still wait for their turn in the Crossing.
     [[nodiscard]] bool crosses() const { return crosses_; }
     Crossing& crossing() { return crossing_; }
     bool joins_crossing(const LoopStream& stream, Slot slot, const std::string& command,
@@ -43,12 +43,12 @@ public:
     void go_on_crossing();
 
 private:
-    // Effect: the parent's slots go to the new sets that `layout` has for them. Returns those.
+    // Effect: gives the parent's slots to the new sets that `layout` names. Returns those sets.
     std::vector<GroupId> adopt(const LoopStream& parent, const SlotMap& layout);
     // Effect: each command of the parent in flight follows its slot, and the watchers are told. The
-    // numbers of the streams that have an id grow by `leap`.
+    // command numbers of the channels that have an id grow by `leap`.
     void divide(LoopStream& parent, const std::vector<GroupId>& children, std::uint64_t leap);
-    // In these three, the parent is the last of `halves`.
+    // In the next three functions, the parent is the last of `halves`.
     [[nodiscard]] GroupId half_of(const std::vector<GroupId>& halves, Slot slot) const;
     void move_commands(LoopStream& parent, const Unanswered& before,
                        const std::vector<GroupId>& halves);

@@ -14,23 +14,23 @@ namespace causeway::node {
 // What the node tells each of its gateway loops.
 struct LeaderIs {
     GroupId set;
-    NodeId node;  // 0: nobody that is known of
+    NodeId node;  // 0: no leader is known
     Term term;
 };
-// What was under way between this node and that one is gone.
+// All that was in flight between this node and `node` is lost.
 struct PeerReset {
     NodeId node;
 };
-// So many nodes of the cluster take clients.
+// How many nodes of the cluster accept clients.
 struct GatewayCount {
     std::size_t nodes = 1;
 };
-// Who owns each slot, as the control group has it.
+// Which set owns each slot, according to the control group.
 struct LayoutIs {
     std::shared_ptr<const SlotMap> slots;
 };
-// This campus does not serve, and clients are sent to `reference`, which may be empty. Nothing: it
-// serves again.
+// This campus does not serve, and clients are sent to `reference`, which may be empty. nullopt: the
+// campus serves again.
 struct Elsewhere {
     std::optional<std::string> reference;
 };

@@ -1,14 +1,14 @@
-// Paces the commands of which a storm consists, for the stream of one gateway loop to one set
-// (docs/decisions/0048): OPEN, SUBSCRIBE and the CLOSE of a lost connection. Only a window of them
-// is under way, so that other commands never stand behind many. The rest waits here, without a
-// number. The window halves when answers are slow, and widens slowly while they are not.
+// Paces the commands of a connection storm on one command channel (docs/decisions/0048): OPEN,
+// SUBSCRIBE and the CLOSE of a lost connection. Only a window of them is in flight, so that other
+// commands never queue after many. The rest waits here, without a number. The window halves when
+// answers are slow, and widens slowly while they are not.
 //
 // Invariants (INV-paced):
 // - A connection has at most one command here. Streams takes it out before it numbers the next one
 //   of that connection, or passes on its QoS 0.
-// - Commands of one kind leave in the order of coming, unless they are taken out. The kinds take
+// - Commands of one kind leave in order of arrival, unless they are taken out. The kinds take
 //   turns.
-// - While anything waits here, something is under way whose answer lets it go on.
+// - While any command waits here, another is in flight whose answer lets it go on.
 //
 // Pure.
 #pragma once
@@ -32,10 +32,10 @@
 namespace causeway::node {
 
 struct PacerOptions {
-    std::uint32_t window_min = 16;  // it begins with twice as many; see share_among()
+    std::uint32_t window_min = 16;  // the window starts at twice this; see share_among()
     std::uint32_t window_max = 1024;
     MonoMs slow_ms = 50;               // beyond what the disks and the links take by themselves
-    std::size_t bytes_max = 4U << 20;  // of what waits; beyond that the oldest go on regardless
+    std::size_t bytes_max = 4U << 20;  // of waiting commands; above it the oldest are sent anyway
 };
 
 class Pacer {
@@ -51,8 +51,8 @@ public:
     // `command`: its kind and its fields.
     [[nodiscard]] static bool paces(std::string_view command);
 
-    // Effect: the smallest windows of so many gateways add up to those of kFewGateways, but none is
-    // below 1. Else a large cluster would flood its leaders at the smallest window.
+    // Effect: scales the minimum window, so that those of `gateways` add up to those of
+    // kFewGateways, but not below 1. Else a large cluster would flood its leaders at the minimum.
     void share_among(std::size_t gateways);
     static constexpr std::size_t kFewGateways = 4;
 
@@ -60,25 +60,25 @@ public:
     [[nodiscard]] bool must_wait(MonoMs now);
     // Preconditions: paces(), and the connection has no command here. Ask next() afterwards.
     void hold(Held held);
-    // Effect: takes out one that may be sent now.
+    // Effect: takes out a command that may be sent now.
     [[nodiscard]] std::optional<Held> next();
-    // The same, whatever the window says: that of a connection, or the SUBSCRIBE of an epoch.
+    // Both take out, whatever the window says, a connection's command or an epoch's SUBSCRIBE.
     [[nodiscard]] std::optional<Held> take_of(const CommandTag& connection);
     [[nodiscard]] std::optional<Held> take_of_epoch(std::uint64_t epoch);
     // Effect: from now on everything may be sent.
     void end() { ended_ = true; }
-    // Effect: nothing waits or is under way any more. Returns those that waited.
+    // Effect: forgets all commands, waiting or in flight. Returns those that waited.
     [[nodiscard]] std::vector<Held> clear();
-    // An empty one with the same window, for the other half of a split.
+    // An empty pacer with the same window, for the other half of a split.
     [[nodiscard]] Pacer sibling() const;
 
-    // Of every command that paces(): it is sent; the oldest has its answer; one will have none.
+    // Report each paced command: it is sent; the oldest is answered; one will get no answer.
     void sent(MonoMs now) { sent_at_.push_back(now); }
     void answered(MonoMs now);
     void withdrawn() { sent_at_.pop_back(); }
 
     [[nodiscard]] bool empty() const { return bytes_ == 0; }
-    // Effect: adds its figures, and leaves `crowded` alone.
+    // Effect: adds this pacer's figures to `sum`, and leaves `sum.crowded` alone.
     void add_to(Pacing& sum) const;
 
 private:
@@ -89,7 +89,7 @@ private:
     [[nodiscard]] std::uint32_t first_window() const;
     [[nodiscard]] bool has_room() const { return ended_ || sent_at_.size() < window_; }
     Held take(Place place);
-    // The delay from which an answer is slow.
+    // The delay from which an answer counts as slow.
     MonoMs slow_from(MonoMs delay_ms, MonoMs now);
 
     PacerOptions options_;
@@ -101,9 +101,9 @@ private:
     std::size_t turn_ = 0;  // the line that was served last
     std::uint32_t window_;
     bool ended_ = false;
-    std::deque<MonoMs> sent_at_;   // of those under way, which the stream's window bounds
-    std::size_t sent_before_ = 0;  // of those, before the window was halved
-    std::uint32_t quick_ = 0;      // answers since it was widened
+    std::deque<MonoMs> sent_at_;   // of commands in flight, bounded by the channel's window
+    std::size_t sent_before_ = 0;  // of those, how many were sent before the window was halved
+    std::uint32_t quick_ = 0;      // answers since the window was widened
     MonoMs needed_at_ = 0;         // when the window last kept something waiting
     // The shortest delay since period_at_, and that of the period before.
     std::array<MonoMs, 2> shortest_ms_{~MonoMs{0}, ~MonoMs{0}};

@@ -26,7 +26,7 @@ private:
     LoopStream* find(GroupId set, wire::Attachment attachment);
     void take_news(GroupId set, wire::Attachment attachment, Index upto,
                    const StreamOutputs* outputs);
-    // False: the set sees another order than was sent, so the stream must be attached anew.
+    // False: the set sees another order than was sent, so the channel must be attached anew.
     [[nodiscard]] bool answer(LoopStream& stream, const CommandResult& result);
     void settle(LoopStream& stream, const Settled& settled);
 

@@ -1,5 +1,4 @@
-// The stream of one gateway loop to one set, as the loop has it. Plain data, for Streams and
-// Covers.
+// A gateway loop's state of its command channel to one set. Plain data, for Streams and Covers.
 #pragma once
 
 #include <cstdint>
@@ -35,29 +34,29 @@ struct LoopStream {
     UnsentAcks acks;
     struct {
         MonoMs tried_at = 0;
-        MonoMs heard_at = 0;            // the last word of a leader
-        MonoMs closed_at = 0;           // since when it is not open; meaningful while !open
+        MonoMs heard_at = 0;            // when a leader was last heard
+        MonoMs closed_at = 0;           // when the channel closed; meaningful while !open
         std::uint64_t welcomed_at = 0;  // Welcome::applied
         bool welcome_due = false;  // the leader has confirmed the attach, so it is not tried again
     } contact{};
     std::uint32_t level = 0;  // StreamOutputs::level
     struct {
         GroupId last_child;
-        bool newborn = false;  // it was made by a split, and has not been open since
+        bool newborn = false;  // the channel was made by a split, and has not been open since
         bool owes_crossed = false;
     } split{};
     bool open = false;             // attached: commands may be sent
-    bool listed = false;           // among those with work
-    mutable bool blocked = false;  // somebody was told that there is no room
+    bool listed = false;           // among the channels with work
+    mutable bool blocked = false;  // a caller was told that the channel is full
     bool braked = false;
-    // The connections, by slot, of which a standby publish was refused while the commands below
-    // `upto` were under way. Only this set knows to refuse theirs too (INV-refusal-order).
+    // The connections, by slot, that had a standby publish refused while the commands below `upto`
+    // were in flight. Only this set knows to refuse their later ones too (INV-refusal-order).
     struct Refusals {
         absl::flat_hash_set<std::uint32_t> slots;
         std::uint64_t upto = 0;
     } refused;
 
-    // Effect: it is as if it had never been opened. Its commands stay.
+    // Effect: resets the channel as if it had never been opened. Its commands stay.
     void begin_anew(MonoMs now, std::size_t window_bytes) {
         id = 0;
         attachment = 0;
@@ -70,7 +69,7 @@ struct LoopStream {
         split.newborn = split.owes_crossed = false;
     }
     void set_brake(bool shut) {
-        blocked = blocked || (braked && !shut);  // so that those who wait are told of room
+        blocked = blocked || (braked && !shut);  // so that waiting callers are woken
         braked = shut;
     }
     void note_refusal(const CommandTag& tag) {
@@ -79,11 +78,11 @@ struct LoopStream {
         }
         refused.slots.insert(tag.slot);
     }
-    // True of its later publishes too, which must not go on without the earlier ones.
+    // Whether a publish may come after a refused one of its connection, which it must not overtake.
     [[nodiscard]] bool may_follow_refusal(const CommandTag& tag) const {
         return commands.first() < refused.upto && refused.slots.contains(tag.slot);
     }
-    // The set has split, and the news of that is still to come.
+    // Whether the set has split, and the notification of the split is still to come.
     [[nodiscard]] bool split_ahead() const { return contact.welcomed_at >= commands.next(); }
 };
 

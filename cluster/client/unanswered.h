@@ -1,5 +1,5 @@
-// What one stream has under way: its numbered commands until they are answered, its QoS 0 until it
-// is credited, and its clients' acknowledgements until they are a command. Pure.
+// What one command channel has in flight: numbered commands until they are answered, QoS 0
+// publishes until they are credited, and clients' acknowledgements until they are a command. Pure.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@
 
 namespace causeway::node {
 
-// An encoded command as it waits: kind and fields, without stream and number.
+// Returns an encoded command in the form in which it waits: kind and fields, no channel or number.
 [[nodiscard]] std::string kept_bytes(std::string_view command);
 template <typename Command>
 [[nodiscard]] std::string kept_form(const Command& command) {
@@ -25,40 +25,40 @@ template <typename Command>
     return kept_bytes(encoded);
 }
 
-// Of a command or a read that stays with its set when that splits.
+// The slot of a command or a read that stays with its set when the set splits.
 inline constexpr Slot kNoSlot{kSlots};
 
-// A command between two streams.
+// A command that is moving from one command channel to another.
 struct Unnumbered {
     CommandTag tag{};
     std::string command{};  // as kept_bytes() gives it
     Slot slot = kNoSlot;
     GroupId set{};
-    // The first number that had no answer when it came; CommandHeader::behind reaches back to it.
+    // The first unanswered number when this command came; CommandHeader::behind reaches back to it.
     std::optional<std::uint64_t> oldest{};
 };
 
-// Unless nobody waits for that command.
+// Reports that a command's result is lost, unless nobody waits for that result.
 inline void tell_lost(SubmitterEvents& events, const CommandTag& tag, bool sent) {
     if (tag.generation != 0) {
         events.on_result_lost(tag, sent);
     }
 }
 
-// The commands, in the order of their numbers. Each message of a run has a number.
+// A channel's unanswered commands, in the order of their numbers. Each message of a run has one.
 class Unanswered {
 public:
     struct Waiting {
         CommandTag tag;
-        std::uint32_t behind = 0;     // how many waited when it came: CommandHeader::behind
-        std::uint16_t packet_id = 0;  // 0: it is of no run
+        std::uint32_t behind = 0;     // commands waiting when it came: CommandHeader::behind
+        std::uint16_t packet_id = 0;  // 0: the command is not part of a run
         std::uint16_t place = 0;      // in its run
-        // As kept_bytes() gives it. Of a run only the last has it, so that it is there until all of
-        // them are answered.
+        // The command as kept_bytes() gives it. In a run only the last message has it, so that it
+        // stays until all of them are answered.
         std::string command;
-        Slot slot = kNoSlot;      // which it follows at a split; not of a run
-        bool was_of_run = false;  // and is a refusal now
-        GroupId covered{};        // it is for that set, and this one is the partner
+        Slot slot = kNoSlot;      // the command follows this slot at a split; not for a run
+        bool was_of_run = false;  // a message of a run that was replaced by a refusal
+        GroupId covered{};        // the set that the command is for, if sent to its partner
     };
 
     Unanswered() = default;
@@ -67,25 +67,25 @@ public:
     void add(std::string&& command, const CommandTag& tag, Slot slot = kNoSlot,
              GroupId covered = {});
     void add(Unnumbered one);
-    // Effect: gives each command with its number. What is unanswered of a run is cut into runs of
+    // Effect: visits each command with its number. The unanswered rest of a run is cut into runs of
     // one topic.
     using Visit = absl::FunctionRef<void(std::uint64_t seq, Unnumbered one)>;
     void for_each(Visit visit) const;
-    // Null: it has had its result.
+    // Null: the command has had its result.
     [[nodiscard]] const Waiting* find(const CommandTag& tag) const;
     // Effect: the command, which is no run, is taken out or replaced by a refusal. With
     // `keep_numbers` it is never taken out. True: it was never sent.
     bool withdraw(const CommandTag& tag, bool keep_numbers);
-    // The same for all that `chosen` names, runs too, which it sees by their last message and their
-    // first number. Returns them in their order, where sent() is that of the last that was sent.
+    // As withdraw(), for all commands that `chosen` picks. It sees a run as its last message and
+    // first number. Returns them in order, with sent() at the last of them that was sent.
     using Choose = absl::FunctionRef<bool(const Waiting&, std::uint64_t seq)>;
     Unanswered take_out(Choose chosen, bool keep_numbers);
-    // Effect: SubmitterEvents::on_result_lost() for each.
+    // Effect: calls SubmitterEvents::on_result_lost() for each command.
     void tell_lost(SubmitterEvents& events) const;
 
-    // Effect: appends frames of what is not sent yet, until they have `bytes_max`.
+    // Effect: appends frames of unsent commands, until `frames` has `bytes_max`.
     void encode_unsent(StreamId stream, std::size_t bytes_max, std::string& frames);
-    // Effect: what has a higher number than `applied` is not sent yet.
+    // Effect: the commands with a higher number than `applied` count as unsent.
     void send_again(std::uint64_t applied = 0);
 
     // Both take off the front: one command, or up to `count` messages of one run. The packet ids of
@@ -98,7 +98,7 @@ public:
     [[nodiscard]] const std::deque<Waiting>& waiting() const { return waiting_; }
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
     [[nodiscard]] std::size_t unsent() const { return unsent_; }
-    // The number of the first that waits, that of the next to come, and the highest ever sent.
+    // The numbers of the first waiting command, of the next to be added, and the highest ever sent.
     [[nodiscard]] std::uint64_t first() const { return first_; }
     [[nodiscard]] std::uint64_t next() const { return first_ + waiting_.size(); }
     [[nodiscard]] std::uint64_t sent() const { return sent_; }
@@ -116,10 +116,10 @@ private:
 // What clients have acknowledged, gathered for one command.
 class UnsentAcks {
 public:
-    static constexpr std::size_t kRangesMax = 256;  // so many are urgent
+    static constexpr std::size_t kRangesMax = 256;  // with this many ranges the command is urgent
 
     void add(const AckRange& range, bool urgent);
-    // Effect: none is left. The command is as kept_bytes() gives it.
+    // Effect: takes out all acknowledgements as one command, in the form of kept_bytes().
     [[nodiscard]] std::string take();
     [[nodiscard]] bool empty() const { return acks_.ranges.empty(); }
     [[nodiscard]] bool is_urgent() const { return urgent_; }
@@ -129,14 +129,14 @@ private:
     bool urgent_ = false;
 };
 
-// QoS 0 publishes. Their bytes say nothing of the deliveries that they will become, so the window
-// follows how long they take.
+// A channel's QoS 0 publishes that the set has not credited yet. Their bytes say nothing of the
+// deliveries that they will become, so the window follows how long they take.
 class Uncredited {
 public:
     explicit Uncredited(std::size_t window_max = 0)
         : window_max_(window_max), window_(window_max) {}
 
-    // `before`: the number of the command that it comes in front of.
+    // `before`: the number of the command that the publish precedes.
     void add(const Publish& publish, std::uint64_t before);
     // Effect: takes out the frames that come in front of the command `unsent`, or `all`.
     [[nodiscard]] std::string take(std::uint64_t unsent, bool all, MonoMs now);

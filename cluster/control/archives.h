@@ -35,13 +35,13 @@ public:
         sink_.varint(count.size);
         content(value);
     }
-    // A number that is left out when it is 0.
+    // Writes a number, unless it is 0.
     void unless_zero(std::uint64_t tag, const char* name, std::uint64_t value) {
         if (value != 0) {
             field(tag, name, value);
         }
     }
-    // An optional that is left out when it is empty.
+    // Writes an optional, unless it is empty.
     void maybe(std::uint64_t tag, const char* name, const auto& value) {
         if (value) {
             field(tag, name, *value);
@@ -52,21 +52,21 @@ public:
                   auto /*decode*/) {
         field(tag, name, encode(value));
     }
-    // The tag once for each item. A reader refuses more than `count_max`.
+    // Writes one field with this tag for each item. A reader refuses more than `count_max`.
     void repeated(std::uint64_t tag, const char* name, const auto& items,
                   std::size_t /*count_max*/) {
         for (const auto& item : items) {
             field(tag, name, item);
         }
     }
-    // The same for the values of a map, whose keys are key_of(value). A reader refuses a key twice.
+    // As repeated(), for a map's values, whose keys are key_of(value). Readers refuse a key twice.
     void values(std::uint64_t tag, const char* name, const auto& map, std::size_t /*count_max*/,
                 auto /*key_of*/) {
         for (const auto& entry : map) {
             field(tag, name, entry.second);
         }
     }
-    // The same for a map whose pairs of key and value have a description.
+    // As repeated(), for a map whose pairs of key and value have a description.
     void entries(std::uint64_t tag, const char* name, const auto& map, std::size_t count_max) {
         repeated(tag, name, map, count_max);
     }
@@ -76,7 +76,7 @@ public:
             describe();
         }
     }
-    // Last of all: the fields that a reader did not know, as they came.
+    // Writes the fields that a reader did not know, as they came. Call it last.
     void unknown(const std::string& extra) { sink_.raw(extra); }
 
     // A field without its tag and size.

@@ -14,9 +14,9 @@ namespace causeway::control {
 // Null: the cut has no such set.
 [[nodiscard]] const SetInCut* find_set(const CampusCut& cut, GroupId set);
 
-// Each campus has its own documents of this kind. All others are copied.
+// Whether each campus has its own documents of this kind. All other kinds are copied.
 [[nodiscard]] bool stays_in_campus(std::string_view kind);
-// Only the campus that serves takes it.
+// Whether the command changes what a second campus copies. Only the serving campus takes those.
 [[nodiscard]] bool changes_what_is_copied(const Command& command);
 
 // Anything but kOk leaves the model as it is.

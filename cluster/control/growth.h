@@ -6,10 +6,10 @@
 
 namespace causeway::control {
 
-// What perform() would answer.
+// Returns the code that perform() would return, without changing the model.
 Code check(const Grow& command, const Model& model);
 
-// Anything but kOk leaves the model as it is. Precondition: it is at kLevelOfSplits or above.
+// Only kOk changes the model. Precondition: the model is at kLevelOfSplits or above.
 Code perform(const Grow& command, Model& model);
 Code perform(const CancelGrowth& command, Model& model);
 Code perform(const RaiseVoters& command, Model& model);
@@ -17,10 +17,10 @@ Code perform(const BeginSplit& command, Model& model);
 Code perform(const AdvanceSplit& command, Model& model);
 Code perform(const SetWeights& command, Model& model);
 
-// It is one of those, which a program below kLevelOfSplits cannot read.
+// Whether this is a growth command, which a program below kLevelOfSplits cannot read.
 bool is_of_growth(const Command& command);
 
-// Effect: no more splits begin, and the parent of the one under way will be told to abandon it.
+// Effect: no more splits begin, and the parent of a split in progress will be told to abandon it.
 void stop_growth(GiveUp why, Growth& growth);
 
 }  // namespace causeway::control

@@ -13,12 +13,12 @@ namespace causeway::control {
 
 inline constexpr const char* kPauseDocuments = "paused-sink";
 
-// An id can be longer than a document's name. It then stands in the text, before the note.
+// The name of a sink's pause document. An id that is too long stands in the text, before the note.
 [[nodiscard]] inline std::string pause_name(const std::string& sink) {
     return sink.size() <= kNameBytesMax ? sink : "#" + std::to_string(hash64(sink));
 }
 
-// It is refused as stale if the sink is paused already. `note` is one line.
+// The command that pauses a sink; refused as stale if it is paused already. `note` is one line.
 [[nodiscard]] inline PutDocument put_pause(const std::string& sink, const std::string& note) {
     const std::string name = pause_name(sink);
     return {kPauseDocuments, name, 0, name == sink ? note : sink + "\n" + note};

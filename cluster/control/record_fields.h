@@ -16,7 +16,7 @@ namespace causeway::control {
 
 // --- records ------------------------------------------------------------------------------------
 
-// What a NewNode does not know becomes part of its Node, so the two share their tags.
+// A NewNode's unknown fields become part of its Node, so the two share their tags.
 void new_node_fields(auto& a, auto& v) {
     a.field(1, "uuid (16 bytes)", v.uuid);
     a.field(2, "name", v.name);
@@ -80,7 +80,7 @@ void fields(auto& a, flat::Is<Document> auto& v) {
     a.unknown(v.extra);
 }
 
-// What a Splitting has from its BeginSplit.
+// The fields that Splitting and BeginSplit share.
 void begin_split_fields(auto& a, auto& v) {
     a.field(1, "parent", v.parent);
     a.field(2, "child", v.child);

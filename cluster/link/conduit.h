@@ -11,12 +11,12 @@
 
 namespace causeway::link {
 
-// Its destructor closes the socket, and no event follows. That may be from within an event.
+// The destructor closes the socket, and no event follows. It may be called from within an event.
 class Conduit {
 public:
     using Name = tl::expected<std::string, Refusal>;
 
-    // As io::StreamOwner.
+    // Receives a conduit's events, which mean the same as those of io::StreamOwner.
     class Owner {
     public:
         virtual ~Owner() = default;
@@ -31,7 +31,7 @@ public:
     };
 
     virtual ~Conduit() = default;
-    // As those of io::TcpStream, and only after on_open().
+    // These work as the methods of io::TcpStream. Call them only after on_open().
     virtual void write(std::string_view bytes) = 0;
     virtual void write(SharedBytes piece) = 0;
     // Nothing but the destructor may follow.
@@ -40,7 +40,7 @@ public:
     [[nodiscard]] virtual std::size_t queued_bytes() const = 0;
 };
 
-// The socket is on the owner's loop.
+// A conduit whose socket is on the owner's loop.
 class DirectConduit final : public Conduit, io::StreamOwner {
 public:
     DirectConduit(io::Loop& loop, const Dial& dial, Owner& owner);
@@ -61,7 +61,7 @@ private:
     void on_open(io::Stream& stream) override;
     void on_bytes(io::Stream&, std::string_view bytes) override { owner_.on_bytes(bytes); }
     void on_writable(io::Stream&) override {}
-    // The stream owns the text, and the owner may end the stream.
+    // Copies `why`, because the stream owns that text and the owner may destroy the stream.
     void on_end(io::Stream&, io::StreamEnd end, std::string_view why) override {
         owner_.on_end(end, std::string(why));
     }

@@ -1,5 +1,5 @@
-// The threads that run the sockets and the TLS of links. Each connection is put on the one that has
-// the fewest. Internal to cluster/link; called on the hub's loop.
+// The threads that run the sockets and the TLS of links. Each connection is put on the thread with
+// the fewest connections. Internal to cluster/link; called on the hub's loop.
 #pragma once
 
 #include <cstddef>

@@ -18,7 +18,7 @@ public:
     // The socket is not read while so many bytes wait for the owner's loop.
     static constexpr std::size_t kUnreadBytesMax = std::size_t{1} << 20;
 
-    // Called once, on the socket's loop.
+    // Makes the conduit that has the socket. Called once, on the socket's loop.
     using Make = absl::AnyInvocable<std::unique_ptr<DirectConduit>(io::Loop&, Owner&)>;
 
     // `socket_loop` must run until it has done what the destructor posts.

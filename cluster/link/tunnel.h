@@ -56,8 +56,8 @@ private:
 // Copies bytes both ways between an accepted connection and one that it makes to the peer.
 class Splice final : Conduit::Owner {
 public:
-    // One side is not read while so much waits for the other. A slow peer thus fills the dialer's
-    // queue, as it would on a direct link.
+    // One side is not read while this many bytes wait for the other. A slow peer thus fills the
+    // dialer's queue, as it would on a direct link.
     static constexpr std::size_t kQueuedBytesMax = std::size_t{4} << 20;
 
     // Effect: dials `peer`, and answers `dialer` when that connection is made. `ended` is called

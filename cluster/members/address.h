@@ -9,7 +9,7 @@
 namespace causeway::node {
 
 [[nodiscard]] std::string address_text(const std::string& host, std::uint16_t port);
-// The inverse; port 0: it is no address that a node can be reached at.
+// The inverse of address_text(). Port 0: no node can be reached at this address.
 [[nodiscard]] std::pair<std::string, std::uint16_t> split_address(std::string_view address);
 
 }  // namespace causeway::node

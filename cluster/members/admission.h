@@ -14,7 +14,7 @@ namespace causeway::node {
 
 struct Admission {
     NodeId id;
-    control::Machine machine;  // may be from before the join: it serves to find the others by
+    control::Machine machine;  // may be from before the join: it serves to find the other nodes
 };
 
 std::string encode(const Admission& admission);

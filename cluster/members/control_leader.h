@@ -9,7 +9,7 @@
 namespace causeway::node {
 
 inline constexpr MonoMs kCallMs = 1'000;
-// A split has about twenty steps, and each takes a round or two.
+// The time between rounds during a split, which has about twenty steps of a round or two each.
 inline constexpr MonoMs kQuickRoundMs = 50;
 
 class Control;
@@ -18,9 +18,9 @@ class ControlLeader {
 public:
     explicit ControlLeader(Control& control);
 
-    // Effect: begins a round if one is due. At each tick while this node leads.
+    // Effect: begins a round if one is due. Call at each tick while this node leads.
     void lead();
-    // Effect: drops all that the rounds have gathered. At each tick while it does not.
+    // Effect: drops all that the rounds have gathered. Call at each tick while not leading.
     void forget();
     void on_disconnected(NodeId peer);
 

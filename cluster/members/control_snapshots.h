@@ -22,7 +22,7 @@ public:
 
     // Effect: gives the exchange the answers to all it has asked, and to what it asks meanwhile.
     void answer(SnapshotExchange& exchange);
-    // The state that the added chunks make; empty if there is none. It is here no longer.
+    // Takes out the state that the added chunks make; empty if there is none.
     std::string take_received();
 
     void open_snapshot(GroupId group) override;
@@ -37,7 +37,7 @@ private:
     const control::Machine& applied_;
     std::optional<StateReader> reader_;
     StateTaker taker_;
-    // Of one turn: the exchange has one question open for each transfer.
+    // The answers of one turn. The exchange has only one request open for each transfer.
     std::deque<std::function<void(SnapshotExchange&)>> answers_;
 };
 

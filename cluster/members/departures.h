@@ -1,7 +1,7 @@
 // Frees the log and the state of replicas that were moved away from this node, and keeps of each
 // what makes it safe to come back empty: its term, its vote and where its log ended
-// (docs/decisions/0027). The same frees the child of a split that was abandoned, and a replica that
-// is to be refilled.
+// (docs/decisions/0027). It also frees the child of an abandoned split, and a replica that is to be
+// refilled.
 //
 // The steps, each durable before the next: the record says "erasing"; the log forgets the set; the
 // store erases it; the record says "erased". A node that starts and finds "erasing" does them
@@ -29,9 +29,9 @@ public:
     virtual ~DeparturePorts() = default;
     // Effect: appends to the node's log, in order with Ports::append; `done` when it is synced.
     virtual void record(wal::Batch batch, std::function<void()> done) = 0;
-    // The lane holds the set no more. Effect: its applied side ends, behind the work it was given.
+    // Effect: ends the apply side of a set that the lane holds no more, after its queued work.
     virtual void close_set(GroupId set) = 0;
-    // Effect: the store has nothing of the closed set, durably. `done(false)`: not now.
+    // Effect: durably erases the closed set from the store. `done(false)`: not possible now.
     virtual void erase_state(GroupId set, std::function<void(bool)> done) = 0;
 };
 
@@ -39,15 +39,15 @@ class Departures {
 public:
     Departures(Lane& lane, DeparturePorts& ports) : lane_(lane), ports_(ports) {}
 
-    // Effect: takes the records out of the recovered log. Before any set is opened. Error: damage.
+    // Effect: reads departure records from the recovered log. Before any set opens. Error: damage.
     Result<> recover(const std::vector<wal::GroupSummary>& log);
     // The set was moved away and has not come back: a node that starts must not open it.
     [[nodiscard]] bool is_away(GroupId set) const;
     // For ReplicaOptions::erased.
     [[nodiscard]] replica::LogEnd erased_end(GroupId set) const;
-    // A leader calls for a set that is not held. Returns what its empty replica starts with, or
-    // nullopt while that is being prepared: the leader calls again. `to_vote`: a candidate calls,
-    // which may not know that this voter has left. It gets only a replica that was erased here.
+    // A leader has contacted this node about a set that it does not hold. Returns what the empty
+    // replica starts with, or nullopt while that is prepared: the leader retries. `to_vote`: the
+    // caller is a candidate, which may not know that this voter left, and gets only an erased one.
     std::optional<raft::Start> welcome(GroupId set, bool to_vote = false);
 
     // Call a few times a second. Effect: goes on with erasures that were interrupted. True: ask all
@@ -55,9 +55,8 @@ public:
     [[nodiscard]] bool tick(const control::Model& model);
     void on_reports(const Reports& reports);
 
-    // Appended to the log of a node that is stopped, this makes it erase its replica at the next
-    // start. It stays a member, and its leader refills it. Errors: the log does not hold the set;
-    // damage.
+    // Returns a batch that, appended to a stopped node's log, makes the node erase its replica at
+    // the next start. It stays a member, and the leader refills it. Errors: set not in log; damage.
     static Result<wal::Batch> given_up(GroupId set, const std::vector<wal::GroupSummary>& log);
 
     // The number under which the log keeps the record of a set; no set has such a number.
@@ -71,7 +70,7 @@ private:
         Stage stage = Stage::kInterrupted;
         raft::HardState said;
         replica::LogEnd end;
-        // Of one that is refilled: no entry names the members that a set was founded with.
+        // For a replica that is refilled, since no entry names the founding members of a set.
         std::optional<raft::Configuration> members;
     };
 

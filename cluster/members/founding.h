@@ -37,7 +37,7 @@ public:
 
     // Effect: asks the founders that have not answered yet.
     void tick();
-    // Whether this node must neither vote, stand nor found.
+    // Whether this node must not vote, stand for election or found a cluster.
     [[nodiscard]] bool waits() const;
 
     void tell_exists(NodeId stranger);
@@ -47,8 +47,8 @@ public:
 
     // Why this node is in no cluster, and the remedy. Empty if it is in one.
     [[nodiscard]] std::string problem() const;
-    // Effect: returns the problem when the program's log should have it: once it has lasted, and
-    // then every minute.
+    // Effect: returns problem() when it is due for the program's log: once it has lasted, and then
+    // every minute.
     std::optional<std::string> line();
 
 private:

@@ -1,5 +1,5 @@
-// What an operator is told about growth: what a request would do, how far it is, and when the
-// cluster should grow. Any node comes to the same from the same model and reports. Pure.
+// What an operator is told about growth: what a request would do, how far growth is, and when the
+// cluster should grow. Every node gets the same result from the same model and reports. Pure.
 #pragma once
 
 #include <cstdint>
@@ -28,14 +28,14 @@ struct GrowthPlan {
     std::vector<std::string> warnings{};  // what the first split would have to wait for
 };
 
-// A request for the sets that there are has no splits. One for the number that is wanted already
-// has those that are left. `bytes_per_s` 0: there is no limit.
+// Plans growth to `sets` sets. The current number needs no splits, and the number that is wanted
+// already needs those that are left. `bytes_per_s` 0: there is no limit.
 GrowthPlan plan_growth(const control::Model& model, const Reports& reports, std::uint32_t sets,
                        std::uint64_t bytes_per_s);
 
 enum class GrowthStage : std::uint8_t {
     kNone,
-    kWaiting,    // no split is under way, and more sets are wanted
+    kWaiting,    // no split is in progress, and more sets are wanted
     kPreparing,  // the parent is told to keep its log
     kFounding,   // one node copies the parent's table
     kCopying,    // the child gets its other voters
@@ -51,17 +51,17 @@ struct GrowthProgress {
     GrowthStage stage = GrowthStage::kNone;
     std::uint32_t sets = 0;
     std::uint32_t wanted = 0;  // at least `sets`
-    // Of the split under way.
+    // The next four fields describe the split in progress.
     GroupId parent{};
     GroupId child{};
     std::uint64_t bytes = 0;
     std::uint64_t copied_bytes = 0;
-    // Of all splits that are left.
+    // The next two fields cover all splits that are left.
     std::uint64_t left_bytes = 0;
     MonoMs left_ms = 0;
     std::string waits_for{};  // in words; empty only at kNone
     std::string gave_up{};    // why the last try was given up, in words; empty: it was not
-    bool blocked = false;     // It waits for a node or an operator, which `left_ms` leaves out.
+    bool blocked = false;     // Growth waits for a node or an operator; `left_ms` omits that.
     bool failed = false;      // growth has ended because too many tries were given up
 };
 
@@ -75,13 +75,13 @@ struct GrowthAdvice {
     GroupId set{};
     NodeId node{};
     Limit limit{};
-    std::uint32_t sets = 0;  // growing to so many helps; 0: splitting alone does not
+    std::uint32_t sets = 0;  // growing to this many sets helps; 0: splitting alone does not
     std::string text{};      // what is near its limit
     std::string remedy{};    // with the command
 };
 
-// At most one for each set and limit, the busiest first. It speaks of this moment, so an alarm
-// should wait until it has lasted. It needs the reports of all core nodes to find idle lanes.
+// Returns at most one advice per set and limit, the busiest first. Advice is momentary, so an alarm
+// should wait until it has lasted. Finding idle lanes needs the reports of all core nodes.
 std::vector<GrowthAdvice> advise_growth(const control::Model& model, const Reports& reports,
                                         std::uint32_t hot_load = kHotLoad);
 

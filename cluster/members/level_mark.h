@@ -15,8 +15,7 @@ inline constexpr std::string_view kLevelMarkFile = "level";
 // `version`: of the program that writes it.
 std::string encode_level_mark(std::uint32_t level, std::string_view version);
 
-// The level in the file. Error: it is above `known`, or the text is no mark; one line with the
-// remedy.
+// Returns the file's level. Error, one line with the remedy: it is above `known`, or is no mark.
 Result<std::uint32_t> check_level_mark(std::string_view text, const std::string& data_dir,
                                        std::uint32_t known);
 

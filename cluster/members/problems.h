@@ -10,7 +10,7 @@
 
 namespace causeway::node {
 
-// "node 7" for one that the view does not know.
+// The node's name, or "node 7" for a node that the view does not know.
 [[nodiscard]] std::string name_of(const ClusterView& view, NodeId id);
 std::string name_of(const control::Model& model, NodeId id);
 // "set 3", or "the control group".
@@ -18,11 +18,10 @@ std::string name_of(const control::Model& model, NodeId id);
 
 [[nodiscard]] std::vector<std::string> problems_of(const ClusterView& view);
 
-// What may be lost beside the nodes that do not answer.
+// Which further losses the cluster survives, besides the nodes that do not answer.
 placement::Survival survival_of(const ClusterView& view);
 
-// Why that node would not take over the group now, or would give it away again; empty: no reason is
-// known.
+// Why node `id` would not take or keep the lead of the group now; empty: no reason is known.
 std::string against_leading(const ClusterView& view, GroupId group, NodeId id);
 
 }  // namespace causeway::node

@@ -13,9 +13,9 @@
 
 namespace causeway::node {
 
-// It has no ids if the cluster has never sealed.
+// The model's agreement on sealing keys. It has no ids if the cluster has never sealed.
 [[nodiscard]] keyring::Agreement agreement_in(const control::Model& model);
-// The command that replaces the agreement of `model`, unless somebody else is faster.
+// The command that replaces the agreement of `model`, unless another command replaces it first.
 [[nodiscard]] control::PutDocument put_agreement(const control::Model& model,
                                                  const keyring::Agreement& agreement);
 // Reads DATA/control, also beside a running hub. A file that is missing or damaged has no
@@ -23,7 +23,7 @@ namespace causeway::node {
 [[nodiscard]] keyring::Agreement stored_agreement(const std::string& data_dir);
 
 void seal_secrets(const keyring::Keyring& keys, control::Command& command);
-// What cannot be opened stays sealed, and its reader then takes it for unreadable.
+// A value that cannot be opened stays sealed, and its reader then treats it as unreadable.
 void open_secrets(const keyring::Keyring& keys, control::RuleVersion& rules);
 void open_secrets(const keyring::Keyring& keys, control::Model& model);
 [[nodiscard]] std::shared_ptr<const control::Documents> with_open_secrets(

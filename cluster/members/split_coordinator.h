@@ -1,6 +1,6 @@
-// What the leader of the control group does about growth. split_step.h says what comes next, and
-// this adds all that depends on time: when to repeat it, give up, try again, split a hot set and
-// weigh the sets anew. A new leader begins these waits again, and loses nothing else.
+// What the control group's leader does about growth. split_step.h says what comes next, and this
+// class adds all that depends on time: when to repeat a step, give up, try again, split a hot set
+// and weigh the sets anew. A new leader restarts these waits, and loses nothing else.
 //
 // Pure: time and reports are given.
 #pragma once
@@ -34,7 +34,7 @@ public:
 
     // Call once a round, with reports that were asked for at the same moment.
     Actions next(const control::Model& model, const Reports& reports, MonoMs now);
-    // A split has just got further, so the next round should come soon.
+    // Whether a split has just made progress, so that the next round should come soon.
     [[nodiscard]] bool hurries(MonoMs now) const { return now < hurry_until_; }
 
 private:
@@ -63,13 +63,13 @@ private:
     Lasting<std::string> waiting_;
     Lasting<std::string> sent_;
     Lasting<std::pair<GrowthStage, control::GiveUp>> trouble_;
-    std::int64_t distance_ = 0;  // the least during this trouble
+    std::int64_t distance_ = 0;  // the least SplitStep::distance during the current trouble
     Lasting<bool> hot_;
     Lasting<bool> misweighed_;
     MonoMs weigh_at_ = 0;
 };
 
-// What the program's log says when the model has changed; empty: nothing.
+// A line for the program's log about how growth has changed; empty: nothing to say.
 std::string growth_news(const control::Growth& before, const control::Model& model);
 
 }  // namespace causeway::node

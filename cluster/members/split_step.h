@@ -16,7 +16,7 @@ namespace causeway::node {
 inline constexpr std::string_view kSplitMethod = "split";
 
 struct SplitOrder {
-    // The first is for the founder. The others are those of Split::Action, for the parent's leader.
+    // kFound is for the founder. The others are those of Split::Action, for the parent's leader.
     enum class Kind : std::uint8_t { kFound, kPrepare, kDivide, kAbandon };
     NodeId node{};
     Kind kind{};
@@ -32,7 +32,7 @@ struct SplitStep {
     std::string waits_for{};
     std::optional<control::Command> command{};
     std::optional<SplitOrder> order{};
-    // The try is to be given up if this lasts while `distance` does not fall.
+    // The split is to be given up if this trouble lasts while `distance` does not fall.
     control::GiveUp trouble{};
     std::int64_t distance = 0;
 };
@@ -46,10 +46,10 @@ struct SetSize {
     std::uint32_t load = 0;   // on its leader
     std::uint64_t bytes = 0;  // of its largest replica
 };
-// Of the sets that own slots, ascending.
+// The sizes of the sets that own slots, ascending by set.
 std::vector<SetSize> sizes_of(const control::Model& model, const Reports& reports);
-// `hot` if it is among them. Otherwise the one with most slots, so that 8 or 16 sets are even, and
-// of those the busiest and then the largest. Precondition: there is a set.
+// Picks the set to split: `hot` if it is in `sizes`, else the one with most slots, so that 8 or 16
+// sets are even, and of those the busiest and then the largest. Precondition: there is a set.
 SetSize& next_parent(std::vector<SetSize>& sizes, GroupId hot);
 
 std::string_view text_of(control::GiveUp why);

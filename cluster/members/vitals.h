@@ -16,8 +16,8 @@ namespace causeway::node {
 struct Vitals {
     struct Member {
         std::string name;
-        bool heard = false;  // true of this node
-        // By its last ping, so less the time that this took; nullopt: there was none lately.
+        bool heard = false;  // always true for this node itself
+        // From the member's last ping, so too low by the ping's delay; nullopt: no recent ping.
         std::optional<std::int64_t> clock_ahead_ms;
         bool unreached = false;  // This node has no direct link to it.
         std::string relay{};     // The node that relays that link, if one does.
@@ -25,14 +25,14 @@ struct Vitals {
     struct Group {
         NodeId leader;  // 0: none is known, or it is not heard
         std::vector<NodeId> voters;
-        // Since it last marked a message as late while it was led here; nullopt: it has not.
+        // Time since the set, while led here, last marked a message as late; nullopt: never.
         std::optional<MonoMs> late_ms_ago{};
     };
 
     NodeId self;
     std::uint32_t level = 0;  // in force
     std::uint32_t voters_wanted = 0;
-    std::map<NodeId, Member> members;  // itself and those it has links to; none before the founding
+    std::map<NodeId, Member> members;  // this node and its linked peers; none before the founding
     std::map<GroupId, Group> groups;   // the control group and all sets
     std::vector<GroupReport> replicas;
     bool disk_low = false;

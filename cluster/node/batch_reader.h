@@ -1,8 +1,8 @@
-// The thread that completes the fetches of one lane with their batches, so that apply never waits
-// for the disk on behalf of a consumer. It begins with the first fetch.
+// The thread that reads the record batches for the fetches of one lane, so that apply never waits
+// for the disk on behalf of a consumer. It starts with the first fetch.
 //
-// Only plans wait here. The bytes of one answer at a time are read, and only when the link to its
-// node has room. A fetch that is dropped is not answered, and its gateway loop asks again.
+// Only read plans wait here. The bytes of one answer at a time are read, and only while the link to
+// its node is not full. A fetch that is dropped is not answered, and its gateway loop asks again.
 #pragma once
 
 #include <chrono>
@@ -22,7 +22,7 @@ namespace causeway::node {
 
 class BatchReader {
 public:
-    // Of all plans that wait. A fetch that would add more is dropped.
+    // The limit on the rows of all waiting plans. A fetch that would exceed it is dropped.
     static constexpr std::size_t kWaitingRowsMax = 256U << 10;
 
     // All are called on the reader's thread.
@@ -31,7 +31,7 @@ public:
         std::function<bool(GroupId, std::span<const std::string>, std::string&)> read_rows;
         std::function<bool(NodeId)> has_room;
         std::function<void(GroupId, const replica::ReadRecords&, RecordsFound)> answer;
-        // Retention or compaction has taken a batch since the plan was made.
+        // Called when retention or compaction has removed a batch since the plan was made.
         std::function<void(GroupId, replica::ReadRecords)> plan_again;
     };
 
@@ -55,7 +55,7 @@ private:
         std::chrono::steady_clock::time_point until;
     };
 
-    // Waits for one that can be answered. Nothing: the thread is to end.
+    // Waits for a fetch that can be answered. nullopt: the thread is to end.
     std::optional<Fetch> take();
     void complete(Fetch& fetch) const;
 

@@ -1,4 +1,4 @@
-// cluster/campus on the core loop, with what it asks of the outside.
+// Runs cluster/campus on the core loop, and implements its ports.
 #pragma once
 
 #include <memory>
@@ -12,15 +12,15 @@ namespace causeway::node {
 
 class CampusHost final : public campus::Ports {
 public:
-    // All must outlive it.
+    // All arguments must outlive this object.
     CampusHost(DataDirectory& data, io::Loop& loop, ControlHost& host, Lanes& lanes);
 
     // Effect: answers the other nodes, and opens the link if one is configured.
     Opened open();
-    // After the core loop has ended, and before the store is closed.
+    // Call after the core loop has ended, and before the store is closed.
     void stop() { reader_.stop(); }
     [[nodiscard]] campus::Campus& campus() { return campus_; }
-    // Null: there is none.
+    // The link to the other campus; null: none is configured.
     [[nodiscard]] CampusLink* link() { return link_.get(); }
 
     // campus::Ports.

@@ -32,7 +32,7 @@ public:
 
     // Effect: listens, dials, and starts the thread.
     Result<> open();
-    // Any thread, as the next. `answered` is called on the link's.
+    // Any thread may call this and set_contexts(). `answered` is called on the link's thread.
     void call(const campus::Request& request, campus::Answered answered);
     void set_contexts(std::shared_ptr<ssl_ctx_st> server, std::shared_ptr<ssl_ctx_st> client,
                       bool again);
@@ -63,14 +63,14 @@ private:
     Serve serve_;
     io::Loop loop_;
     std::unique_ptr<link::Links> links_;
-    io::Timer timer_{loop_, [this] { on_tick(); }};  // while a call is under way or waits
+    io::Timer timer_{loop_, [this] { on_tick(); }};  // while a call is in flight or waits
     CopyPace pace_;
     std::deque<Call> paced_;
     std::map<std::uint64_t, Call> sent_;
     std::uint64_t next_id_ = 1;
     std::size_t peer_ = 0;      // in CampusOptions::peers
     MonoMs waiting_since_ = 0;  // for any answer
-    MonoMs tell_at_ = 0;        // of the next refusal
+    MonoMs tell_at_ = 0;        // when the next refusal may be logged
     std::thread thread_;
 };
 

@@ -1,5 +1,5 @@
-// Core and the control group on the core loop. It implements what they ask of the outside, keeps
-// the control state and the level's mark on the disk, and tells those who watch the control state.
+// Runs Core and the control group on the core loop. It implements their ports, keeps the control
+// state and DATA/level on the disk, and notifies the watchers of the control state.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ namespace causeway::node {
 
 class ControlHost final : public NodePorts, public ControlPorts {
 public:
-    // All must outlive it.
+    // All arguments must outlive this object.
     ControlHost(DataDirectory& data, Clock& clock, io::Loop& loop, GatewayLoops& loops,
                 OutgoingFrames& outgoing, Lanes& lanes);
 
@@ -24,9 +24,9 @@ public:
     [[nodiscard]] Core& core() { return core_; }
     [[nodiscard]] Control& control() { return control_; }
     [[nodiscard]] PeerLinks& peers() { return peers_; }
-    // It is never changed, so other threads may read it.
+    // The current control state. A model is immutable, so other threads may read it.
     [[nodiscard]] const SharedModel& model() const { return model_; }
-    // Effect: `watcher` gets the control state now, and whenever it is another.
+    // Effect: `watcher` gets the control state now, and after every change.
     void watch(absl::AnyInvocable<void(const SharedModel&)> watcher);
     // Effect: DATA/level follows the level that is required (docs/formats/levels.md). Call it a few
     // times a second.

@@ -23,14 +23,14 @@ public:
     [[nodiscard]] const SlotMap& founding_slots() const { return *founding_; }
     [[nodiscard]] bool is_mirror(GroupId set) const;
     [[nodiscard]] bool is_growing() const;
-    // A set that is asked for the first time gets the lane with the fewest, and keeps it. The
-    // children of abandoned splits do not count.
+    // A set that is asked about for the first time gets the lane with the fewest sets, and keeps
+    // it. The children of abandoned splits do not count.
     [[nodiscard]] std::size_t lane_of(GroupId set) const;
 
 private:
     const std::shared_ptr<const SlotMap> founding_;
     const std::size_t lanes_;
-    // By id, the lane plus one; 0: none yet. It is written under the lock.
+    // By set id, the lane plus one; 0: none yet. Written under `mutex_`.
     mutable std::array<std::atomic<std::uint16_t>, control::kSetIdMax + 1> picked_{};
     mutable std::mutex mutex_;  // Guards the rest.
     std::shared_ptr<const control::Model> model_ = std::make_shared<const control::Model>();

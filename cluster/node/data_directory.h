@@ -27,10 +27,10 @@ public:
     Opened open();
     // Effect: the log takes no more appends, and nothing waits for space any more.
     void stop_writing();
-    // Effect: waits for its workers, and flushes the store. After the apply threads have ended.
+    // Effect: waits for the workers, and flushes the store. Call after the apply threads end.
     void close();
 
-    // With what the directory knows better: the node's id, and the numbers of sets and loops.
+    // The options, with the node's id and the numbers of sets and loops as the directory has them.
     [[nodiscard]] const NodeOptions& options() const { return options_; }
     [[nodiscard]] const Identity& identity() const { return identity_; }
     [[nodiscard]] bool joined() const { return membership_.joined; }
@@ -42,7 +42,7 @@ public:
     [[nodiscard]] wal::Writer& writer() const { return *writer_; }
     [[nodiscard]] store::Store& store() const { return *store_; }  // After a successful open().
 
-    // Before the threads run.
+    // Call before the threads run.
     Recovery recovery();
     [[nodiscard]] tl::unexpected<OpenError> refusal_of(const RecoveryError& error) const;
     [[nodiscard]] replica::ReplicaOptions replica_options(GroupId group) const;
@@ -50,19 +50,19 @@ public:
     // Effect: appends in order with the caller's other appends. `synced`, unless it is empty, runs
     // on the log's thread once the batch is durable. A failure ends the process.
     void append(wal::Batch batch, io::Task synced);
-    // Of entries, since the node started.
+    // The bytes of the entries that were appended since the node started.
     [[nodiscard]] std::uint64_t logged_bytes() const { return logged_bytes_; }
 
     // Effect: runs long work on the store on a thread of its own, which is made when first needed.
     void run_on_eraser(io::Task task) { eraser_.run(std::move(task)); }
-    // The same for writing a small file, which must not wait for that.
+    // Effect: writes a small file on a separate thread, so that it never waits for the eraser.
     void run_on_file_writer(io::Task task) { file_writer_.run(std::move(task)); }
-    // Writing so much more would leave the reserve untouched. It may wait for the store.
+    // Whether writing `bytes` more would leave the disk reserve untouched. May wait for the store.
     [[nodiscard]] bool has_room_for(std::uint64_t bytes) const;
 
-    // Effect: a line for the operator.
+    // Effect: logs a line for the operator.
     void note(const std::string& line) const;
-    // Both end the process: for damage, and because this program or configuration does not fit.
+    // Both end the process: end() for damage, end_unfit() for an unfit program or configuration.
     void end(const std::string& line) const { fatal_(line); }
     void end_unfit(const std::string& line) const;
 

@@ -12,7 +12,7 @@
 
 namespace causeway::node {
 
-// Ends the line that refuses another cluster.sets.
+// The end of the error message that refuses a changed cluster.sets.
 inline constexpr std::string_view kSetsAreTheFirst =
     "; that key stays the number of the first day, and `causeway cluster grow --sets N` adds sets";
 
@@ -22,8 +22,8 @@ inline constexpr std::string_view kSetsAreTheFirst =
 Result<> check_membership(const NodeOptions& options, const std::optional<Membership>& known,
                           bool has_links, wal::Disk& files);
 
-// The same, and errors for a damaged identity, membership or control state, and for another number
-// of sets than the cluster began with. A start takes that number if the log was written with it.
+// As check_membership(), plus errors for a damaged identity, membership or control state, and for a
+// changed founding number of sets. A start accepts that number if the log was written with it.
 Result<> check_data(const NodeOptions& options, bool has_links, wal::Disk& files);
 
 }  // namespace causeway::node

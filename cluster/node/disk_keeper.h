@@ -1,6 +1,6 @@
 // Keeps a node's disk from filling: it watches the free space, divides the disk among the sets, has
-// the store flushed and the log compacted behind it, and has replicas erased that were moved away.
-// Core loop; what concerns a set it has that set's lane do.
+// the store flushed and then the log compacted, and has replicas erased that were moved away. Core
+// loop; work on a set is posted to that set's lane.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ namespace causeway::node {
 
 class DiskKeeper {
 public:
-    // All must outlive it.
+    // All arguments must outlive this object.
     DiskKeeper(DataDirectory& data, ControlHost& host, Lanes& lanes, const BackupSource& backups);
 
     // Call it a few times a second.
@@ -44,12 +44,12 @@ private:
     DiskWatch watch_;
     std::weak_ptr<void> flush_;  // The lanes hold it while they wait for a flush.
     MonoMs flushed_at_;
-    std::uint64_t flushed_bytes_ = 0;  // what had been logged then
+    std::uint64_t flushed_bytes_ = 0;  // the bytes that had been logged at `flushed_at_`
     MonoMs released_at_ = 0;
     bool sharing_ = false;  // The lanes are being asked what their sets use.
     std::weak_ptr<void> measuring_;
     MonoMs measured_at_ = 0;
-    std::uint64_t measured_work_ = 0;  // what the log and the store had done by then
+    std::uint64_t measured_work_ = 0;  // what the log and the store had done by `measured_at_`
     bool growing_ = false;
 };
 

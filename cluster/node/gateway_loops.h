@@ -1,5 +1,5 @@
-// The loops that submit commands to this node, as the sets reach them: each one's link, how far it
-// is behind, and who waits for queues. Any thread.
+// The loops that submit commands to this node, as the sets reach them: each loop's link and
+// backlog, and the watchers that wait for queues. Any thread.
 #pragma once
 
 #include <array>
@@ -20,24 +20,24 @@ class GatewayLoops {
 public:
     explicit GatewayLoops(const DataDirectory& data) : data_(data) {}
 
-    // Effect: `make` builds the link of one more loop from its id. It must live as long as the node
-    // runs.
+    // Effect: `make` builds the link of one more loop from its id. The link must live as long as
+    // the node runs.
     std::unique_ptr<GatewayLink> add(
         absl::AnyInvocable<std::unique_ptr<GatewayLink>(wire::LoopId)> make);
 
     void tell(wire::LoopId loop, ToLoop message);
     void tell_all(const ToLoop& message);
-    // `unlogged`: it is QoS 0.
+    // `unlogged`: the notification carries QoS 0 deliveries.
     void tell_news(wire::LoopId loop, LocalNews news, bool unlogged);
 
     // The most that a loop has yet to take of the set: NewsBacklog::bytes().
     [[nodiscard]] std::size_t backlog(GroupId set) const;
     [[nodiscard]] bool unlogged_waits(GroupId set) const;
-    // Some loop has more to take than fits into one turn.
+    // Whether some loop has more to take than fits into one turn.
     [[nodiscard]] bool are_behind() const;
-    // Call it every 200 ms while that is so. True: what waited for a loop may go on.
+    // Call every 200 ms while are_behind(). True: work that waited for a loop may go on.
     bool look();
-    // QoS 0 deliveries of streams that were cut.
+    // The number of QoS 0 deliveries that were dropped because their command channel was cut.
     [[nodiscard]] std::uint64_t unlogged_cut() const { return unlogged_cut_; }
 
     // `tell_ready` gets sorted names while `waiters` is not 0, and must not wait.

@@ -1,9 +1,9 @@
 // The threads of one lane: its loop, on which the Lane runs, and its apply thread. It implements
-// what the lane asks of the outside. A node's only lane has no loop of its own and runs on the core
-// loop, which saves each frame of a link the way between two threads. Any lane but the first
-// gets its threads with its first replica, and until then the core loop reads its mail.
+// the lane's ports. A node's only lane has no loop of its own and runs on the core loop, which
+// saves each frame of a link a hop between threads. Any lane but the first gets its threads with
+// its first replica, and until then the core loop reads its mail.
 //
-// The lane's loop, unless a function says otherwise.
+// Call on the lane's loop, unless a function says otherwise.
 #pragma once
 
 #include <atomic>
@@ -25,7 +25,7 @@
 
 namespace causeway::node {
 
-// What the lanes of a node have in common. All must outlive them.
+// What the lanes of a node have in common. All members must outlive the lanes.
 struct LaneShare {
     DataDirectory& data;
     Clock& clock;
@@ -41,7 +41,7 @@ struct LaneShare {
 // Large because half of its methods are the lane's ports, most of which only pass a call on.
 class LaneHost final : public Ports, public DeparturePorts {
 public:
-    // What the sinks of a set want to be told; it must not wait.
+    // The callbacks that notify the sinks of a set. They must not block.
     struct SinkWatcher {
         absl::AnyInvocable<void(std::vector<std::string>)> ready;
         absl::AnyInvocable<void(bool)> serving;
@@ -53,25 +53,24 @@ public:
     // Effect: recovers the sets that the node holds.
     Opened open();
     void start();
-    // After the core loop has ended.
+    // Call after the core loop has ended.
     void stop_loop();
-    // Effect: the apply thread finishes its work and ends, and so do the loader and the batch
-    // reader.
+    // Effect: the apply thread finishes its work and ends. The loader and batch reader end too.
     void stop_apply();
 
     // --- any thread ----------------------------------------------------------------------------
     void post(LaneMail::LaneTask task) { mail(std::move(task)); }
-    // QoS 0 of another set is dropped while much of it waits here: nothing holds its sender back.
+    // Drops QoS 0 from other sets while much of it waits here, as its senders get no backpressure.
     void post(NodeId from, wire::Frame frame);
     [[nodiscard]] replica::ApplyThread& apply_thread() { return apply_; }
     [[nodiscard]] bool has_threads() const { return has_threads_; }
-    // Commands and QoS 0 publishes that it had taken at its last tick.
+    // How many commands and QoS 0 publishes the lane had taken at its last tick.
     [[nodiscard]] std::uint64_t taken() const { return taken_; }
     [[nodiscard]] std::uint64_t unlogged_dropped() const { return unlogged_dropped_; }
 
     // Returns the lane if it runs on the core loop, and else null. Core loop.
     [[nodiscard]] Lane* on_core_loop();
-    // Every 10 ms. A lane with a loop of its own calls it by itself.
+    // Call every 10 ms, unless the lane has a loop of its own, which does that.
     void on_tick();
     void on_frame(NodeId from, wire::Frame& frame) { meter_.on_frame(from, frame); }
     [[nodiscard]] SetTables& tables() { return tables_; }
@@ -119,7 +118,7 @@ private:
     void mail(Letter letter);
     void receive(std::vector<Letter>& letters);
     void on_applied(std::vector<replica::Applied>& all);
-    // For the log and the alarms.
+    // Reports what apply says about covers to the program's log and the alarms.
     void note_covers(const replica::Applied& applied);
     [[nodiscard]] replica::ReplicaOptions replica_options(GroupId set) const;
     void add_set(GroupId set, const raft::Start& start, std::unique_ptr<replica::WalReader> reader,

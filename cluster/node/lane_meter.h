@@ -1,6 +1,6 @@
 // Measures the share that each set has of its lane's two threads. The apply thread times its sets
-// itself, with their waits for the store. The processor time of the lane's loop is divided as the
-// time was that the sets took for their frames, in which rules run. The lane's loop.
+// itself, with their waits for the store. The CPU time of the lane's loop is divided in proportion
+// to the time that each set took for its frames, in which rules run. The lane's loop.
 #pragma once
 
 #include <chrono>
@@ -13,13 +13,13 @@ namespace causeway::node {
 
 class LaneMeter {
 public:
-    // All must outlive it, and it must outlive the run of `apply`.
+    // All arguments must outlive the meter, and the meter must outlive the run of `apply`.
     LaneMeter(Lane& lane, replica::ApplyThread& apply, SetGauges& gauges)
         : lane_(lane), apply_(apply), gauges_(gauges) {}
 
-    // Effect: Lane::on_frame().
+    // Effect: calls Lane::on_frame(), and times it.
     void on_frame(NodeId from, wire::Frame& frame);
-    // Effect: once a second, brings the gauges up to date. True: it has.
+    // Effect: once a second, updates the gauges. True: this call has updated them.
     bool on_tick();
 
 private:

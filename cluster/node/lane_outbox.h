@@ -1,4 +1,4 @@
-// A sink loop's way to the outboxes of one set. Answers come back as tasks of that loop.
+// A sink loop's access to the outboxes of one set. Answers come back as tasks of that loop.
 #pragma once
 
 #include <atomic>

@@ -12,16 +12,16 @@ namespace causeway::node {
 
 class Lanes final : public LaneMail {
 public:
-    // All must outlive it.
+    // All arguments must outlive this object.
     Lanes(DataDirectory& data, Clock& clock, io::Loop& core_loop, GatewayLoops& loops,
           OutgoingFrames& outgoing, const Node::Routers& routers);
-    // Effect: to_core() reaches it. Before the core loop runs.
+    // Effect: to_core() reaches `core` from now on. Call before the core loop runs.
     void attach(Core& core) { core_ = &core; }
     // The control state has changed. Core loop.
     void follow(const std::shared_ptr<const control::Model>& model);
 
     // --- any thread ----------------------------------------------------------------------------
-    // As they are at the start.
+    // The options as they were when the node started.
     [[nodiscard]] const CoreOptions& options() const { return options_; }
     [[nodiscard]] const std::vector<std::unique_ptr<LaneHost>>& hosts() const { return hosts_; }
     [[nodiscard]] LaneHost& host_of(GroupId set) const { return *hosts_[options_.lane_of(set)]; }
@@ -33,7 +33,7 @@ public:
     // Effect: every apply thread looks whether its sets have something to do.
     void wake_apply() const;
     // Effect: `task` runs on an apply thread, once the store has all that the lanes had given to
-    // theirs. With `apart` it does not wait for sets that are parked.
+    // their apply threads. With `apart` it does not wait for sets that are parked.
     void after_stored(bool apart, io::Task task);
 
     // LaneMail.

@@ -12,12 +12,12 @@ namespace causeway::node {
 
 class NodeQueries {
 public:
-    // All must outlive it.
+    // All arguments must outlive this object.
     NodeQueries(DataDirectory& data, ControlHost& host, Lanes& lanes, GatewayLoops& loops,
                 const DiskWatch& disk)
         : data_(data), host_(host), lanes_(lanes), loops_(loops), disk_(disk) {}
 
-    // Each is as in Node.
+    // Each implements the method of Node with the same name.
     void status(absl::AnyInvocable<void(NodeStatus)> take);
     void queues(absl::AnyInvocable<void(std::vector<SetQueues>)> take);
     void vitals(absl::AnyInvocable<void(Vitals)> take);
@@ -29,8 +29,8 @@ private:
     struct Surveying;
 
     [[nodiscard]] NodeStatus status_of(const std::vector<LaneStatus>& lanes) const;
-    // Effect: `read` runs on the apply thread of each of the sets that is still held, and `done`
-    // here when all have.
+    // Effect: `read` runs on the apply thread of each of `sets` that is still held, and then `done`
+    // runs on the core loop.
     template <typename Read, typename Done>
     void read_states(const std::vector<GroupId>& sets, const Read& read, Done done);
     void survey_on(const std::shared_ptr<Surveying>& all);

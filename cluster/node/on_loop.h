@@ -8,7 +8,7 @@
 
 namespace causeway::node {
 
-// For one call. `take` goes to the loop with it, and ends there.
+// Wraps `take` for a single call, which moves it to `loop`, where it runs and is destroyed.
 template <typename Take>
 auto on_loop(io::Loop& loop, Take take) {
     return [&loop, take = std::move(take)](auto... values) mutable {
@@ -18,7 +18,7 @@ auto on_loop(io::Loop& loop, Take take) {
     };
 }
 
-// For any number of calls.
+// Wraps `take` for any number of calls, each of which runs on `loop`.
 template <typename Take>
 auto watch_on_loop(io::Loop& loop, Take take) {
     return [&loop, shared = std::make_shared<Take>(std::move(take))](auto... values) {

@@ -1,5 +1,5 @@
-// The way from any thread of a node to its links, which belong to the core loop. Frames are encoded
-// where they arise. It also tells those threads which links have room.
+// Carries frames from any thread of a node to its links, which belong to the core loop. Frames are
+// encoded where they arise. It also tells those threads which links are full.
 #pragma once
 
 #include <atomic>
@@ -23,17 +23,17 @@ public:
     void push(NodeId to, const wire::Frame& frame);
     void push_encoded(NodeId to, std::string frames);
     [[nodiscard]] bool has_room(NodeId to) const;
-    // Some link has none, although it is open.
+    // Whether some open link is full.
     [[nodiscard]] bool crowded() const;
 
     // --- core loop -----------------------------------------------------------------------------
-    // Both must outlive it, or the loop's run.
+    // `links` and `gate` must outlive this object, or the loop's run.
     void attach(link::Links& links, const PeerGate& gate);
-    // As push(), without the way through the mailbox.
+    // As push(), but bypasses the mailbox.
     void send(NodeId to, const wire::Frame& frame);
     // Effect: notes how much waits on the link, or that it is closed.
     void look_at(NodeId peer);
-    // The same for all that had no room. Call it at each tick.
+    // Calls look_at() for the open links while any of them is full. Call it at each tick.
     void look_at_crowded();
 
 private:

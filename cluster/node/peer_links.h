@@ -17,14 +17,14 @@ namespace causeway::node {
 
 class PeerLinks final : public link::LinkEvents {
 public:
-    // All must outlive it.
+    // All arguments must outlive this object.
     PeerLinks(const DataDirectory& data, Core& core, Control& control, OutgoingFrames& outgoing);
 
     // Effect: listens, and dials the members. It does nothing on a node alone.
     Result<> open(io::Loop& loop);
     // Effect: closes all links without events. On the loop's thread, when it has ended.
     void close() { links_.reset(); }
-    // Null: a node alone.
+    // Null: the node runs alone.
     [[nodiscard]] link::Links* links() const { return links_.get(); }
 
     // Effect: `answer` takes the calls of this method that members make. It replies once, on the
@@ -64,10 +64,10 @@ private:
     PeerGate gate_;
     std::unique_ptr<link::Links> links_;
     std::map<std::string, std::function<void(const std::string&, Reply)>, std::less<>> served_;
-    std::map<NodeId, link::Place> moved_to_;  // as operators said here
+    std::map<NodeId, link::Place> moved_to_;  // addresses that operators gave to this node
     bool seeking_ = false;                    // no peer is found: the seeds are asked, too
-    MonoMs linked_at_ = 0;                    // a link was open
-    MonoMs led_at_ = 0;                       // the control group had a leader that was heard
+    MonoMs linked_at_ = 0;                    // when a link was last open
+    MonoMs led_at_ = 0;                       // when the control group last had a known leader
 };
 
 }  // namespace causeway::node

@@ -14,7 +14,7 @@
 
 namespace causeway::node {
 
-// Each part may use those above it.
+// Each member may use the members that are declared above it.
 class Node::Runtime {
     std::unique_ptr<DataDirectory> data_;
 
@@ -52,14 +52,14 @@ private:
     // A node without replicas has nothing to do at a tick while nothing waits.
     [[nodiscard]] bool may_rest();
     void rewrite_store(const std::function<void(const Result<>&)>& done);
-    // Effect: asks the core loop and every lane until all say yes, or the time is over.
+    // Effect: polls `of_control` on the core loop and `of_set` on each lane until true or timeout.
     void wait_until(std::chrono::milliseconds limit, const std::function<bool()>& of_control,
                     const std::function<bool(SetReplica&)>& of_set);
 
     io::Timer tick_{loop, [this] { on_tick(); }};
     struct {
         MonoMs maintained_at = 0;
-        bool resting = false;  // It ticks only with its pings.
+        bool resting = false;  // The node ticks only as often as it pings.
     } pace_{};
     io::TurnHook hook_;
     io::LoadGauge load_;

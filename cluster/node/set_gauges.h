@@ -15,8 +15,8 @@ struct SetGauge {
     std::uint64_t bytes = 0;
     std::uint32_t lane_permille = 0;  // of one thread, over the last few seconds
     std::uint32_t apply_permille = 0;
-    bool copy_lacks_room = false;  // a mirror; it stays so until the replica is erased
-    MonoMs late_at = 0;            // when it last marked a message of a partner as late; 0: never
+    bool copy_lacks_room = false;  // of a mirror; stays true until the replica is erased
+    MonoMs late_at = 0;            // when the set last marked a message as late; 0: never
 };
 
 class SetGauges {

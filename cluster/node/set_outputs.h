@@ -1,5 +1,5 @@
-// Where the outputs of one apply thread go: to the gateway loops of this node and of others, and
-// what was applied to the thread's lane. Apply thread; on_records() also the batch reader's.
+// Sends the outputs of one apply thread to the gateway loops of this node and of others, and tells
+// the lane what was applied. Apply thread; the batch reader also calls on_records().
 #pragma once
 
 #include <memory>
@@ -13,7 +13,7 @@ namespace causeway::node {
 
 class SetOutputs final : public replica::SetSink {
 public:
-    // All must outlive it.
+    // All arguments must outlive this object.
     SetOutputs(NodeId self, GatewayLoops& loops, OutgoingFrames& outgoing,
                io::Mailbox<replica::Applied>& applied, BatchReader& batches)
         : self_(self), loops_(loops), outgoing_(outgoing), applied_(applied), batches_(batches) {}

@@ -1,7 +1,7 @@
-// The tables of one lane's sets with the apply thread that works on them, the snapshots that are
-// read from them and put in their place, and how far they are flushed. The lane's loop, which never
-// waits for the store. What takes longer the larger a set is runs on the lane's loader: reading,
-// taking and installing snapshots, and destroying a state. The other sets are applied meanwhile.
+// The tables of one lane's sets with their apply thread, the snapshots that are read from them or
+// replace them, and how far they are flushed. Called on the lane's loop, which never waits for the
+// store. Work that grows with a set's size runs on the lane's loader thread: reading, taking and
+// installing snapshots, and destroying a state. The other sets are applied meanwhile.
 #pragma once
 
 #include <atomic>
@@ -24,18 +24,18 @@ public:
     SetTables(DataDirectory& data, const CurrentSets& sets, SetGauges& gauges, ToLane to_lane)
         : data_(data), sets_(sets), gauges_(gauges), to_lane_(std::move(to_lane)) {}
 
-    // The states on it use the tables, so it ends before them.
+    // The thread's set states use the tables, so the thread ends before the tables do.
     [[nodiscard]] replica::ApplyThread& apply_thread() { return apply_; }
     [[nodiscard]] Worker& loader() { return loader_; }
     // Effect: opens the set's table, and returns its state. Error: damage.
     Result<std::unique_ptr<state::Machine>> load(GroupId set);
-    // What a table that was just loaded holds.
+    // The applied index of a table that was just loaded.
     [[nodiscard]] Index applied(GroupId set) const { return held_.at(set).kv->applied(); }
     // Effect: keeps the reader for as long as the table.
     const replica::WalReader& keep(GroupId set, std::unique_ptr<replica::WalReader> reader);
-    // Effect: the set's state and table end, behind the work that they were given.
+    // Effect: destroys the set's state and table, after the work that is queued for them.
     void close(GroupId set);
-    // Effect: `then` runs here when that has happened, or at once if the set was not open.
+    // Effect: `then` runs on the lane's loop once the set is closed; at once if it was not open.
     void when_closed(GroupId set, io::Task then);
     // Effect: the rows that halves of splits have erased leave the disk. Call it now and then.
     void shrink(const Lane& lane);
@@ -57,7 +57,7 @@ public:
     void await_flush(Lane& lane, const std::shared_ptr<void>& token);
     // Effect: looks at the store, and calls `flushed` for each set whose flush has ended.
     void look_for_flush(const std::function<void(Lane&, GroupId)>& flushed);
-    // What the set had applied at its last flush.
+    // The index that the set had applied at its last flush.
     [[nodiscard]] Index flushed(GroupId set) const { return held_.at(set).flushed; }
 
 private:
@@ -65,7 +65,7 @@ private:
         std::unique_ptr<state::Kv> kv;
         std::unique_ptr<replica::WalReader> reader;
         Index flushed;
-        std::uint32_t shrunk_in = 1;  // the layout, by its number of sets; also while it is tried
+        std::uint32_t shrunk_in = 1;  // number of sets at the last shrink, even one in progress
         // Loader only.
         std::unique_ptr<state::SnapshotReader> snapshot;
         std::unique_ptr<state::SnapshotInstaller> installer;
@@ -84,7 +84,7 @@ private:
     bool add(GroupId set, Held& held, std::string_view chunk);
     void install(Held& held, std::unique_ptr<replica::SetState> state, GroupId set,
                  const raft::SnapshotMeta& meta);
-    // Any thread. Effect: `tell` gets the set's SnapshotExchange, if it is still held.
+    // Any thread. Effect: `tell` gets the set's SnapshotExchange, if the set is still held.
     template <typename Tell>
     void tell_exchange(GroupId set, Tell tell);
 
@@ -94,7 +94,7 @@ private:
     ToLane to_lane_;
     std::map<GroupId, Held> held_;
     std::map<GroupId, Awaited> awaited_;
-    std::map<GroupId, io::Task> closing_;  // with what waits for that
+    std::map<GroupId, io::Task> closing_;  // each with its when_closed() task
     std::atomic<bool> stopping_{false};
     replica::ApplyThread apply_;
     Worker loader_{"loader"};

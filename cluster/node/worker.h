@@ -18,7 +18,7 @@ public:
         std::call_once(started_, [this] { thread_.start(name_); });
         thread_.run_there(std::move(task));
     }
-    // Effect: what it was given is done. Later tasks never run.
+    // Effect: finishes the queued tasks and ends the thread. Later tasks never run.
     void stop() {
         std::call_once(started_, [] {});
         thread_.stop();

@@ -25,9 +25,9 @@ public:
     CampusSide(replica::Replica& replica, UnloggedOrder& order, const CampusStatus& status)
         : replica_(replica), order_(order), status_(status) {}
 
-    // As it was applied here.
+    // The set's campus status, as applied on this node.
     [[nodiscard]] const CampusStatus& status() const { return status_; }
-    // Of the entries that were committed lately.
+    // The mean size of the entries that were committed lately.
     [[nodiscard]] std::uint64_t mean_entry_bytes() const {
         return weighted_bytes_ / std::max<std::uint64_t>(weight_, 1);
     }
@@ -35,19 +35,19 @@ public:
     void committed(std::vector<raft::Entry> entries);
     void on_applied(const CampusStatus& status);
     void tick(MonoMs now);
-    // The replica leaves the node.
+    // Call when the replica leaves the node.
     void end();
 
-    // Effect: nothing more is applied until release(), or `until`. Returns the last entry that is.
-    // Nothing: an entry is on its way to apply that may divide or seal the set.
+    // Effect: holds entries back from apply until release() or `until`. Returns the last entry that
+    // apply gets. nullopt: an entry that may divide or seal the set is about to be applied.
     [[nodiscard]] std::optional<Index> hold(std::uint64_t cut, MonoMs until);
-    // True: it was held for this cut all the time.
+    // Ends the hold. True: the set was held for this cut without interruption.
     bool release(std::uint64_t cut);
     void release();
 
     // Effect: proposes the encoded order in an entry of its own. `applied` gets the status once an
     // entry at that index is applied, which may be another leader's, or null if the replica ends
-    // first. False, and `applied` is still the caller's: it does not lead, or has no room.
+    // first. False: the replica does not lead or is full, and the caller keeps `applied`.
     using Applied = absl::AnyInvocable<void(const CampusStatus*)>;
     bool propose(std::string_view order, SetMs time, Applied& applied);
 
@@ -61,11 +61,11 @@ private:
     replica::Replica& replica_;
     UnloggedOrder& order_;
     CampusStatus status_;
-    Index given_;      // to apply
-    Index unsettled_;  // the last of those that is an order or a split's command
+    Index given_;      // the last entry given to apply
+    Index unsettled_;  // the last given entry that is an order or a split's command
     std::uint64_t weighted_bytes_ = 0;
     std::uint64_t weight_ = 0;  // entries so far, up to kWeight
-    std::uint64_t cut_ = 0;     // 0: it is not held
+    std::uint64_t cut_ = 0;     // the cut for which the set is held; 0: none
     MonoMs held_until_ = 0;
     std::vector<raft::Entry> held_;  // as many as Raft lets be unapplied
     std::deque<Proposed> proposed_;

@@ -1,6 +1,5 @@
-// Adds to what the rules make of a publish one output for each stream that captures its topic.
-// Events and recalls are not captured, and go to the rules directly. Deterministic; a lane's loop
-// only.
+// Adds to the rules' outputs for a publish one output for each stream that captures its topic.
+// Events and recalls are not captured, and go to the rules directly. Deterministic; a lane's loop.
 #pragma once
 
 #include <memory>
@@ -18,13 +17,13 @@ class CapturingRouter final : public Router {
 public:
     explicit CapturingRouter(Router& rules) : rules_(rules) {}
 
-    // Effect: the next publish is matched against these. True: they are others than before.
+    // Effect: publishes are matched against `captures` from now on. True: they have changed.
     bool use(const streaming::Captures& captures);
-    // Effect: and against those of Router::declarations(), which hold before the set has heard of
-    // their streams.
+    // Effect: publishes are also matched against the captures in Router::declarations(), which hold
+    // before the set has heard of their streams.
     void declare(const std::vector<std::string>& commands);
-    // Whom to ask about a publish. Without captures that is the rules, so nothing is added to the
-    // cost of a message.
+    // The router to ask about a publish. Without captures it is the rules' router, so nothing is
+    // added to the cost of a message.
     [[nodiscard]] Router& in_charge() { return streams_ ? *this : rules_; }
 
     std::uint64_t route(const Publish& publish, SetMs now, std::string& outputs) override;
@@ -46,7 +45,7 @@ private:
     Router& rules_;
     streaming::Captures captures_;
     std::vector<streaming::Capture> declared_;
-    std::unique_ptr<TopicTrie<Taker>> streams_;  // views of those two; null: they are empty
+    std::unique_ptr<TopicTrie<Taker>> streams_;  // views `captures_` and `declared_`; null if empty
     std::vector<Taker> matched_;
 };
 

@@ -1,6 +1,6 @@
 // The followers that were sent a snapshot and still need the entries that were logged meanwhile.
-// Behind a large snapshot those are more than the log would keep, so without this a follower of a
-// busy set would get one snapshot after another. Pure.
+// After a large snapshot those are more than the log would keep, so without this class a follower
+// of a busy set would get one snapshot after another. Pure.
 #pragma once
 
 #include <algorithm>
@@ -15,14 +15,14 @@ namespace causeway::node {
 
 class CatchUps {
 public:
-    // A follower that has come no closer for so long keeps nothing any more.
+    // A follower whose lag has not shrunk for this long no longer holds back log compaction.
     static constexpr MonoMs kPatienceMs = 30'000;
 
     void begin(NodeId follower, Index snapshot, MonoMs now) { all_[follower] = {snapshot, now}; }
     void clear() { all_.clear(); }
     [[nodiscard]] bool empty() const { return all_.empty(); }
 
-    // Effect: notes how far each has come, while the leader has `applied`.
+    // Effect: notes how far each follower has come. `applied`: the leader's applied index.
     void look(std::span<const raft::PeerStatus> peers, Index applied, MonoMs now) {
         for (auto at = all_.begin(); at != all_.end();) {
             const auto peer = std::ranges::find(peers, at->first, &raft::PeerStatus::id);
@@ -31,7 +31,7 @@ public:
         }
     }
 
-    // `limit`, or less if a follower needs entries before it.
+    // Returns the compaction limit: `limit`, or less if a follower needs entries before it.
     [[nodiscard]] Index bound(Index limit) const {
         for (const auto& [id, follower] : all_) {
             limit = std::min(limit, follower.has);

@@ -1,5 +1,5 @@
-// Keeps the copying of a mirror's table to so many bytes a second, and counts them. A chunk's size
-// is known only when it is read, so it is paid for afterwards. Pure; one loop.
+// Limits the rate at which a mirror's table is copied, and counts the bytes. A chunk's size is
+// known only when it is read, so it is paid for afterwards. Pure; one loop.
 #pragma once
 
 #include <algorithm>
@@ -36,7 +36,7 @@ private:
     static constexpr std::uint64_t kRateMax = std::uint64_t{1} << 40U;
     static constexpr std::int64_t kMsPerS = 1'000;
     static constexpr std::int64_t kBurstMs = 100;
-    // A receiver gives up after 30 s without a chunk, so no chunk costs more than this.
+    // The longest wait that one chunk can cause: a receiver gives up after 30 s without a chunk.
     static constexpr std::int64_t kDebtMs = 20'000;
 
     std::int64_t rate_ = 0;

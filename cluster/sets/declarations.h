@@ -1,5 +1,5 @@
-// What the leader of a set tells its log about the node's configuration: the layout, the limits,
-// the format level, and the queues and streams of the rules. Each is proposed once in a reign.
+// What the leader of a set logs about the node's configuration: the layout, the limits, the format
+// level, and the queues and streams of the rules. Each is proposed once per leadership.
 // Deterministic; its lane's loop only.
 #pragma once
 
@@ -23,12 +23,12 @@ public:
     void reset(bool is_new_term);
     void propose_layout();
     void propose_queues();
-    // What apply decides by: the limits, and the events that the rules ask for.
+    // Proposes what apply decides by: the limits, and the events that the rules ask for.
     void propose_limits();
     void notice_new_rules();
     // Effect: proposes what must come before the rules' records: the level, and the declarations.
     void prepare_streams();
-    // Effect: proposes it if this node leads, and has not proposed it since it does.
+    // Effect: proposes `command` if this node leads and has not proposed it as the current leader.
     void announce(const Announce& command);
 
 private:
@@ -42,7 +42,7 @@ private:
         0;  // the Router::generation() for which this leader has run prepare_streams()
     std::optional<StateLimits> proposed_limits_;  // by this leader
     std::uint32_t proposed_level_ = 0;            // in this term; it may not be applied yet
-    std::uint64_t announced_ = 0;                 // by this leader
+    std::uint64_t announced_ = 0;                 // the last number announced by this leader
 };
 
 }  // namespace causeway::node

@@ -26,7 +26,7 @@ struct DiskPlan {
 
 struct SetOnDisk {
     state::DiskBytes used{};
-    // It is a mirror or a half of a split, so that another set holds the same rows.
+    // The set is a mirror or a half of a split, so another set holds the same rows.
     bool copied = false;
     state::DiskBytes allowed{};
 };
@@ -41,7 +41,7 @@ void divide_disk(const DiskPlan& plan, SetsOnDisk& sets);
 [[nodiscard]] StateLimits limits_by_disk(StateLimits wanted, const StateLimits& logged,
                                          const DiskPlan& plan, const SetOnDisk& set);
 
-// Effect: the limits that `wanted.level` cannot log are as they will be read back.
+// Effect: resets the limits that `wanted.level` cannot log to the values that decoding gives them.
 void reset_later_limits(StateLimits& wanted);
 
 // The limits of a set that has the disk to itself, at the newest level.

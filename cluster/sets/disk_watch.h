@@ -1,6 +1,6 @@
-// Whether this node has room for what is published to it, and what the program's log says of that.
-// Only a lack of space is a reason to refuse: while the write-ahead log's next segment is being
-// made, appends wait, and with them whoever is not answered.
+// Decides whether this node's disk is too full for publishes, and what the program's log says of
+// that. Only a lack of space is a reason to refuse: while the write-ahead log's next segment is
+// being made, appends and their answers just wait.
 //
 // Deterministic; core loop.
 #pragma once
@@ -17,14 +17,14 @@ namespace causeway::node {
 
 class DiskWatch {
 public:
-    // Room ends below `reserve_bytes` of free space and is back at twice as much.
+    // The disk counts as full from below `reserve_bytes` of free space until twice as much is free.
     DiskWatch(std::uint64_t reserve_bytes, std::uint64_t segment_bytes)
         : reserve_bytes_(reserve_bytes), segment_bytes_(segment_bytes) {}
 
-    // Effect: takes what is seen now; nullopt for `free_bytes`: it could not be asked for, and what
-    // was seen last stays. Returns what the program's log should say: when room ends, every minute
-    // while there is none, and when it is back; nullopt: nothing. What comes again within a minute
-    // is not told again. `store_waits`: the store takes no commit until it finds space.
+    // Effect: takes a measurement; `free_bytes` nullopt: it failed, and the last value stays.
+    // Returns a line for the program's log, if any: when the disk becomes full, every minute while
+    // it is, and when it recovers. What recurs within a minute is not told again. `store_waits`:
+    // the store takes no commit until it finds space.
     std::optional<std::string> look(std::optional<std::uint64_t> free_bytes,
                                     const wal::WriterStatus& log, MonoMs now,
                                     bool store_waits = false);
@@ -37,7 +37,7 @@ private:
     std::uint64_t segment_bytes_;
     std::uint64_t free_bytes_ = std::numeric_limits<std::uint64_t>::max();
     bool low_ = false;
-    bool told_ = false;  // the last line said that there is no room
+    bool told_ = false;  // the last line said that the disk is full
     std::optional<MonoMs> told_at_;
 };
 

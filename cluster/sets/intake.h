@@ -1,5 +1,5 @@
 // What the leader of a set does with commands before they become an entry: it admits the channel by
-// which they come, routes publishes through the rules, and refuses what the disk has no room for.
+// which they come, routes publishes through the rules, and refuses what a full disk cannot take.
 // Deterministic; its lane's loop only.
 #pragma once
 
@@ -20,7 +20,7 @@
 
 namespace causeway::node {
 
-// Who speaks: a gateway loop, of the node whose random number and boot these are.
+// The node of the gateway loop that sent a frame, with its data directory's uuid and its boot.
 struct Sender {
     NodeId node;
     std::uint64_t uuid = 0;
@@ -57,21 +57,21 @@ public:
     void take(const Sender& from, const wire::OpenStream& open);
     void take(const Sender& from, const wire::AttachStream& attach);
     void take(const Sender& from, wire::ReadRecords& read);
-    // Both are called when their turn in the order of the set has come.
+    // perform() and propose_self() are called when their input is next in the set's order.
     void perform(const Sender& from, wire::Commands& commands);
     // True: rules were evaluated.
     bool propose_self(const state::SelfItem& item);
 
-    // Effect: loops attach anew, and send what they have now.
+    // Effect: makes all gateway loops attach anew, and send the commands that they have by then.
     void drop_attachments();
-    // Effect: the same if this thread has stood still for so long that a cover may have begun.
+    // Effect: drop_attachments(), if this thread has stalled so long that a cover may have begun.
     void notice_stall();
-    // Effect: forgets the attachments in silence, because the replica's role has changed.
+    // Effect: forgets the attachments without telling the loops: the replica's role has changed.
     void reset() { attached_.clear(); }
 
 private:
     struct Attached {
-        // Of the process that attached: attachments of one are numbered upwards.
+        // `uuid` and `boot` name the process that attached, whose attachments count upwards.
         std::uint64_t uuid = 0;
         std::uint64_t boot = 0;
         wire::Attachment attachment = 0;
@@ -84,10 +84,10 @@ private:
     };
 
     void refuse(const Sender& from, wire::LoopId loop, wire::Attachment attachment);
-    // True: this command of a gateway and all behind it wait for the fence to come down.
+    // True: this command of a gateway and all after it wait for the cover fence to come down.
     bool meets_fence(std::string_view command);
     void take_command(std::string_view command, StreamId stream, SetMs arrived);
-    // `fields`: the command behind its header.
+    // `fields`: the command after its header.
     void add_publish(std::string_view command, ByteReader fields, SetMs arrived);
     void add_run(const CommandHeader& header, const PublishRun& run, SetMs arrived);
     void add_refusal(const CommandHeader& header, ByteReader fields, std::string& entry);

@@ -22,7 +22,7 @@ namespace causeway::node {
 
 class Lane {
 public:
-    // `index`: from 0. All that it is given must outlive it.
+    // `index` counts from 0. All that is passed by reference must outlive the lane.
     Lane(const CoreOptions& options, std::size_t index, NodeView view, LaneMail& mail);
 
     // Effect: the node holds a replica of this set. Before the first event, or later.
@@ -30,22 +30,22 @@ public:
                         const raft::LogReader& reader, const state::Machine& machine);
     // Effect: the node holds the replica no more; answers that still come for it are ignored.
     void remove_set(GroupId id);
-    // Whoever takes a replica may give it work, so end_turn() then visits it. Null: not held.
+    // The caller may give the replica work, so end_turn() will visit it. Null: the set is not held.
     [[nodiscard]] SetReplica* find_set(GroupId id);
     using Sets = std::map<GroupId, std::unique_ptr<SetReplica>>;
     [[nodiscard]] const Sets& sets();
     [[nodiscard]] const Sets& sets() const { return sets_; }
     [[nodiscard]] std::size_t index() const { return index_; }
-    // The set is this lane's whenever the node holds it.
+    // Whether the set runs on this lane whenever the node holds it.
     [[nodiscard]] bool owns(GroupId set) const { return options_.lane_of(set) == index_; }
-    // Of all replicas, including those that were removed.
+    // The sums over all replicas, including those that were removed.
     [[nodiscard]] SetCounters counters() const;
     [[nodiscard]] NodeView& view() { return view_; }
     void to_core(LaneMail::CoreTask task) { mail_.to_core(std::move(task)); }
-    // A replica of the peer stands still, since its program is too old: see performs_alike().
+    // Whether a replica on `peer` is stalled because its program is too old: see performs_alike().
     [[nodiscard]] bool leaves_behind(NodeId peer) const;
 
-    // Every 10 ms of the boot clock; after a stall once.
+    // Call every 10 ms of the boot clock, and only once after a stall.
     void on_tick();
     // A frame for which set_of() names a set of this lane, from a peer or from this node.
     void on_frame(NodeId from, wire::Frame& frame);
@@ -53,14 +53,14 @@ public:
     void on_applied(replica::Applied& applied);
     // The answer to Ports::list_streams(), every second while the set is led here.
     void on_streams(GroupId set, std::vector<state::LiveStream> streams);
-    // Effect: performs what the sets with work ask for. Once at the end of each turn.
+    // Effect: does what the sets with work ask for. Call once at the end of each turn.
     void end_turn();
 
     // --- from Core -----------------------------------------------------------------------------
     void on_leader(const LeaderIs& leader);
-    // The way out to a peer is open; what was under way on the one before is gone.
+    // The outgoing link to a peer is open; what was in flight on the previous one is lost.
     void on_connected(NodeId peer);
-    // The peer's way to us. `level`: the highest that its program knows.
+    // A peer's incoming link is open. `level`: the highest format level that its program knows.
     void on_peer_up(const Sender& peer, std::uint32_t level);
     void on_peer_down(NodeId peer);
 
@@ -81,7 +81,7 @@ private:
     Sets sets_;
     absl::btree_set<GroupId> with_work_;
     bool all_have_work_ = false;
-    std::map<GroupId, Term> led_;  // as Core was told
+    std::map<GroupId, Term> led_;  // the sets led here, as Core was last told
     SetCounters of_removed_;
     std::map<NodeId, Sender> senders_;
     MonoMs beaten_at_ = 0;

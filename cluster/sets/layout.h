@@ -25,13 +25,13 @@ struct CoreOptions {
     std::size_t lanes = 1;
     SlotMap slots;  // of the founding sets
     MonoMs ping_ms = 500;
-    MonoMs gateway_silence_ms = 8'000;  // then it is declared dead (INV-dead-gateway)
-    MonoMs gateway_gone_ms = 2'000;     // ... after its connection was closed
+    MonoMs gateway_silence_ms = 8'000;  // a gateway this silent is dead (INV-dead-gateway)
+    MonoMs gateway_gone_ms = 2'000;     // a gateway is dead this long after its connection closed
 
-    // Gives a set the same lane as long as the process lives; any thread. Empty: by turns.
+    // Gives a set the same lane as long as the process lives; any thread. Empty: round robin.
     std::function<std::size_t(GroupId)> pick_lane{};
 
-    // Nothing stored or sent depends on it, so the number of lanes may differ at every start.
+    // Nothing stored or sent depends on a set's lane, so the lane count may differ at every start.
     [[nodiscard]] std::size_t lane_of(GroupId set) const {
         return pick_lane ? pick_lane(set) : (set.value() - 1) % lanes;
     }
@@ -39,7 +39,7 @@ struct CoreOptions {
 
 template <typename Frame, typename... Kinds>
 inline constexpr bool kIsOneOf = (std::is_same_v<Frame, Kinds> || ...);
-// What a gateway loop sends to the leader of a set.
+// Whether a frame belongs to a command channel, from a gateway loop to the leader of a set.
 template <typename Frame>
 inline constexpr bool kIsOfStream =
     kIsOneOf<Frame, wire::OpenStream, wire::AttachStream, wire::Commands, wire::ReadRecords>;
@@ -70,15 +70,15 @@ inline GroupId set_of(const wire::Frame& frame) {
 class Core;
 class Lane;
 
-// All that one sender gives one lane arrives in order, and so does what one lane gives Core. A lane
-// may take what Core gives it from within the call. Core never does.
+// Mail from one sender to one lane arrives in order, and so does mail from one lane to Core. A lane
+// may handle Core's mail before the call returns. Core never handles its mail that early.
 class LaneMail {
 public:
     using LaneTask = absl::AnyInvocable<void(Lane&)>;
     using CoreTask = absl::AnyInvocable<void(Core&)>;
 
     virtual ~LaneMail() = default;
-    // Both on the core loop. Effect of the second: Lane::on_frame().
+    // Call both on the core loop. Effect of frame_to_lane(): Lane::on_frame().
     virtual void to_lane(std::size_t lane, LaneTask task) = 0;
     virtual void frame_to_lane(std::size_t lane, NodeId from, wire::Frame& frame) = 0;
     // Any thread.

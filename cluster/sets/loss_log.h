@@ -13,9 +13,9 @@ namespace causeway::node {
 class LossLog {
 public:
     void add(const Losses& losses) { losses_.add(losses); }
-    // What is to be said now, if anything.
+    // The line that is due for the program's log now, if any.
     std::optional<std::string> line(MonoMs now);
-    // What was not said yet, without waiting.
+    // A line about the losses that were not logged yet, even if it is not due.
     std::optional<std::string> rest();
 
 private:

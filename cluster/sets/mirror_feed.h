@@ -1,6 +1,6 @@
 // The parent's end of a mirror: any replica gives its committed entries to the mirror's leader
-// (mirror_follower.h). The parent's leader also learns from the questions how far the mirror is,
-// and so when its log may be let go, and when to divide.
+// (mirror_follower.h). The parent's leader also learns from the fetches how far the mirror is, and
+// so when its log may be compacted, and when to divide.
 //
 // Deterministic; the parent's lane only.
 #pragma once
@@ -20,13 +20,13 @@ public:
     MirrorFeed(const replica::Replica& parent, const SplitStatus& split, const NodeView& view)
         : parent_(parent), split_(split), view_(view) {}
 
-    // Effect: keeps the question for answer(). Returns what the leader proposes because of it.
+    // Effect: keeps the fetch for answer(). Returns what the leader proposes because of it.
     [[nodiscard]] std::optional<Split> take(NodeId from, const wire::FetchEntries& fetch);
-    // Effect: answers what need not wait any longer. After each Replica::drain().
+    // Effect: answers the fetches that need not wait any longer. Call after each Replica::drain().
     void answer();
     // Effect: for a moment, take() divides if it hears that the mirror is close behind.
     void want_division();
-    // The role has changed, or the split is given up.
+    // Call when the replica's role has changed, or the split is given up.
     void forget_division() { wanted_until_ = 0; }
 
 private:
@@ -41,7 +41,7 @@ private:
     const replica::Replica& parent_;
     const SplitStatus& split_;
     const NodeView& view_;
-    std::map<NodeId, Question> questions_;  // the last of each node
+    std::map<NodeId, Question> questions_;  // the last fetch of each node
     MonoMs wanted_until_ = 0;
     Index mark_;  // what was committed at marked_at_
     MonoMs marked_at_ = 0;

@@ -1,5 +1,5 @@
 // The leader of a mirror: it fetches the parent's committed entries (mirror_feed.h), and logs each
-// in an entry of its own. One question is under way, and none while Raft's window is full.
+// in an entry of its own. One fetch is in flight at a time, and none while Raft's window is full.
 //
 // It asks the parent's leader. If that is unknown, silent or lacks the entries, it asks all other
 // nodes in turn, since a child must be born even if its parent never has a leader again.
@@ -23,7 +23,7 @@ public:
         : child_(child), split_(split), view_(view), proposed_(split.followed) {}
 
     void take(NodeId from, const wire::ParentEntries& given);
-    // Effect: proposes what has come, and asks for more. Before each Replica::drain().
+    // Effect: proposes the fetched entries, and asks for more. Call before each Replica::drain().
     void go_on();
     // For a long while, replicas have said that the next entry is compacted, and none has had it.
     [[nodiscard]] bool stranded() const;
@@ -36,10 +36,10 @@ private:
     replica::Replica& child_;
     const SplitStatus& split_;
     const NodeView& view_;
-    Index proposed_;                   // of the parent's log
-    std::deque<SharedBytes> waiting_;  // the entries behind that, of one answer
+    Index proposed_;                   // the last proposed entry, as an index of the parent's log
+    std::deque<SharedBytes> waiting_;  // the entries after `proposed_`, from one answer
     NodeId leader_;                    // of the parent, when the round began
-    std::deque<NodeId> round_;         // the first is asked, and then the others
+    std::deque<NodeId> round_;         // the nodes to ask, in order
     MonoMs round_at_ = 0;
     std::optional<MonoMs> asked_at_;
     MonoMs rests_until_ = 0;  // after a round in which nobody had anything

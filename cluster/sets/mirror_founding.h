@@ -18,18 +18,18 @@ namespace causeway::node {
 
 class MirrorFounding {
 public:
-    // Raft takes a snapshot only from a leader, so this stands for one. It is no node.
+    // Raft takes a snapshot only from a leader, so this id stands in for one. No node has it.
     static constexpr NodeId kNobody{~std::uint64_t{0}};
 
     MirrorFounding(replica::Replica& child, SnapshotStore& store, CopyPace& pace)
         : child_(child), store_(store), pace_(pace) {}
 
-    // True: it has begun, and the caller opens the parent's table. `prepared`: a table that has not
-    // applied this entry is of no use.
+    // True: the founding has begun, and the caller opens the parent's table. `prepared`: a table
+    // that has not applied this entry is of no use.
     [[nodiscard]] bool begin(Index prepared);
-    // The same, but the table is this one chunk. So begins a set that a second campus lacks.
+    // As begin(), but the table is this one chunk. Founds a set that a second campus lacks.
     void begin_with(std::string chunk);
-    // Meanwhile the answers of the store belong here, and the replica must hear no other node.
+    // While true, the store's answers go to this object, and the replica must hear no other node.
     [[nodiscard]] bool under_way() const { return stage_ != Stage::kIdle; }
     void tick() { read_next(); }
 

@@ -16,37 +16,37 @@
 
 namespace causeway::node {
 
-// Of a mirror that follows its parent.
+// The timing of a mirror that follows its parent.
 struct FollowLimits {
-    MonoMs poll_ms = 50;          // the parent's leader keeps a question for so long
-    MonoMs silence_ms = 300;      // then another node is asked
+    MonoMs poll_ms = 50;          // the parent's leader holds a fetch for this long
+    MonoMs silence_ms = 300;      // after this long without an answer another node is asked
     MonoMs close_ms = 250;        // the parent divides only if the mirror lags by no more
-    MonoMs stranded_ms = 10'000;  // so long nobody had the entries, before that is reported
+    MonoMs stranded_ms = 10'000;  // if no node has the entries for this long, that is reported
 };
 
-// Of the streams between sets.
+// The limits of the peer channels between sets.
 struct ExchangeLimits {
     std::uint64_t batch_bytes = 256U << 10;  // of one frame; a single item may exceed it
-    // QoS 0 of other sets that apply has not handed out: nothing holds those sets back.
+    // Bounds the QoS 0 from other sets that apply has not delivered: they get no backpressure.
     std::size_t from_peers_bytes_max = 16U << 20;
-    // So much is sent ahead of the acknowledgements.
+    // The window of a peer channel: how much may be sent and not yet acknowledged.
     std::size_t window_frames = 32;
     std::uint64_t window_bytes = 4U << 20;
-    // A stream that is longer brakes the set's publishers.
+    // A peer channel with a longer backlog than these brakes the set's publishers.
     std::uint64_t mark_items = 32'768;
     std::uint64_t mark_bytes = 16U << 20;
     MonoMs away_ms = 2'000;  // a receiver that acknowledges nothing for so long brakes nobody
 };
 
-// What the sets of a lane share. It belongs to the Lane, and Core keeps it true.
+// What the sets of a lane share. It belongs to the Lane, and Core keeps it up to date.
 struct NodeView {
     Clock& clock;
     Router& router;
     Ports& ports;
     NodeId self{};
     bool disk_low = false;
-    // Wall clock less boot clock, of the node in the middle; 0: no majority was within 10 s of it
-    // for a day.
+    // The median of the nodes' wall clocks, minus this node's boot clock. 0: for a day, no majority
+    // of the clocks was within 10 s of the median.
     std::uint64_t wall_at_boot_ms = 0;
     StateLimits limits{};  // as configured, so some may be kByDisk
     DiskPlan disk{};
@@ -61,7 +61,7 @@ struct NodeView {
         bool all = false;  // too many to name
     };
     std::map<GroupId, Changed> changed_records{};
-    std::map<NodeId, std::uint32_t> levels{};  // the highest that each peer that is there knows
+    std::map<NodeId, std::uint32_t> levels{};  // the highest level that each linked peer knows
     std::uint32_t level = kLevel;              // in force in the cluster: sets rise to it
     ExchangeLimits exchange{};
     FollowLimits follow{};
@@ -82,7 +82,7 @@ struct NodeView {
         return found == leaders.end() ? LeaderIs{set, {}, {}} : found->second;
     }
 
-    // Publishes are logged with their senders, so that an export tells rules what these knew.
+    // Whether publishes are logged with their senders, so an export can tell rules the same again.
     [[nodiscard]] bool logs_senders() const { return keeps_for_campus && level >= kLevelOfReplays; }
 };
 

@@ -1,7 +1,7 @@
-// What other sets send to the leader of this one: the numbered items of their streams, and QoS 0
-// beside them. A QoS 0 publish may name the item that it must come behind, and waits here until
-// that is proposed. The items are then proposed in parts, so that it gets exactly its place
-// (INV-in-turn). Deterministic; core loop only.
+// What other sets send to the leader of this one: the numbered items of their peer channels, and
+// QoS 0 beside them. A QoS 0 publish may name the item that it must come after, and waits here
+// until that item is proposed. The items are then proposed in parts, so that the publish gets
+// exactly its place (INV-in-turn). Deterministic; the lane's loop only.
 #pragma once
 
 #include <cstddef>
@@ -25,17 +25,17 @@ public:
 
     // Effect: what waits is dropped, because the replica has begun or ceased to lead.
     void reset();
-    // How far each stream was applied when it began to lead. Until then nothing can wait.
+    // `accepted`: how far each channel was applied when leading began. Until then nothing can wait.
     void begin(const std::map<GroupId, std::uint64_t>& accepted);
 
     // Returns how many publishes were dropped.
     std::uint64_t take_unlogged(wire::PeerItems& publishes);
-    // False: the frame was sent ahead, and comes behind a lost one or has nothing new. It needs no
+    // False: the frame was pipelined, and comes after a lost one or has nothing new. It needs no
     // answer, since a sender that hears nothing goes back to a single frame.
     [[nodiscard]] bool is_due(const wire::PeerItems& items);
-    // Effect: proposes them. Each part is answered, so that a set which takes long for a frame does
-    // not seem to be away. `number_part` gives the number for a part's result, and is told whether
-    // any item so far may lead to items for further sets.
+    // Effect: proposes the items. Each part is answered, so that a set which takes long for a frame
+    // does not seem offline. `number_part` gives the number for a part's result, and is told
+    // whether any item so far may lead to items for further sets.
     using NumberPart = absl::FunctionRef<std::uint64_t(bool feed)>;
     void take_items(const wire::PeerItems& items, NumberPart number_part, SetMs now);
 
@@ -43,11 +43,11 @@ public:
 
 private:
     struct Sender {
-        std::uint64_t proposed = 0;                    // its last item that this leader knows of
+        std::uint64_t proposed = 0;                    // the last item that this leader knows of
         Term term;                                     // of the leader that sent what waits
-        std::map<std::uint64_t, std::string> waiting;  // frames, by the item they come behind
+        std::map<std::uint64_t, std::string> waiting;  // frames, by the item they come after
     };
-    // Effect: what waits for items up to `n` goes on.
+    // Effect: passes on the QoS 0 publishes that wait for items up to `n`.
     void release(Sender& sender, std::uint64_t n);
 
     replica::Replica& replica_;

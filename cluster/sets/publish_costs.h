@@ -13,7 +13,7 @@ namespace causeway::node {
 
 class PublishCosts {
 public:
-    // With `anew`, the changes count from nothing.
+    // With `anew`, the known subscription counts are dropped before `changes` are added.
     void update(const state::WidthChanges& changes, bool anew);
 
     // `outputs` are those of the rules, whose republishes count too.

@@ -1,5 +1,5 @@
-// How the replicas of a node go on from what its disk holds, when it starts. The runtime and the
-// simulation both start by it. Deterministic; before the core loop runs.
+// Restarts the replicas of a node from what its disk holds. The runtime and the simulation both use
+// it. Deterministic; before the core loop runs.
 #pragma once
 
 #include <memory>
@@ -44,11 +44,10 @@ public:
           founding_sets_(founding_sets),
           append_(std::move(append)) {}
 
-    // A node holds what it founds and what its log knows; the rest comes when a leader calls for
-    // it.
+    // Whether this node founds the group or has it in its log. Others open when a leader calls.
     [[nodiscard]] bool holds(GroupId group) const;
-    // The sets to open, ascending: those that it holds, and those with a table in the store. A
-    // crash may have come before the log was told of such a table.
+    // The sets to open, ascending: those for which holds() is true, and those with a table in the
+    // store. A crash may have come before the log was told of such a table.
     [[nodiscard]] std::vector<GroupId> sets(std::vector<GroupId> stored) const;
 
     // Effect: the log is told of a group that begins, and of a snapshot that was installed just

@@ -16,17 +16,16 @@ namespace causeway::node {
 // router's context. That is one command, unless the outputs are large or the messages costly.
 class RunRouter {
 public:
-    // `router`, `costs` and the bytes that `run` views outlive it.
+    // `router`, `costs` and the bytes that `run` views must outlive this object.
     RunRouter(Router& router, const PublishCosts& costs, const CommandHeader& header,
               const PublishRun& run)
         : router_(router), costs_(costs), run_(run), reader_(header, run) {}
 
     [[nodiscard]] bool done() const { return reader_.rest().empty(); }
-    // Effect: evaluates the rules for the next part. Returns how many messages it has; 0: the rest
-    // are no messages.
-    // `outputs` is scratch.
+    // Effect: evaluates the rules for the next part. Returns how many messages it has; 0: the
+    // remaining bytes are no messages. `outputs` is scratch.
     std::size_t route_part(SetMs now, std::string& outputs);
-    // Effect: appends the command of that part.
+    // Effect: appends the command for the part that route_part() has last routed.
     void append_part(std::string& out, bool with_context = false) const;
     [[nodiscard]] std::uint64_t part_cost() const { return part_cost_; }
 
@@ -40,7 +39,7 @@ private:
     CommandHeader header_;
     PublishRun part_;
     std::string routed_;
-    bool interested_ = false;  // in the topic of the last message
+    bool interested_ = false;  // the router is interested in the topic of the last message
 };
 
 }  // namespace causeway::node

@@ -2,7 +2,7 @@
 // log, and receives it from a leader. The order of the steps is that of
 // core/replica/snapshot_install.h. Where the state is kept is behind SnapshotStore.
 //
-// Deterministic; core loop only.
+// Deterministic; the loop of its replica only: a lane's, or the core loop for the control group.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +29,7 @@ public:
     SnapshotExchange(replica::Replica& replica, SnapshotStore& store, NodePorts& network,
                      CanRead can_read);
 
-    // `bytes_per_s`: of all that is read of the table together; 0: no limit.
+    // `bytes_per_s`: the limit on all reads of the table together; 0: no limit.
     void tick(MonoMs now, std::uint64_t bytes_per_s = 0);
     // See MirrorFounding::begin(): the snapshot comes from this node's table of another set.
     [[nodiscard]] bool begin_founding(Index prepared) {
@@ -63,12 +63,12 @@ public:
     void on_opened(Index applied);
     void on_pieces(NodeId to, replica::TransferId transfer, const replica::SnapshotPieces& pieces);
     void on_added(replica::TransferId transfer, std::uint64_t number, bool added);
-    // What ReplicaPorts::install asked for is the state now, durably.
+    // Call when the snapshot that ReplicaPorts::install asked for is durably installed.
     void on_installed();
 
     // The log may be compacted up to here and no further.
     [[nodiscard]] Index compaction_limit() const;
-    // The state is arriving, or is being put in place.
+    // Whether a snapshot is arriving or being installed.
     [[nodiscard]] bool receives() const {
         return receiver_.busy() || founds() || replica_.installing();
     }

@@ -1,11 +1,11 @@
-// Keeps a client's QoS 0 in its place among its logged commands, at the leader of a set
-// (INV-in-turn, docs/decisions/0042). QoS 0 behind a command that is not committed waits for that
-// entry. An entry with a command behind QoS 0 waits until apply has handed that out. Of a client
-// that does not mix the two, neither waits.
+// Keeps a client's QoS 0 publishes in order with its logged commands, at the leader of a set
+// (INV-in-turn, docs/decisions/0042). QoS 0 that comes after an uncommitted command waits for that
+// entry. An entry with a command that comes after QoS 0 waits until apply has delivered the QoS 0.
+// For a client that does not mix the two, neither waits.
 //
-// A client is known by hashes. Two that share one wait for each other, and nothing worse. What
-// waits is bounded by the windows of the gateways, and by the caller for other sets.
-// Deterministic; core loop only.
+// A client is known by hashes. Two clients that share a hash only wait for each other. What waits
+// is bounded by the windows of the gateways, and by the caller for other sets. Deterministic; the
+// lane's loop only.
 #pragma once
 
 #include <array>
@@ -39,38 +39,38 @@ public:
     // Effect: what waits is dropped, because the replica has begun or ceased to lead.
     void reset();
 
-    // Whether QoS 0 of this client waits for the last entry, which can then take no more of it.
+    // Whether this client's QoS 0 waits for the last entry, which then takes none of its commands.
     [[nodiscard]] bool waits_for_last_entry(Key client) const;
     // Replica::open_entry() for a command of this client.
     std::string& open_entry(Key client, SetMs now);
     // Effect: the command gets an entry of its own, before which apply hands out all QoS 0 it has.
     void propose_behind_all(std::string_view command, SetMs now);
-    // Effect: the last entry has a command of this client. Precondition: no QoS 0 of it waits
-    // there.
+    // Effect: notes that the last entry has a command of this client. Precondition: no QoS 0 of the
+    // client waits for that entry.
     void note_logged(Key client);
 
-    // A batch of framed QoS 0 publishes, of a gateway's stream or, with 0, of another set. Between
-    // begin() and end() each `command` is a view into those frames, in their order.
+    // Begins a batch of framed QoS 0 publishes from a command channel or, with 0, from another set.
+    // Between begin() and end() each `command` is a view into those frames, in their order.
     void begin(StreamId stream);
-    // Effect: it leaves the batch if it must wait for an entry.
+    // Effect: the publish leaves the batch if it must wait for an entry.
     void place(const Keys& client, std::string_view command);
-    // Effect: it leaves the batch, and is credited when the last entry is applied.
+    // Effect: the publish leaves the batch, and is credited when the last entry is applied.
     void was_logged(std::string_view command);
-    // Effect: it leaves the batch. Returns its frame.
+    // Effect: the publish leaves the batch. Returns its frame.
     std::string_view take_out(std::string_view command);
-    // Effect: gives what is left of it to apply. `frames` may be moved from.
+    // Effect: gives the rest of the batch to apply. `frames` may be moved from.
     void end(std::string& frames);
 
-    // Effect: gives the entries to apply, and what waits for them in between.
+    // Effect: gives the entries to apply, and between them the QoS 0 that waited for each.
     void committed(std::vector<raft::Entry> entries);
 
-    // Of other sets, that wait here.
+    // The bytes of QoS 0 from other sets that wait here.
     [[nodiscard]] std::size_t peer_bytes() const { return peer_bytes_; }
 
 private:
     struct Last {
-        std::uint64_t entry = 0;  // with its last command, or for which its last QoS 0 waits
-        std::uint64_t batch = 0;  // with its last QoS 0; 0: a command came behind that
+        std::uint64_t entry = 0;  // has the client's last command, or its last QoS 0 waits for it
+        std::uint64_t batch = 0;  // has the client's last QoS 0; 0: a command came after that
     };
     struct Batch {
         StreamId stream = 0;
@@ -88,7 +88,7 @@ private:
 
     replica::Replica& replica_;
     Apply apply_;
-    std::vector<Last> last_;                  // by hash; empty while it does not lead
+    std::vector<Last> last_;                  // by hash; empty while the replica does not lead
     std::map<std::uint64_t, Around> around_;  // by the number of the entry
     std::uint64_t committed_ = 0;             // the number of the last entry given to apply
     std::uint64_t batches_ = 0;

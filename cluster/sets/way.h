@@ -1,5 +1,5 @@
-// The stream of a set to one other set, as its leader sends it: the window of unacknowledged
-// frames, and the mark above which the stream brakes publishers
+// The sending end of a peer channel from a set's leader to one other set: the window of
+// unacknowledged frames, and the mark, which is the backlog above which publishers are braked
 // (docs/decisions/0059-backpressure.md). Nothing here is durable. Pure; the lane's loop only.
 #pragma once
 
@@ -28,18 +28,18 @@ public:
     // True: more items are acknowledged than before.
     bool on_ack(const wire::PeerItemsAck& ack, MonoMs now);
 
-    // Effect: goes back if nothing was acknowledged for a while, and moves the mark while the
-    // receiver is away.
+    // Effect: calls go_back() if nothing was acknowledged for a while, and moves the mark to the
+    // backlog while the receiver is offline.
     void tick(MonoMs now);
     // Effect: all that is not acknowledged is read and sent again.
     void go_back();
-    // Effect: tick() does so within a moment.
+    // Effect: tick() calls go_back() within a moment.
     void retry_soon(MonoMs now);
 
     [[nodiscard]] bool has_backlog() const { return length() > lowest_mark(); }
-    // It is above its mark, and the receiver is alive.
+    // Whether the backlog is above the mark, and the receiver is alive.
     [[nodiscard]] bool is_long(MonoMs now) const;
-    // The receiver has said that what it gets from here adds to ways of its own that are long.
+    // Whether the receiver has said that these items add to long peer channels of its own.
     [[nodiscard]] bool feeds_long_way(MonoMs now) const { return now < behind_until_; }
     [[nodiscard]] MonoMs acked_at() const { return acked_at_; }
 
@@ -66,9 +66,9 @@ private:
     MonoMs behind_until_ = 0;
     std::optional<MonoMs> unanswered_since_;
     bool timed_out_ = false;  // since the last progress
-    bool answered_ = false;   // a frame was acknowledged since it last went back
+    bool answered_ = false;   // a frame was acknowledged since the last go_back()
     bool reading_ = false;
-    bool more_ = false;  // there may be items behind `sent_`
+    bool more_ = false;  // there may be items after `sent_`
 };
 
 }  // namespace causeway::node

@@ -1,6 +1,6 @@
-// The streams of a set to all other sets, as its leader moves them. It reads what is owed, sends it
-// to whoever leads there, and brakes the set's publishers while a stream is long (INV-brake). The
-// state machines number and deduplicate, so any frame may be lost or sent twice.
+// The peer channels from a set's leader to all other sets. It reads the items that are owed, sends
+// them to each receiver's leader, and brakes the set's publishers while a channel is long
+// (INV-brake). The state machines number and deduplicate, so any frame may be lost or sent twice.
 // Deterministic; the lane's loop only.
 #pragma once
 
@@ -22,25 +22,25 @@ public:
 
     // Effect: forgets everything, because the replica has begun or ceased to lead.
     void reset();
-    // Effect: sends what apply has read, and asks it for what is new.
+    // Effect: sends the items that apply has read, and asks apply for new ones.
     void on_applied(replica::Applied& applied);
-    // True: it acknowledges more than before, which the caller logs. While a split is under way,
-    // items that came too early for its mark are sent again soon.
+    // True: `ack` acknowledges more than before, which the caller logs. While a split is in
+    // progress, items that came too early for its mark are sent again soon.
     bool take(const wire::PeerItemsAck& ack, bool splitting);
-    // That set has another leader. Effect: what it has not acknowledged is sent again now.
+    // Call when `set` has a new leader. Effect: its unacknowledged items are sent again now.
     void retry(GroupId set);
     // Returns for how long publishers were braked since the last tick.
     MonoMs tick(MonoMs now);
-    // Effect: the sets that brake for this one hear that they still must.
+    // Effect: tells the sets that brake for this one that they still must.
     void beat();
     // Effect: tells the leader of `from` how far its items are applied here. If they `feed` this
-    // set's ways and one of those is long, that set brakes too.
+    // set's peer channels and one of those is long, `from` brakes too.
     void acknowledge(NodeId leader, GroupId from, std::uint64_t accepted, bool feed);
 
-    // When that set last acknowledged something; 0: never.
+    // When `set` last acknowledged something; 0: never.
     [[nodiscard]] MonoMs acked_at(GroupId set) const;
     [[nodiscard]] bool braked() const { return braked_; }
-    // Some way is longer than the lowest mark, whether its receiver is alive or not.
+    // Whether some peer channel is longer than the lowest mark, be its receiver alive or not.
     [[nodiscard]] bool has_backlog() const;
 
 private:
@@ -58,7 +58,7 @@ private:
     std::map<GroupId, Way> ways_;
     std::map<GroupId, NodeId> feeders_;  // the sets that were told to brake, and their leaders
     MonoMs ticked_at_ = 0;
-    bool behind_ = false;  // one of the ways is long
+    bool behind_ = false;  // one of the peer channels is long
     bool braked_ = false;
 };
 

@@ -176,7 +176,7 @@ void fields(auto& a, flat::Is<SnapshotAck> auto& v) {
     a.boolean("refused", v.refused);
 }
 
-// What every frame of a gateway loop's stream begins with.
+// The fields with which every frame of a command channel begins.
 void stream_head(auto& a, auto& v) {
     a.varint("set", v.set);
     a.varint("loop", v.loop);
@@ -315,7 +315,7 @@ void fields(auto& a, flat::Is<ParentEntries> auto& v) {
     a.list("entries", v.entries, flat::kAnyCount, [&](auto& entry) { a.string("entry", entry); });
 }
 
-// All but the hello, which is protobuf (hello.h).
+// All kinds of frame but the hello, which is protobuf (hello.h).
 inline constexpr flat::Kinds kFrameKinds{
     flat::Kind<RaftFrame>(FrameType::kRaft, "raft"),
     flat::Kind<SnapshotChunk>(FrameType::kSnapshotChunk, "snapshot chunk"),

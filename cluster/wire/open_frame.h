@@ -10,7 +10,7 @@
 
 namespace causeway::wire {
 
-// Appends a frame's head; its end fills in the size.
+// The constructor appends a frame's head, and the destructor fills in the size.
 class OpenFrame {
 public:
     OpenFrame(FrameType type, std::string& out) : out_(out), start_(out.size()) {

@@ -8,19 +8,19 @@
 
 namespace causeway {
 
-// Of the lowest four bits, in lower case.
+// The hexadecimal digit of the lowest four bits, in lower case.
 [[nodiscard]] constexpr char hex_digit(std::uint64_t bits) {
     return "0123456789abcdef"[bits & 15U];
 }
 void append_hex(std::string_view bytes, std::string& out);
 [[nodiscard]] std::string to_hex(std::string_view bytes);
-// With 16 digits.
+// The number as 16 hexadecimal digits.
 [[nodiscard]] std::string hex_of(std::uint64_t number);
-// Either case; nullopt: not hexadecimal.
+// Accepts upper and lower case; nullopt: not hexadecimal.
 [[nodiscard]] std::optional<std::string> from_hex(std::string_view text);
 
-// Base64 of «RFC 4648» §4, with padding to write; to read, strict, padded or not. The URL form (§5)
-// has no padding.
+// Base64 of «RFC 4648» §4. Writing pads; reading is strict, but padding is optional. The URL form
+// (§5) has no padding.
 [[nodiscard]] std::string to_base64(std::string_view bytes);
 [[nodiscard]] std::optional<std::string> from_base64(std::string_view text);
 [[nodiscard]] std::string to_base64url(std::string_view bytes);
@@ -28,7 +28,7 @@ void append_hex(std::string_view bytes, std::string& out);
 
 // Effect: appends the byte as %XX.
 void append_percent(char byte, std::string& out);
-// The same for each byte but the letters, digits and -._~ («RFC 3986» §2.3).
+// Effect: appends `text`, with %XX for each byte but letters, digits and -._~ («RFC 3986» §2.3).
 void append_percent_encoded(std::string_view text, std::string& out);
 
 }  // namespace causeway
