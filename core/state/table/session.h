@@ -5,7 +5,7 @@
 // It is one record so that a part needs no map of its own, which would cost every session memory
 // and every message a lookup. Any part may read a field, but only one changes it, and that part's
 // header has the invariants:
-//   SessionTable   id, client_id, epoch, stream, nonce, attached, dirty, in_backlog, in_dropped
+//   SessionTable   id, client_id, epoch, stream, nonce, connection.attached, dirty, listed
 //   Sessions       expiry_s, expires_at, receive_maximum, present, refuses_when_full
 //   Users          of_device, has_user, filtered
 //   Wills          will, will_at
@@ -120,7 +120,7 @@ struct Session {
         bool refuses_when_full = false;  // as Opener has it; such a session has an inbox
     } connection{};
     bool dirty = false;
-    bool has_user : 1 = false;       // these two: by its row in Table::kUser
+    bool has_user : 1 = false;  // these two: by its row in Table::kUser
     bool filtered : 1 = false;
     std::uint32_t page_bytes = 0;  // of paced deliveries since its client last asked for more
     SetMs expires_at = 0;          // when detached; 0: not at all

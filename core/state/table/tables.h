@@ -50,7 +50,7 @@ enum class Table : char {
     kTransaction = 't',    // queue id, number
     kPrepared = 'p',       // queue id, number: its messages
     kTransactionId = 'v',  // queue id, id: its number
-    kDeduplication = 'U',  // see recollections.h
+    kDeduplication = 'U',  // see dedup_window.h
     kDecision = 'V',       // the same
     kTopic = 'T',          // name
     kTopicCounts = 'z',    // name

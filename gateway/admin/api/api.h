@@ -81,7 +81,6 @@ struct ApiParts {
     Questions* questions = nullptr;       // null: no device is listed as online
 };
 
-// Large because it owns one handler for each family of routes.
 class Api final : public SubmitterEvents {
 public:
     // Errors: the address cannot be bound. All must outlive the API.
