@@ -258,8 +258,9 @@ io::HttpResponse test_rules(const io::HttpRequest& request,
         std::string& list = made[i < evaluation.outputs.size() ? 0 : 1];
         list += (list.empty() ? "" : ",") + lines[i];
     }
-    const std::string head = fired ? "{\"outputs\":[" + made[0] + "],\"failures\":[" + made[1] + "]"
-                                   : R"({"error":"no rule fires for this message")";
+    const std::string head = fired
+                                 ? "{\"outputs\":[" + made[0] + "],\"failures\":[" + made[1] + "]"
+                                 : R"({"error":"no rule fires for this message","code":"no_match")";
     return json_answer(head + ",\"rules\":" + compact_json(why) + "}", fired ? 200 : 412);
 }
 
