@@ -106,11 +106,11 @@ def test_fleet_jobs_are_started_and_steered(walk, page):
                           "Signature": "c2ln", "Stages, in % of the devices": "25, 100"})
     page.inspect("job-new", "must be 64 hexadecimal digits")
     page.answer("Start", {"SHA-256": "ab" * 32})
-    walk.shows(".tiles dd", ["3", "1", "0", "0", "0", "0", "0"])
+    walk.shows(".tiles dd", ["3", "1", "0", "0", "0", "0", "0", "0"])
     assert answer(walk, first, "failed", MARKUP)["payload"]["sha256"] == "ab" * 32
     page.inspect("job", "1 of 1 devices have failed", "valve/v0", MARKUP, "1 of 2 (25 %, 100 %)", "?secret")
     page.act("Resume")
-    walk.shows(".tiles dd", ["0", "3", "0", "1", "0", "0", "0"])
+    walk.shows(".tiles dd", ["0", "3", "0", "0", "1", "0", "0", "0"])
     page.fill({"In the state": "Pending"})
     walk.shows("td a", ["valve/v1", "valve/v2", "valve/v3"])
     page.act("Pause")
@@ -131,7 +131,7 @@ def test_fleet_jobs_are_started_and_steered(walk, page):
 
     walk.open("jobs/fw-2.1")
     page.act("Cancel job")
-    walk.shows(".tiles dd", ["0", "0", "0", "1", "0", "0", "3"])
+    walk.shows(".tiles dd", ["0", "0", "0", "0", "1", "0", "0", "3"])
     page.act("Delete")
     walk.shows("td a", ["shut"])
 
