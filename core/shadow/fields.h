@@ -167,7 +167,7 @@ void fields(auto& a, flat::Is<Answer> auto& v) {
 void fields(auto& a, flat::Is<Query> auto& v) {
     using Kind = Query::Kind;
     a.fixed("kind (1 shadows, 2 command, 3 commands, 4 job, 5 jobs, 6 devices of a job)", v.kind);
-    a.check("one of these", v.kind >= Kind::kShadows && v.kind <= Kind::kJobDevices);
+    a.check("one of these", v.kind >= Kind::kShadows && v.kind <= Query::kLastKind);
     a.string("subject", v.subject);
     a.string("name", v.name);
     a.varint("max", v.max);

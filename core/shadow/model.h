@@ -207,9 +207,10 @@ struct Answer {
 // A read that travels through the Records port, and finds one record with an Answer.
 struct Query {
     enum class Kind : std::uint8_t { kShadows = 1, kCommand, kCommands, kJob, kJobs, kJobDevices };
+    static constexpr Kind kLastKind = Kind::kJobDevices;
     Kind kind{};
-    std::string subject{};
-    std::string name{};  // the command's id; for a list, the key that it begins after
+    std::string subject{};  // empty: each set answers for itself
+    std::string name{};     // the command's id; for a list, the key that it begins after
     std::uint32_t max = kPageMax;
     std::string state{};  // a list has only entries in the state of this name; empty: any
 

@@ -177,7 +177,7 @@ bool ShadowService::erase_ghosts(std::string& cursor) {
 
 shadow::Answer ShadowService::read(const shadow::Query& query) const {
     using Kind = shadow::Query::Kind;
-    if (query.kind != Kind::kJobs && !context_.layout.owns(query.subject)) {
+    if (!query.subject.empty() && !context_.layout.owns(query.subject)) {
         return {shadow::Answer::kMoved, {}};
     }
     switch (query.kind) {

@@ -14,6 +14,23 @@ namespace causeway::api::stream_operations {
 namespace {
 
 using partitions::StreamPtr;
+
+// The first setting that is used and needs a higher level. Only its key and level stay valid.
+std::optional<Setting> first_above(std::uint32_t level, streaming::Settings settings) {
+    streaming::Settings usual;
+    if (settings.partition_by == streaming::PartitionBy::kPrefix) {
+        usual.partition_by = settings.partition_by;  // It is what lower levels do.
+    }
+    const Json defaults = json_of_table(table_of(usual));
+    for (const Setting& setting : table_of(settings)) {
+        const std::string key(setting.key);
+        if (setting.level > level &&
+            json_of_table({&setting, 1}).value(key, Json()) != defaults.value(key, Json())) {
+            return setting;
+        }
+    }
+    return std::nullopt;
+}
 using partitions::Survey;
 using streaming::Fault;
 
@@ -121,10 +138,8 @@ bool StreamChange::edit(streaming::Settings& settings) {
     } else if (held && settings.partitions < before.partitions) {
         refusal = Error::invalid(sentence({"partitions cannot be lowered, and ", request->name,
                                            " has ", std::to_string(before.partitions)}));
-    } else if (settings.partition_by != streaming::PartitionBy::kUnset &&
-               settings.partition_by != streaming::PartitionBy::kPrefix &&
-               request->api.level() < kLevelOfLeaps) {
-        refusal = {409, "upgrading", needs_level("partition_by", kLevelOfLeaps)};
+    } else if (const auto setting = first_above(request->api.level(), settings)) {
+        refusal = {409, "upgrading", needs_level(setting->key, setting->level)};
     } else if (!may_link && links_of(settings) != links_of(before)) {
         refusal = request->forbidden(
             "captures, publish_topic and publish_qos reach MQTT's topics: ask an operator who may "

@@ -62,7 +62,8 @@ struct Family {
     CLI::App* app = nullptr;
     int* exit_code = nullptr;
 
-    Verb add(const std::string& verb, const std::string& help, int (*run)(const Call&)) const {
+    Verb add(const std::string& verb, const std::string& help, int (*run)(const Call&),
+             bool names_one = true) const {
         const Verb added = queue_cli::add_verb(*app, app->get_name(), verb, help, run, *exit_code);
         if (added.call->kind != "job") {
             added.app->add_option("DEVICE", added.call->name, "PRODUCT/DEVICE")
@@ -70,7 +71,7 @@ struct Family {
                 ->check([](const std::string& key) -> std::string {
                     return auth::parse_device_key(key) ? "" : "a device is named PRODUCT/DEVICE";
                 });
-        } else if (verb != "list") {
+        } else if (names_one) {
             added.app->add_option("JOB", added.call->name, "Name of the job")
                 ->required()
                 ->check([](const std::string& name) -> std::string {
@@ -146,7 +147,7 @@ void add_job_verbs(const Family& job) {
     for (const Verb& verb : {starting, job.add("show", "Its progress", show_job)}) {
         verb.app->add_flag("-f,--follow", verb.call->follow, "Wait until it ends or stops");
     }
-    job.add("list", "All jobs", list_jobs);
+    job.add("list", "All jobs", list_jobs, false);
     const Verb listing = job.add("devices", "The outcome of each device", list_job_devices);
     listing.into(listing.call->filter, "--state", "state", kWord, "Only those, such as failed");
     job.add("pause", "Send no more, and hold back what no device has got", steer_job);
