@@ -123,6 +123,9 @@ Json operation_of(const Route& route) {
     std::erase_if(id, [](char c) { return c == ',' || c == '\''; });
     std::replace(id.begin(), id.end(), ' ', '_');
     Json done{{"description", "Done"}, {"content", content_of(row.answer, true)}};
+    if (!route.cut_list.empty()) {
+        done["content"]["application/json"]["schema"]["properties"]["more"] = word_schema("bool");
+    }
     if (route.query.find("|jsonl") != std::string_view::npos) {  // a value of `format`
         done["content"].update(content_of("application/x-ndjson", true));
     }
@@ -158,7 +161,10 @@ void add_paths(const Routes& routes, const Json& servers, Json& file) {
     }
     for (const auto& [name, shape] : routes.shapes()) {
         Json& schema = file["components"]["schemas"][std::string(name)];
-        schema = schema_of(shape.text, false);
+        const auto sends_it = [wanted = name](const Route& route) {
+            return route.row.body.find(wanted) != std::string_view::npos;
+        };
+        schema = schema_of(shape.text, std::ranges::none_of(routes.all(), sends_it));
         for (const auto& [key, description] : shape.descriptions) {
             schema["properties"][key]["description"] = description;
         }

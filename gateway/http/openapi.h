@@ -9,7 +9,8 @@
 //   Name              what Routes::define() was given
 //   text/plain        a body of this media type
 //
-// A query is written like the inside of an object. An answer may always have more keys.
+// A query is written like the inside of an object. An answer may always have more keys. If the
+// query is only `limit`, the first list of the answer is cut to it.
 #pragma once
 
 #include <string>

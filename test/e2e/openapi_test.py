@@ -65,7 +65,9 @@ def test_made_up_requests_are_answered_as_the_file_says():
 
 def test_so_are_those_for_things_that_exist():
     with Hub(PROGRAM, RULES) as hub:
-        for request, body in (("PUT products/a", {"auth": ["hmac"]}), ("PUT devices/a/a", {}), ("PUT queues/a", {}),
+        for request, body in (("PUT products/a", {"auth": ["hmac"], "shadows": True, "commands": True}),
+                              ("PUT devices/a/a", {}), ("PUT jobs/a", {"product": "a", "command": "a"}),
+                              ("PATCH devices/a/a/shadow", {"state": {"desired": {"a": 1}}}), ("PUT queues/a", {}),
                               ("PUT topics/a", {}), ("PUT topics/a/subscriptions/a", {"queue": "a"}),
                               ("POST queues/a/messages", {"messages": [{"payload": "1"}] * 100}),
                               ("PUT queues/a/transactions/a", {"messages": [{"payload": "1"}]}),
@@ -81,7 +83,7 @@ def test_so_are_those_for_things_that_exist():
         client.disconnect()
         (hub.folder / "schemathesis.toml").write_text("[parameters]\n" + "".join(
             f'"path.{name}" = "a"\n'
-            for name in ("product", "device", "queue", "stream", "group", "topic", "name", "id", "filter")))
+            for name in ("product", "device", "queue", "stream", "group", "topic", "name", "id", "filter", "job")))
         for methods in (["GET"], ["POST", "PUT", "PATCH"], ["DELETE"]):
             check(hub, "--phases", "fuzzing", "--mode", "positive", "--max-examples", "10",
                   *(f"--include-method={method}" for method in methods))

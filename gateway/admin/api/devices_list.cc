@@ -42,7 +42,8 @@ tl::expected<DeviceFilter, const char*> device_filter_of(const io::HttpRequest& 
     const std::string product = text("product");
     if (!max || *max == 0 || *max > kDevicePageMax ||
         (!product.empty() && !auth::is_name(product))) {
-        return tl::unexpected<const char*>("max is 1 to 1000; product is a product's name");
+        return tl::unexpected<const char*>(
+            "limit or max is 1 to 1000; product is a product's name");
     }
     const std::string search = absl::AsciiStrToLower(text("search"));
     const std::string prefix = text("prefix");

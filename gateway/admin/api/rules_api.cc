@@ -109,7 +109,7 @@ RulesApi::RulesApi(io::Loop& loop, node::Node& node, const EvaluatedRules& evalu
          "{files!:[File] messages!:[{...}]}"},
         {"POST /v1/rules/decode", kTry, trial(decode_payload), "Decode a payload", "{payload!:any}",
          "{product! payload! encoding:utf8|base64}"},
-        {"GET /v1/rules/metrics", kReader, counted, "Show what rules counted", "{rules!:[{id!}]}"},
+        {"GET /v1/rules/metrics?limit", kReader, counted, "Show what rules counted", "{rules!:[{id!}]}"},
         {"GET /v1/rules/{id}/metrics", kReader, counted, "Show what a rule counted", "{id!}"},
     });
     // clang-format on

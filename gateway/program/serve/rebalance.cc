@@ -48,7 +48,7 @@ Rebalance::Rebalance(const Parts& parts, api::Routes& routes)
     };
     // clang-format off
     routes.add("balancers.md", {
-        {"GET /v1/cluster/rebalance", api::kReader, show, "Show the clients of each gateway", kShape},
+        {"GET /v1/cluster/rebalance?limit", api::kReader, show, "Show the clients of each gateway", kShape},
         {"POST /v1/cluster/rebalance", kSteer, api::by(this, &Rebalance::start),
          "Even out the clients of the gateways", kShape, "{clients_per_s:1..1000000}"},
         {"POST /v1/cluster/rebalance/cancel", kSteer, cancel, "Cancel a rebalance", kShape, "{}"},
