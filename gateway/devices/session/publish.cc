@@ -96,7 +96,8 @@ void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) 
         return;
     }
     if (topic.size() > c.limits->topic_bytes_max ||
-        topic_level_count(topic) > c.limits->topic_levels_max) {
+        (topic.size() >= c.limits->topic_levels_max &&
+         topic_level_count(topic) > c.limits->topic_levels_max)) {
         ++c.counters->limits.topic;
         trace_refusal(c, mark, "the topic is too long or has too many levels", out);
         refuse_topic(c, packet, ReasonCode::kTopicNameInvalid, out);
