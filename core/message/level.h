@@ -69,8 +69,12 @@ inline constexpr std::uint32_t kLevelOfZones = 15;
 // From this level on a replayed message keeps its sender and its place among retained ones, and an
 // outbox that is made after a promotion gives no id of the other campus.
 inline constexpr std::uint32_t kLevelOfReplays = 15;
+// From this level on the wake-up of a resumed device takes no message's place in its inbox.
+inline constexpr std::uint32_t kLevelOfFreeWakeUps = 16;
+// From this level on a frame may say that its commands or items can wait for a batch.
+inline constexpr std::uint32_t kLevelOfBatching = 16;
 // The highest level that this program knows. It also applies entries at every lower level.
-inline constexpr std::uint32_t kLevel = 15;
+inline constexpr std::uint32_t kLevel = 16;
 
 // The release that brought the level, such as "1.5".
 [[nodiscard]] std::string_view version_of_level(std::uint32_t level);

@@ -422,7 +422,7 @@ class Campuses(Release):
         before = self.pods_of_west()
         self.terminal.type(self.in_west(blocks_under("A second campus")[-2]))
         wait_until("four new pods", lambda: [pod.spec["image"].partition(":")[2] for pod in self.pods_of_west()
-                                             if pod.runs()] == ["1.15.1"] * 4, PATIENCE_S, 0.5)
+                                             if pod.runs()] == ["1.16.1"] * 4, PATIENCE_S, 0.5)
         assert all(pod.process.wait(PATIENCE_S) == 0 for pod in before)
         self.west_stands_by()
 

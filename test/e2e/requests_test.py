@@ -187,8 +187,12 @@ def test_requests_stay_out_of_inboxes_and_come_when_the_device_is_back():
             for n in range(5):
                 send_down(hub, "lock/d", str(n))
             device = Device(hub, "d", client_id, subscribes=None, window=1)
-            assert [device.next()[1] for _ in range(5)] == [b"0", b"1", b"2", b"3", b"4"]
-            assert device.waiting() == ["open"]
+            # Messages that are still on their way to the session's set come after the request.
+            got = [device.next() for _ in range(6)]
+            assert [payload for topic, payload in got if topic == "down"] == [b"0", b"1", b"2", b"3", b"4"], got
+            assert [topic for topic, _ in got if topic != "down"] == [f"$commands/{command}/request"], got
+            assert client_id != "lock/d" or got[-1][0] != "down", got
+            assert device.waiting() == []
             device.say(command, "running")
             device = Device(hub, "d", client_id, subscribes=None)
             assert device.waiting() == [], "it has begun, and has not asked again"

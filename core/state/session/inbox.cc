@@ -26,14 +26,9 @@ constexpr std::uint64_t kDeliveryBytes = 24;  // on a link, about; a subscriptio
 constexpr std::uint64_t kHeldBytes = 160;     // a delivery that waits in a gateway, about
 // A session gets an inbox when one entry has sent it so much. Its gateway would ask too late.
 constexpr std::uint64_t kBurstBytes = 128U << 10;
-// So much may wait for a session that ends with its connection, however low the limits of an inbox
-// are. By default a gateway holds as much for a session without one.
-constexpr std::uint64_t kConnectionBytes = 8U << 20;
 // Messages that make way for one: a lowered limit leaves thousands, and one command does no
 // unbounded work.
 constexpr std::size_t kEvictedMax = 256;
-// So many requests to its own device fit into a full inbox.
-constexpr std::uint64_t kRequestsBeyondMax = 64;
 // Reasons of message/dropped.
 constexpr std::string_view kExpired = "expired";
 constexpr std::string_view kInboxFull = "inbox_full";
@@ -66,7 +61,7 @@ bool Inboxes::load(Session& session) {
         Item item;
         ok = decode(record, item);
         const auto bytes = static_cast<std::uint32_t>(held_bytes(item, record));
-        store_.loaded(inbox, item.body_id, bytes);
+        store_.loaded(session, n, item, bytes);
         if (n <= inbox.cursor || item.received) {
             inbox.in_flight.push_back(InFlight{n, item.body_id, bytes, item.qos, item.received});
             inbox.in_flight_bytes += bytes;
@@ -198,6 +193,13 @@ bool Inboxes::window_open(const Session& session) const {
 void Inboxes::append(Session& session, const Outgoing& message, const Recipient& to,
                      std::uint64_t body_id, std::string& woken_for) {
     Inbox& inbox = *session.inbox;
+    const bool is_request = may_be_request(message);
+    const bool is_wake_up =
+        is_request && body_id == 0 && wakes_for_all(message.topic, message.body);
+    const bool is_free = is_wake_up && context_.since(kLevelOfFreeWakeUps);
+    if (is_free && store_.ends_with_wake_up(session, message.topic)) {
+        return;
+    }
     Item item = item_of(message, to);
     item.body_id = body_id;
     if (body_id == 0) {
@@ -210,12 +212,9 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
     const auto bytes = static_cast<std::uint32_t>(held_bytes(item, record));
     ++context_.counters().inbox.made;
     const bool is_own_request =
-        may_be_request(message) && !own_device(context_, users_, session, message.topic).empty();
-    const bool always_fits =
-        (session.expiry_s == 0 && inbox.bytes + bytes <= kConnectionBytes &&
-         context_.since(kLevelOfBackpressure)) ||
-        (is_own_request &&
-         inbox.messages < context_.meta.limits.inbox.messages_max + kRequestsBeyondMax);
+        is_request && !own_device(context_, users_, session, message.topic).empty();
+    const bool always_fits = is_free || store_.is_far_from_full(inbox, bytes) ||
+                             store_.fits_beyond_limits(session, bytes, is_own_request);
     if (session.connection.refuses_when_full) {
         if (const auto room = store_.room(session); room.messages <= 1 || room.bytes <= bytes) {
             context_.filled_inboxes.insert(session.id);
@@ -228,7 +227,7 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
         items_.release_body(body_id);
         return;
     }
-    const std::uint64_t n = store_.append(session, record, bytes);
+    const std::uint64_t n = store_.append(session, record, bytes, is_wake_up);
     steps::note(context_, message.body, steps::Kind::kStored, steps::subscriber(session.client_id),
                 to.group);
     if (inbox.cursor + 1 != n || !window_open(session) ||
@@ -258,10 +257,10 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
 bool Inboxes::make_room(Session& session, std::uint64_t bytes, bool for_event,
                         std::string& woken_for) {
     Inbox& inbox = *session.inbox;
-    const std::uint64_t messages_max = context_.meta.limits.inbox.messages_max;
-    const std::uint64_t bytes_max = store_.bytes_allowed(inbox);
+    const InboxStore::Room capacity = store_.capacity(session);
     // What is in flight stays. Nothing makes way for a message that has no room beside it.
-    if (inbox.in_flight.size() >= messages_max || inbox.in_flight_bytes + bytes > bytes_max) {
+    if (inbox.in_flight.size() >= capacity.messages ||
+        inbox.in_flight_bytes + bytes > capacity.bytes) {
         return false;
     }
     struct Oldest {
@@ -275,8 +274,8 @@ bool Inboxes::make_room(Session& session, std::uint64_t bytes, bool for_event,
     std::vector<Oldest> oldest;
     std::uint64_t freed = 0;
     const auto fits = [&] {
-        return inbox.messages + 1 <= messages_max + oldest.size() &&
-               inbox.bytes + bytes <= bytes_max + freed;
+        return inbox.messages + 1 <= capacity.messages + oldest.size() &&
+               inbox.bytes + bytes <= capacity.bytes + freed;
     };
     if (fits()) {
         return true;

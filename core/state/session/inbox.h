@@ -13,7 +13,8 @@
 // - No item is pushed while the session waits for the CLOSE of its former owner.
 // - An item that was pushed before carries DUP and does not expire.
 // - Only the paced delivery that fills a page of retained messages is flagged as doing so.
-// - A full inbox evicts its oldest waiting items, and never those in flight.
+// - A full inbox evicts its oldest waiting items, and never those in flight. From level 16 on, a
+//   wake-up for all requests of a device does not count.
 #pragma once
 
 #include <cstdint>

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/state/session/request_copies.h"
 #include "core/state/table/queue_survey.h"
 #include "core/state/table/tables.h"
 
@@ -14,9 +15,11 @@ namespace causeway::state {
 namespace {
 
 constexpr std::uint64_t kItemNumberMax = ~std::uint64_t{0} - 1;
-// An inbox may hold so much however full the others are: a window of messages in flight, and one
-// more.
-constexpr std::uint64_t kAlwaysBytes = 8U << 20;
+// So much may wait for a session that ends with its connection, however low the limits of an inbox
+// are. By default a gateway holds as much for a session without one.
+constexpr std::uint64_t kConnectionBytes = 8U << 20;
+// So many requests to its own device fit into a full inbox.
+constexpr std::uint64_t kRequestsBeyondMax = 64;
 
 // Numbers in 16 bits, rounded down by less than one in 2,000, up to 134 million; in order.
 std::uint16_t packed(std::uint64_t count) {
@@ -55,10 +58,13 @@ bool is_behind(const Context& context, const Session& session) {
 
 }  // namespace
 
-void InboxStore::loaded(Inbox& inbox, std::uint64_t body_id, std::uint64_t bytes) {
-    add_item(inbox, bytes);
-    if (body_id != 0) {
-        items_.count_body(body_id);
+void InboxStore::loaded(Session& session, std::uint64_t n, const Item& item, std::uint32_t bytes) {
+    add_item(*session.inbox, bytes);
+    if (item.body_id != 0) {
+        items_.count_body(item.body_id);
+    } else if (may_be_request(item.message) &&
+               wakes_for_all(item.message.topic, item.message.body)) {
+        wake_ups_[{session.id, n}] = bytes;
     }
 }
 
@@ -112,6 +118,8 @@ void InboxStore::abandon(Session& session) {
         work_.add(std::move(purge));
     }
     if (session.inbox) {
+        wake_ups_.erase(wake_ups_.lower_bound({session.id, 0}),
+                        wake_ups_.lower_bound({session.id + 1, 0}));
         inboxes_messages_ -= session.inbox->messages;
         take_bytes(*session.inbox, session.inbox->bytes);
     }
@@ -161,13 +169,25 @@ void InboxStore::add_item(Inbox& inbox, std::uint64_t bytes) {
     add_bytes(inbox, bytes);
 }
 
-std::uint64_t InboxStore::append(Session& session, std::string_view record, std::uint64_t bytes) {
+std::uint64_t InboxStore::append(Session& session, std::string_view record, std::uint32_t bytes,
+                                 bool is_wake_up) {
     Inbox& inbox = *session.inbox;
     const std::uint64_t n = ++inbox.tail;  // [MQTT-4.6.0-5] [MQTT-4.6.0-6]
     context_.kv.append(key_of(Table::kItem, session.id, n), record);
     add_item(inbox, bytes);
+    if (is_wake_up) {
+        wake_ups_[{session.id, n}] = bytes;
+    }
     table_.mark(session);
     return n;
+}
+
+bool InboxStore::ends_with_wake_up(const Session& session, std::string_view topic) const {
+    const Inbox& inbox = *session.inbox;
+    std::string record;
+    Item last;
+    return inbox.cursor < inbox.tail && wake_ups_.contains({session.id, inbox.tail}) &&
+           items_.get(session.id, inbox.tail, record, last) && last.message.topic == topic;
 }
 
 std::uint32_t InboxStore::keep_marker(Session& session, const InFlight& item) {
@@ -178,6 +198,7 @@ std::uint32_t InboxStore::keep_marker(Session& session, const InFlight& item) {
     encode(marker, record);
     context_.kv.put(key_of(Table::kItem, session.id, item.n), record);
     items_.release_body(item.body_id);
+    wake_ups_.erase({session.id, item.n});
     const auto bytes = static_cast<std::uint32_t>(record.size());
     take_bytes(*session.inbox, item.bytes);
     add_bytes(*session.inbox, bytes);
@@ -190,6 +211,9 @@ void InboxStore::erase(Session& session, std::uint64_t n, std::uint64_t body_id,
     Inbox& inbox = *session.inbox;
     items_.erase(session.id, n);
     items_.release_body(body_id);
+    if (!wake_ups_.empty()) {
+        wake_ups_.erase({session.id, n});
+    }
     --inbox.messages;
     --inboxes_messages_;
     take_bytes(inbox, bytes);
@@ -254,13 +278,33 @@ std::uint64_t InboxStore::full_percent(std::uint64_t messages, std::uint64_t byt
                      percent_full(messages, limits.inbox.messages_max)});
 }
 
+InboxStore::Room InboxStore::capacity(const Session& session) const {
+    Room all{context_.meta.limits.inbox.messages_max, bytes_allowed(*session.inbox)};
+    if (!wake_ups_.empty() && context_.since(kLevelOfFreeWakeUps)) {
+        for (auto at = wake_ups_.lower_bound({session.id, 0});
+             at != wake_ups_.end() && at->first.first == session.id; ++at) {
+            ++all.messages;
+            all.bytes += at->second;
+        }
+    }
+    return all;
+}
+
+bool InboxStore::fits_beyond_limits(const Session& session, std::uint64_t bytes,
+                                    bool is_own_request) const {
+    const Inbox& inbox = *session.inbox;
+    return (session.expiry_s == 0 && inbox.bytes + bytes <= kConnectionBytes &&
+            context_.since(kLevelOfBackpressure)) ||
+           (is_own_request &&
+            inbox.messages < context_.meta.limits.inbox.messages_max + kRequestsBeyondMax);
+}
+
 InboxStore::Room InboxStore::room(const Session& session) const {
     constexpr std::uint64_t kAny = std::numeric_limits<std::uint64_t>::max();
     if (!session.inbox) {
         return {kAny, kAny};
     }
-    const std::uint64_t messages_max = context_.meta.limits.inbox.messages_max;
-    const std::uint64_t bytes_max = bytes_allowed(*session.inbox);
+    const auto [messages_max, bytes_max] = capacity(session);
     const Inbox& inbox = *session.inbox;
     return {messages_max - std::min<std::uint64_t>(messages_max, inbox.messages),
             bytes_max - std::min(bytes_max, inbox.bytes)};

@@ -11,9 +11,12 @@
 // - While a replay of retained messages is parked, `replay_waits` is set.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
+#include <utility>
 
+#include <absl/container/btree_map.h>
 #include <absl/functional/function_ref.h>
 
 #include "core/state/session/session_table.h"
@@ -29,7 +32,7 @@ public:
         : context_(context), table_(table), items_(items), work_(work) {}
 
     // Call at start-up for each row of an inbox. Counts the row and its reference to a body.
-    void loaded(Inbox& inbox, std::uint64_t body_id, std::uint64_t bytes);
+    void loaded(Session& session, std::uint64_t n, const Item& item, std::uint32_t bytes);
     // At start-up, finds the waiting replays and the rows to be purged. False: a row is damaged.
     bool load_work();
 
@@ -42,7 +45,10 @@ public:
     std::uint32_t purge_slice(WorkItem& item, std::uint32_t budget, bool& more, LastLook last_look);
 
     // Returns the number of the new item. `bytes`: its held_bytes().
-    std::uint64_t append(Session& session, std::string_view record, std::uint64_t bytes);
+    std::uint64_t append(Session& session, std::string_view record, std::uint32_t bytes,
+                         bool is_wake_up);
+    // Whether the last item is a WakeUp with this topic, and has not been pushed.
+    [[nodiscard]] bool ends_with_wake_up(const Session& session, std::string_view topic) const;
     // Effect: replaces the item by a marker that PUBREC was applied. Returns the marker's bytes.
     std::uint32_t keep_marker(Session& session, const InFlight& item);
     void erase(Session& session, std::uint64_t n, std::uint64_t body_id, std::uint64_t bytes);
@@ -51,14 +57,24 @@ public:
     // The number before the first item that the inbox may hold.
     [[nodiscard]] std::uint64_t before_first(const Inbox& inbox) const;
 
-    // What this inbox may hold now.
-    [[nodiscard]] std::uint64_t bytes_allowed(const Inbox& inbox) const;
     // How full an inbox with this content is. At 100 it has reached what it may hold.
     [[nodiscard]] std::uint64_t full_percent(std::uint64_t messages, std::uint64_t bytes) const;
     struct Room {
         std::uint64_t messages = 0;
         std::uint64_t bytes = 0;
     };
+    // What the session's inbox may hold now. From level 16 on its wake-ups come on top.
+    [[nodiscard]] Room capacity(const Session& session) const;
+    // True: a message of so many bytes fits. False: capacity() decides.
+    [[nodiscard]] bool is_far_from_full(const Inbox& inbox, std::uint64_t bytes) const {
+        const auto& limit = context_.meta.limits.inbox;
+        return inbox.messages < limit.messages_max &&
+               inbox.bytes + bytes <= std::min(limit.bytes_max, kAlwaysBytes);
+    }
+    // Whether the message is taken however low the limits are. `is_own_request`: to the session's
+    // device.
+    [[nodiscard]] bool fits_beyond_limits(const Session& session, std::uint64_t bytes,
+                                          bool is_own_request) const;
     // What the session's inbox can take without dropping anything.
     [[nodiscard]] Room room(const Session& session) const;
     // Whether the session's inbox is too full for more retained messages.
@@ -73,6 +89,11 @@ public:
     [[nodiscard]] std::uint64_t total_bytes() const { return inboxes_bytes_; }
 
 private:
+    // An inbox may hold so much however full the others are: a window of messages in flight, and
+    // one more.
+    static constexpr std::uint64_t kAlwaysBytes = 8U << 20;
+
+    [[nodiscard]] std::uint64_t bytes_allowed(const Inbox& inbox) const;
     void add_bytes(Inbox& inbox, std::uint64_t bytes);
     void take_bytes(Inbox& inbox, std::uint64_t bytes);
     void add_item(Inbox& inbox, std::uint64_t bytes);
@@ -81,6 +102,8 @@ private:
     SessionTable& table_;
     Items& items_;
     WorkList& work_;
+    // The bytes of each wake-up, by its session's id and its number.
+    absl::btree_map<std::pair<std::uint64_t, std::uint64_t>, std::uint32_t> wake_ups_;
     std::uint64_t inboxes_messages_ = 0;
     std::uint64_t inboxes_bytes_ = 0;
 };

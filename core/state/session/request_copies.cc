@@ -16,6 +16,11 @@ Outgoing WakeUp::message() const {
     return {.topic = topic_, .body = body_, .client_id = {}, .qos = 1, .from_event = true};
 }
 
+bool wakes_for_all(std::string_view topic, std::string_view body) {
+    return id_of_request(shadow::address_of(topic)) == shadow::kWakeUpId &&
+           parse_body(body).payload == shadow::kWakeUp;
+}
+
 std::string_view own_device(const Context& context, const Users& users, const Session& session,
                             std::string_view topic) {
     const auto address = shadow::address_of(topic);

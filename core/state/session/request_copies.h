@@ -31,6 +31,8 @@ private:
 [[nodiscard]] inline bool may_be_request(const auto& message) {
     return message.client_id.empty() && message.topic.ends_with("/request");
 }
+// Whether these are the topic and the body of a WakeUp.
+[[nodiscard]] bool wakes_for_all(std::string_view topic, std::string_view body);
 // The device of a request or wake-up, if the session may be that device's. Else it is empty.
 [[nodiscard]] std::string_view own_device(const Context& context, const Users& users,
                                           const Session& session, std::string_view topic);

@@ -362,6 +362,77 @@ TEST_P(Room, RetainedMessagesDoNotWaitForItInOlderVersions) {
     EXPECT_EQ(rig.counters().inbox.evicted, 40U);
 }
 
+// A device that takes commands, with room for five messages, of which one may be in flight.
+class WakeUpsTest : public RoomTest {
+protected:
+    std::uint64_t connect(std::uint64_t nonce) {
+        Open command;
+        command.client_id = "c";
+        command.nonce = nonce;
+        command.receive_maximum = 1;
+        command.session_expiry_interval_s = 3600;
+        command.opener = {.device = "lock/d", .incarnation = 1, .takes_commands = true};
+        return rig.open(s, command).epoch;
+    }
+    void leave_with_a_request_waiting(std::uint32_t level) {
+        inbox_limit(5, level);
+        const std::uint64_t epoch = connect(1);
+        rig.subscribe(s, epoch, "lock/d/$commands/+/request", 1);
+        rig.subscribe(s, epoch, "t", 1);
+        rig.close(s, epoch);
+        rig.publish("lock/d/$commands/open/request", "{}", 1, true);
+    }
+};
+CAUSEWAY_STATE_TESTS_OF(WakeUps, WakeUpsTest);
+
+TEST_P(WakeUps, TakeThePlaceOfNoMessage) {
+    leave_with_a_request_waiting(kLevel);
+    publish_numbers(1, 4);
+    connect(2);
+    EXPECT_EQ(rig.statistics().inbox_messages, 5U);
+    publish_numbers(5, 5);
+    EXPECT_EQ(rig.counters().inbox.evicted, 0U);
+    publish_numbers(6, 6);
+    EXPECT_EQ(rig.counters().inbox.evicted, 1U) << "the limit still holds for messages";
+}
+
+TEST_P(WakeUps, DoNotPileUpWhileTheDeviceKeepsComingBack) {
+    leave_with_a_request_waiting(kLevel);
+    publish_numbers(1, 5);
+    for (std::uint64_t nonce = 2; nonce < 100; ++nonce) {
+        rig.close(s, connect(nonce));
+    }
+    EXPECT_EQ(rig.statistics().inbox_messages, 6U);
+    EXPECT_EQ(rig.counters().inbox.evicted, 0U);
+}
+
+TEST_P(WakeUps, GiveNoRoomOnceTheyAreAcknowledged) {
+    leave_with_a_request_waiting(kLevel);
+    const std::uint64_t epoch = connect(2);
+    EXPECT_EQ(rig.statistics().inbox_messages, 1U);
+    rig.ack(s, {{epoch, 1, 1}});
+    publish_numbers(1, 6);
+    EXPECT_EQ(rig.statistics().inbox_messages, 5U);
+}
+
+TEST_P(WakeUps, AreNotConfusedWithMessagesOnTheirTopic) {
+    inbox_limit(5);
+    away("app", "lock/d/#");
+    for (int i = 0; i < 6; ++i) {
+        rig.publish("lock/d/$commands/get/request", "x");
+    }
+    EXPECT_EQ(rig.statistics().inbox_messages, 5U);
+    EXPECT_EQ(rig.counters().inbox.evicted, 1U);
+}
+
+TEST_P(WakeUps, CountAsMessagesInTheLogOfLevel15) {
+    leave_with_a_request_waiting(kLevelOfOffers);
+    publish_numbers(1, 4);
+    connect(2);
+    publish_numbers(5, 5);
+    EXPECT_EQ(rig.counters().inbox.evicted, 1U);
+}
+
 TEST(Bodies, BeyondABoundEachItemHoldsItsOwn) {
     sim::MemoryKv kv;
     Context context{kv, {}, nullptr, nullptr, false, false, {}, {}};
