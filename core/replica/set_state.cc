@@ -99,7 +99,8 @@ void SetState::apply(const raft::Entry& entry) {
     hand_out_steps(entry.index);
     hand_out_outputs(entry.index, entry.payload.view());
     // The entries of a burst all have the same time, so by time their rows would pile up in memory.
-    if (meter_.spent - stored_at_cost_ >= state::kSliceCost && !machine_->has_small_batch()) {
+    if (meter_.spent - stored_at_cost_ >= state::kSliceCost &&
+        machine_->batch() == state::Kv::Batch::kLarge) {
         store();
     }
 }
@@ -473,9 +474,14 @@ bool SetState::finish() {
 }
 
 bool SetState::store_is_due() const {
-    return machine_ != nullptr &&
-           machine_->time() >=
-               stored_at_ + (machine_->has_small_batch() ? kStoreSmallEveryMs : kStoreEveryMs);
+    if (machine_ == nullptr) {
+        return false;
+    }
+    using enum state::Kv::Batch;
+    const state::Kv::Batch batch = machine_->batch();
+    return machine_->time() >= stored_at_ + (batch == kLarge   ? kStoreEveryMs
+                                             : batch == kSmall ? kStoreSmallEveryMs
+                                                               : kStoreTransientEveryMs);
 }
 
 void SetState::store() {

@@ -219,6 +219,8 @@ inline constexpr SetMs kStoreEveryMs = 10;
 // The same while the table's batch is small. Most messages are acknowledged sooner, and so never
 // reach the store.
 inline constexpr SetMs kStoreSmallEveryMs = 250;
+// The same while messages flow through inboxes and peer channels, where load keeps them for longer.
+inline constexpr SetMs kStoreTransientEveryMs = 2'000;
 
 // Large because the machine, the ring and the attached streams must stand at the same index.
 // Applying, attaching and installing a snapshot each move all three.

@@ -585,7 +585,7 @@ void Machine::commit() {
     kv.commit(parts_->applied);
 }
 
-bool Machine::has_small_batch() const { return parts_->context.kv.has_small_batch(); }
+Kv::Batch Machine::batch() const { return parts_->context.kv.batch(); }
 Index Machine::applied() const { return parts_->applied; }
 SetMs Machine::time() const { return parts_->context.now(); }
 const StateLimits& Machine::limits() const { return parts_->context.meta.limits; }

@@ -122,8 +122,8 @@ public:
 
     // Effect: writes what changed since the last commit, as one step with the last applied index.
     void commit();
-    // As Kv::has_small_batch().
-    [[nodiscard]] bool has_small_batch() const;
+    // What commit() would write.
+    [[nodiscard]] Kv::Batch batch() const;
 
     [[nodiscard]] Index applied() const;
     [[nodiscard]] SetMs time() const;

@@ -100,10 +100,14 @@ public:
     void put(std::string_view key, std::string_view value) override { note(key, keep(value)); }
 
     void append(std::string_view key, std::string_view value) override {
+        ++appends_;
         note(key, keep(value), true);
     }
 
-    void erase(std::string_view key) override { note(key, std::nullopt); }
+    void erase(std::string_view key) override {
+        ++erases_;
+        note(key, std::nullopt);
+    }
 
     void erase_large(std::string_view key, std::size_t /*bytes*/) override {
         erase(key);
@@ -140,6 +144,9 @@ public:
         dropped_.clear();
         arena_.release();
         kept_bytes_ = 0;
+        // What came and went before the commit says what to expect after it.
+        appends_ /= 4;
+        erases_ /= 4;
         applied_ = applied;
         if (erased_large_) {
             erased_large_ = false;
@@ -147,8 +154,14 @@ public:
         }
     }
 
-    [[nodiscard]] bool has_small_batch() const override {
-        return pending_.size() < kSmallRows && kept_bytes_ < kSmallBytes;
+    [[nodiscard]] Batch batch() const override {
+        const bool is_transient = std::min(appends_, erases_) >= kTransientRowsMin &&
+                                  std::max(appends_, erases_) <= 16 * std::min(appends_, erases_);
+        if (is_transient && pending_.size() < kTransientRows && kept_bytes_ < kTransientBytes) {
+            return Batch::kTransient;
+        }
+        return pending_.size() < kSmallRows && kept_bytes_ < kSmallBytes ? Batch::kSmall
+                                                                         : Batch::kLarge;
     }
 
     [[nodiscard]] Index applied() const override { return applied_; }
@@ -163,6 +176,10 @@ private:
     // Writing so much takes a few milliseconds, during which the lane's other sets wait.
     static constexpr std::size_t kSmallRows = 2'048;
     static constexpr std::size_t kSmallBytes = 512U << 10;
+    // A batch is transient if rows are both appended and erased. It holds all of their bytes.
+    static constexpr std::size_t kTransientRowsMin = 64;
+    static constexpr std::size_t kTransientRows = 16'384;
+    static constexpr std::size_t kTransientBytes = 8U << 20;
 
     void require(const rocksdb::Status& status, std::string_view operation) {
         if (!status.ok()) {
@@ -224,6 +241,8 @@ private:
     std::pmr::monotonic_buffer_resource arena_{kFirstArenaBytes};  // pending_, with its bytes
     std::pmr::map<std::string_view, Change> pending_{&arena_};
     std::size_t kept_bytes_ = 0;  // of keys and values in the arena
+    std::size_t appends_ = 0;     // lately
+    std::size_t erases_ = 0;
     std::vector<std::pair<std::string, std::string>> dropped_;
     RowWriter writer_{impl_};
     Index applied_;

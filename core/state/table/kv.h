@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -57,8 +58,12 @@ public:
     // Effect: the writes since the last commit become one atomic step that also records `applied`.
     virtual void commit(Index applied) = 0;
 
-    // True: the batch is so small that it pays to wait for more before a commit.
-    [[nodiscard]] virtual bool has_small_batch() const { return false; }
+    enum class Batch : std::uint8_t {
+        kLarge,
+        kSmall,      // It pays to wait for more before a commit.
+        kTransient,  // Rows come and go, so the later the commit, the fewer are written.
+    };
+    [[nodiscard]] virtual Batch batch() const { return Batch::kLarge; }
 
     // The index given to the last commit that is part of this table (0: none).
     [[nodiscard]] virtual Index applied() const = 0;

@@ -56,7 +56,7 @@ public:
         kv_.erase(key);
     }
     void commit(Index applied) override { kv_.commit(applied); }
-    [[nodiscard]] bool has_small_batch() const override { return kv_.has_small_batch(); }
+    [[nodiscard]] Batch batch() const override { return kv_.batch(); }
     [[nodiscard]] Index applied() const override { return kv_.applied(); }
 
     std::uint64_t take_passed() { return std::exchange(passed_, 0); }

@@ -204,20 +204,49 @@ TEST(Kv, OnlyRowsThatStayMakeABatchLarge) {
     auto store = Store::open(dir.path(), small_options());
     ASSERT_TRUE(store.has_value());
     const auto kv = (*store)->kv(GroupId(1));
-    for (std::uint64_t n = 1; n <= 3000; ++n) {
-        kv->append(row_of(1, n), "comes and goes");
-        kv->erase(row_of(1, n));
-    }
-    EXPECT_TRUE(kv->has_small_batch());
+    using enum state::Kv::Batch;
+    kv->append(row_of(1, 1), "stays");
+    EXPECT_EQ(kv->batch(), kSmall);
     for (std::uint64_t n = 1; n <= 3000; ++n) {
         kv->append(row_of(2, n), "stays");
     }
-    EXPECT_FALSE(kv->has_small_batch());
+    EXPECT_EQ(kv->batch(), kLarge);
     kv->commit(Index(1));
-    EXPECT_TRUE(kv->has_small_batch());
+    EXPECT_EQ(kv->batch(), kSmall);
     kv->append(row_of(3, 1), std::string(1U << 20, 'x'));
     kv->erase(row_of(3, 1));
-    EXPECT_FALSE(kv->has_small_batch()) << "its memory is held until the commit";
+    EXPECT_EQ(kv->batch(), kLarge) << "its memory is held until the commit";
+}
+
+TEST(Kv, RowsThatComeAndGoAreKeptInMemoryUpToABound) {
+    const TempDir dir;
+    auto store = Store::open(dir.path(), small_options());
+    ASSERT_TRUE(store.has_value());
+    const auto kv = (*store)->kv(GroupId(1));
+    using enum state::Kv::Batch;
+    constexpr std::uint64_t kBehind = 1'000;
+    const std::string message(200, 'x');
+    std::uint64_t tail = 0;
+    const auto pass_one = [&] {
+        kv->append(row_of(1, ++tail), message);
+        if (tail > kBehind) {
+            kv->erase(row_of(1, tail - kBehind));
+        }
+    };
+    while (tail < 30'000) {
+        pass_one();
+    }
+    EXPECT_EQ(kv->batch(), kTransient);
+    while (tail < 45'000) {
+        pass_one();
+    }
+    EXPECT_EQ(kv->batch(), kLarge) << "8 MiB have passed through";
+    kv->commit(Index(1));
+    EXPECT_EQ(kv->batch(), kTransient) << "more of the same is expected";
+    for (std::uint64_t n = 1; n <= 20'000; ++n) {
+        kv->append(row_of(2, n), "stays");
+    }
+    EXPECT_EQ(kv->batch(), kLarge);
 }
 
 }  // namespace

@@ -86,7 +86,9 @@ public:
         applied_ = applied;
     }
 
-    [[nodiscard]] bool has_small_batch() const override { return batch_.size() < small_rows; }
+    [[nodiscard]] Batch batch() const override {
+        return batch_.size() < small_rows ? Batch::kSmall : Batch::kLarge;
+    }
     [[nodiscard]] Index applied() const override { return applied_; }
 
     // Effect: what is committed now survives a crash.
