@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/io/clock.h"
+
 namespace causeway::node {
 
 GatewayLink::GatewayLink(io::Loop& loop, const StreamsOptions& options, SubmitterEvents& events,
@@ -10,7 +12,8 @@ GatewayLink::GatewayLink(io::Loop& loop, const StreamsOptions& options, Submitte
       loop_(loop),
       caught_up_(std::move(caught_up)),
       mailbox_(loop, [this](std::vector<Letter>& letters) { receive(letters); }),
-      timer_(loop, [this] { timer_.start(on_tick(loop_.now_ms())); }) {
+      timer_(loop, [this] { timer_.start(on_tick(loop_.now_ms())); }),
+      beat_(loop, [this] { batcher_.on_beat(); }) {
     timer_.start(kTickMs);
 }
 
@@ -22,6 +25,9 @@ MonoMs GatewayLink::wake() {
 void GatewayLink::flush() {
     give_up_silent(loop_.now_ms());
     Streams::flush();
+    if (batcher_.awaits_beat() && !beat_.active()) {
+        beat_.start(batcher_.until_beat(io::SystemClock().wall_ms()));
+    }
 }
 
 // A backlog is taken in parts, so that sockets are written and read in between.

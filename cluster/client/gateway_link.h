@@ -1,5 +1,6 @@
 // A gateway loop's Submitter on threads: the Streams machine with a mailbox to be told through and
-// a timer to tick it. Gateway loop only, but for deliver(), deliver_news() and backlog().
+// timers for its ticks and beats. Gateway loop only, but for deliver(), deliver_news() and
+// backlog().
 #pragma once
 
 #include <deque>
@@ -44,6 +45,7 @@ private:
     std::deque<Letter> later_;  // more than one turn takes
     std::vector<ToLoop> turn_;
     io::Timer timer_;
+    io::Timer beat_;
 };
 
 }  // namespace causeway::node

@@ -28,6 +28,7 @@ struct LoopStream {
     wire::Attachment attachment = 0;
     Index received;
     Unanswered commands;
+    std::size_t may_wait = 0;  // how many of the unsent commands Batcher::may_wait() has passed
     Uncredited unlogged;
     std::map<std::uint64_t, Later> later;  // answered kLater, by number
     Pacer pacer;

@@ -27,7 +27,8 @@ bool ends_ownership(std::string_view command) {
 }  // namespace
 
 Streams::Streams(const StreamsOptions& options, SubmitterEvents& events, Send send, MonoMs now)
-    : options_(options),
+    : batcher_(options.batcher),
+      options_(options),
       events_(events),
       send_(std::move(send)),
       now_(now),
@@ -71,7 +72,11 @@ void Streams::enqueue(Stream& stream, Pacer::Held&& one) {
         if (ends_ownership(one.command)) {
             send_acks(stream);
         }
+        stir();
+        const bool may_wait = batcher_.may_wait(one.command, one.tag, now_);
+        const std::size_t unsent = stream.commands.unsent();
         add(stream, std::move(one.command), one.tag, one.slot);
+        stream.may_wait += may_wait ? stream.commands.unsent() - unsent : 0;
     }
 }
 
@@ -158,6 +163,7 @@ void Streams::acknowledge(std::string_view client_id, const AckRange& range, boo
 
 void Streams::send_acks(Stream& stream) {
     if (!stream.acks.empty()) {
+        stream.may_wait += !stream.acks.is_urgent() && batcher_.is_busy(now_) ? 1 : 0;
         add(stream, stream.acks.take(), CommandTag{});
     }
 }
@@ -229,17 +235,23 @@ bool Streams::available(GroupId set) const {
 }
 
 void Streams::flush() {
-    for (Stream* stream : with_work_) {
+    const bool is_beat = batcher_.take_beat(now_);
+    std::erase_if(with_work_, [&](Stream* stream) {
         if (stream->acks.is_urgent()) {
             send_acks(*stream);
         }
+        if (!is_beat && batcher_.holds(*stream, now_)) {
+            return false;
+        }
         flush(*stream);
         stream->listed = false;
-    }
-    with_work_.clear();
+        return true;
+    });
 }
 
 void Streams::flush(Stream& stream) {
+    const bool batched = batcher_.is_batch(stream);
+    stream.may_wait = 0;
     if (!stream.open) {
         return;
     }
@@ -250,6 +262,7 @@ void Streams::flush(Stream& stream) {
         commands.loop = options_.loop;
         commands.attachment = stream.attachment;
         commands.stream = stream.id;
+        commands.batched = batched;
         own.encode_unsent(stream.id, options_.frame_bytes, commands.frames);
         commands.unlogged =
             stream.unlogged.take(own.next() - own.unsent(), own.unsent() == 0, now_);
@@ -420,8 +433,11 @@ MonoMs Streams::on_tick(MonoMs now) {
             const auto unsettled = stream.later.extract(stream.later.begin());
             tell_lost(events_, unsettled.mapped().tag, true);
         }
-        flush(stream);
+        if (!batcher_.is_batch(stream)) {
+            flush(stream);
+        }
     }
+    Streams::flush();
     if (acks_due) {
         acks_since_ = 0;
     }

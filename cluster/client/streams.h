@@ -23,6 +23,7 @@
 
 #include <absl/functional/any_invocable.h>
 
+#include "cluster/client/batcher.h"
 #include "cluster/client/covers.h"
 #include "cluster/client/division.h"
 #include "cluster/client/receiver.h"
@@ -46,6 +47,7 @@ struct StreamsOptions {
     MonoMs unavailable_ms = 2'000;  // promise 8
     MonoMs give_up_ms = 5'000;      // promise 8 and INV-dead-gateway
     PacerOptions pacer{};
+    BatcherOptions batcher{};
 };
 
 // Large because it implements two ports, whose methods all work on the same windows.
@@ -125,6 +127,8 @@ protected:
     // Something waits after on_tick() has named a long time: the next tick is due in kTickMs.
     // Returns the time.
     virtual MonoMs wake() { return now_; }
+    // Without a call of on_beat(), the first flush() or tick after the beat sends the batches.
+    Batcher batcher_;
 
 private:
     friend class Division;
@@ -165,7 +169,7 @@ private:
     Send send_;
     MonoMs now_;
     std::map<GroupId, Stream> streams_;
-    std::vector<Stream*> with_work_;  // since the last flush()
+    std::vector<Stream*> with_work_;  // since the last flush(), or kept back by it
     bool asleep_ = false;
     MonoMs give_up_at_ = 0;  // no set is given up before
     RecordReads reads_;

@@ -182,7 +182,7 @@ void Control::on_changed() {
     const bool keeps = role != control::CampusRole::kAlone && role != control::CampusRole::kSecond;
     core_.tell_lanes([level = model().level, rate = model().growth.bytes_per_s, keeps](Lane& lane) {
         lane.view().keeps_for_campus = keeps;
-        lane.view().copy_bytes_per_s = rate;
+        lane.view().follow.copy_bytes_per_s = rate;
         lane.view().level = level;
         lane.view().router.keep_to_level(level);
     });

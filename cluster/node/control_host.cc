@@ -29,8 +29,8 @@ ControlOptions control_options_of(const DataDirectory& data) {
     options.cluster = node.cluster;
     options.sets = node.sets;
     options.voters_per_set = node.voters_per_set;
-    options.grow_after_ms = node.grow_after_ms;
-    options.hot_load = node.hot_load;
+    options.grow_after_ms = node.growth.after_ms;
+    options.hot_load = node.growth.hot_load;
     options.balance_ms = node.balance_ms;
     options.gateways_leave_ms = node.gateways_leave_ms;
     for (const Member& member : node.members) {

@@ -245,7 +245,7 @@ replica::ReplicaOptions DataDirectory::replica_options(GroupId group) const {
 }
 
 // What waited while the log did may be more than it takes at once.
-void DataDirectory::append(wal::Batch batch, io::Task synced) {
+void DataDirectory::append(wal::Batch batch, io::Task synced, bool wakes) {
     std::uint64_t bytes = 0;
     for (const wal::Entry& entry : batch.entries) {
         bytes += entry.payload.size();
@@ -257,21 +257,23 @@ void DataDirectory::append(wal::Batch batch, io::Task synced) {
         batch = std::move(parts.back());
         parts.pop_back();
         for (wal::Batch& part : parts) {
-            append_part(std::move(part), nullptr);
+            append_part(std::move(part), nullptr, wakes);
         }
     }
-    append_part(std::move(batch), std::move(synced));
+    append_part(std::move(batch), std::move(synced), wakes);
 }
 
-void DataDirectory::append_part(wal::Batch batch, io::Task synced) {
+void DataDirectory::append_part(wal::Batch batch, io::Task synced, bool wakes) {
     const auto queued = writer_->append(
-        std::move(batch), [this, synced = std::move(synced)](const auto& outcome) mutable {
+        std::move(batch),
+        [this, synced = std::move(synced)](const auto& outcome) mutable {
             if (!outcome.result) {
                 end("the write-ahead log failed: " + outcome.result.error().text());
             } else if (synced) {
                 synced();
             }
-        });
+        },
+        wakes);
     // What this node's own limits let in is far below half a segment.
     if (!queued && queued.error() == wal::AppendRefusal::kTooLarge) {
         end_unfit(

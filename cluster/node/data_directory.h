@@ -49,7 +49,8 @@ public:
 
     // Effect: appends in order with the caller's other appends. `synced`, unless it is empty, runs
     // on the log's thread once the batch is durable. A failure ends the process.
-    void append(wal::Batch batch, io::Task synced);
+    // `wakes` is that of wal::Writer::append().
+    void append(wal::Batch batch, io::Task synced, bool wakes = true);
     // The bytes of the entries that were appended since the node started.
     [[nodiscard]] std::uint64_t logged_bytes() const { return logged_bytes_; }
 
@@ -72,7 +73,7 @@ private:
     Opened count_sets();
     Opened open_store();
     Opened open_log();
-    void append_part(wal::Batch batch, io::Task synced);
+    void append_part(wal::Batch batch, io::Task synced, bool wakes);
 
     NodeOptions options_;
     Fatal fatal_;

@@ -20,7 +20,6 @@ const std::string* unlogged_in(const wire::Frame& frame) {
 LaneHost::LaneHost(const LaneShare& share, const CoreOptions& options, std::size_t index,
                    Router& router)
     : share_(share),
-      suffix_(options.lanes == 1 ? "" : "-" + std::to_string(index)),
       own_loop_(options.lanes == 1 ? nullptr : std::make_unique<io::Loop>()),
       loop_(own_loop_ ? *own_loop_ : share.core_loop),
       inbox_(loop_, [this](std::vector<Letter>& letters) { receive(letters); }),
@@ -34,6 +33,7 @@ LaneHost::LaneHost(const LaneShare& share, const CoreOptions& options, std::size
       departures_(lane_, *this),
       tick_(loop_, [this] { on_tick(); }) {
     lane_.view().limits = share.data.options().limits;
+    lane_.view().batching.beat_ms = share.data.options().batch_ms;
     lane_.view().disk = share.data.options().disk_plan;
 }
 
@@ -134,11 +134,18 @@ void LaneHost::start() {
         return;
     }
     has_threads_ = true;
-    hook_ = loop_.at_turn_end([this] { lane_.end_turn(); });
-    apply_.start("apply" + suffix_);
+    hook_ = loop_.at_turn_end([this] {
+        lane_.end_turn();
+        share_.data.writer().wake();
+        if (const MonoMs at = lane_.view().batching.propose_at; at != Batching::kNever) {
+            proposals_due_.start(at - std::min(at, share_.clock.mono_ms()));
+        }
+    });
+    const std::string suffix = own_loop_ ? "-" + std::to_string(lane_.index()) : "";
+    apply_.start("apply" + suffix);
     if (own_loop_) {
-        thread_ = std::thread([this] {
-            io::name_thread("lane" + suffix_);
+        thread_ = std::thread([this, suffix] {
+            io::name_thread("lane" + suffix);
             loop_.run();
         });
     }
@@ -277,7 +284,8 @@ void LaneHost::append(GroupId group, std::uint64_t seq, wal::Batch batch) {
     if (seq != 0) {
         synced = [this, group, seq] { inbox_.push(Appended{group, seq}); };
     }
-    share_.data.append(std::move(batch), std::move(synced));
+    // The end of the turn wakes the writer, so that the appends of all sets share an fsync.
+    share_.data.append(std::move(batch), std::move(synced), !has_threads_);
 }
 
 void LaneHost::send(NodeId to, const wire::Frame& frame) {

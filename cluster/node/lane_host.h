@@ -125,7 +125,6 @@ private:
                  std::unique_ptr<state::Machine> machine);
 
     LaneShare share_;
-    std::string suffix_;  // of the names of its threads
     std::unique_ptr<io::Loop> own_loop_;
     io::Loop& loop_;
     io::Mailbox<Letter> inbox_;
@@ -140,6 +139,7 @@ private:
     std::map<GroupId, SinkWatcher> sink_watchers_;
     LossLog loss_log_;
     io::Timer tick_;
+    io::Timer proposals_due_{loop_, [] {}};  // It only causes a turn.
     io::TurnHook hook_;
     std::atomic<std::uint64_t> taken_{0};
     std::atomic<std::size_t> unlogged_bytes_{0};  // of other sets, in the inbox

@@ -50,6 +50,7 @@ std::unique_ptr<Submitter> Node::link(io::Loop& loop, SubmitterEvents& events) {
     Runtime& parts = *runtime_;
     StreamsOptions options;
     options.boot = parts.data.identity().boot;
+    options.batcher.beat_ms = parts.data.options().batch_ms;
     options.slots = slots();
     options.sets = options.slots.sets();
     auto link = parts.loops.add([&](wire::LoopId id) {

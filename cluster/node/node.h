@@ -99,8 +99,11 @@ struct NodeOptions {
     std::string version;                      // of the program
     std::uint32_t voters_per_set = 3;         // odd
     MonoMs balance_ms = 30'000;               // calm before a leadership moves; 0: they stay
-    MonoMs grow_after_ms = 0;                 // a set that is busy for so long splits; 0: none does
-    std::uint32_t hot_load = 700;             // thousandths of a lane from which it is busy
+    struct Growth {
+        MonoMs after_ms = 0;           // a set that is busy for so long splits; 0: none does
+        std::uint32_t hot_load = 700;  // thousandths of a lane from which it is busy
+    } growth;
+    MonoMs batch_ms = 7;  // between two beats of batching; 0: nothing is batched
     std::shared_ptr<ssl_ctx_st> link_server;  // certs::make_peer_contexts(); empty: no other nodes
     std::shared_ptr<ssl_ctx_st> link_client;
     CampusOptions campus;

@@ -17,7 +17,9 @@ constexpr MonoMs kStandsStillMs = 5'000;
 void SetReplica::take(const wire::PeerItemsAck& ack) {
     const SplitStage stage = split().stage;
     if (serving_ && ways_.take(ack, stage == SplitStage::kHalf || stage == SplitStage::kWitness)) {
-        propose_own(PeerAcked{ack.to, ack.accepted});
+        delay_.add_exchange(delay_.is_batching(), [&] {
+            propose_own(PeerAcked{ack.to, ack.accepted});
+        });
     }
 }
 
@@ -69,7 +71,7 @@ void SetReplica::take(const Sender& from, wire::PeerItems& items) {
     if (!in_order_.empty() && level() >= kLevelOfBackpressure) {
         in_order_.emplace_back(ItemsBehind{from.node, std::move(items)});
     } else {
-        propose_items(from.node, items);
+        delay_.add_exchange(items.batched, [&] { propose_items(from.node, items); });
     }
 }
 

@@ -153,6 +153,11 @@ void Lane::on_streams(GroupId set, std::vector<state::LiveStream> streams) {
 }
 
 void Lane::end_turn() {
+    if (view_.batching.propose_at != Batching::kNever &&
+        view_.batching.propose_at <= view_.clock.mono_ms()) {
+        view_.batching.propose_at = Batching::kNever;
+        all_have_work_ = true;
+    }
     const absl::btree_set<GroupId> with_work = std::exchange(with_work_, {});
     if (std::exchange(all_have_work_, false)) {
         for (const auto& [id, held] : sets_) {

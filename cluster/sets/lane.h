@@ -53,7 +53,8 @@ public:
     void on_applied(replica::Applied& applied);
     // The answer to Ports::list_streams(), every second while the set is led here.
     void on_streams(GroupId set, std::vector<state::LiveStream> streams);
-    // Effect: does what the sets with work ask for. Call once at the end of each turn.
+    // Effect: does what the sets with work ask for. Call once at the end of each turn, and let
+    // there be one at Batching::propose_at.
     void end_turn();
 
     // --- from Core -----------------------------------------------------------------------------

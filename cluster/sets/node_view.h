@@ -22,6 +22,7 @@ struct FollowLimits {
     MonoMs silence_ms = 300;      // after this long without an answer another node is asked
     MonoMs close_ms = 250;        // the parent divides only if the mirror lags by no more
     MonoMs stranded_ms = 10'000;  // if no node has the entries for this long, that is reported
+    std::uint64_t copy_bytes_per_s = 0;  // of a mirror's table; 0: no limit
 };
 
 // The limits of the peer channels between sets.
@@ -36,6 +37,13 @@ struct ExchangeLimits {
     std::uint64_t mark_items = 32'768;
     std::uint64_t mark_bytes = 16U << 20;
     MonoMs away_ms = 2'000;  // a receiver that acknowledges nothing for so long brakes nobody
+};
+
+// What the sets of a lane share for ProposalDelay.
+struct Batching {
+    static constexpr MonoMs kNever = ~MonoMs{0};
+    MonoMs beat_ms = 0;          // 0: no entry is kept back
+    MonoMs propose_at = kNever;  // when the entries that are kept back are due
 };
 
 // What the sets of a lane share. It belongs to the Lane, and Core keeps it up to date.
@@ -63,11 +71,11 @@ struct NodeView {
     std::map<GroupId, Changed> changed_records{};
     std::map<NodeId, std::uint32_t> levels{};  // the highest level that each linked peer knows
     std::uint32_t level = kLevel;              // in force in the cluster: sets rise to it
+    Batching batching{};
     ExchangeLimits exchange{};
     FollowLimits follow{};
-    std::uint64_t copy_bytes_per_s = 0;  // of a mirror's table; 0: no limit
-    bool keeps_for_campus = false;       // another campus follows this one, or has until lately
-    std::set<GroupId> leaderless{};      // no leader of these was heard for a while
+    bool keeps_for_campus = false;   // another campus follows this one, or has until lately
+    std::set<GroupId> leaderless{};  // no leader of these was heard for a while
 
     // Effect: the frame goes to the gateway loop that it names, on this node or another.
     void answer_loop(NodeId node, const auto& frame) const {

@@ -84,8 +84,7 @@ std::uint64_t send_unlogged(NodeView& view, GroupId from, Term term,
 
 SetReplica::SetReplica(const replica::ReplicaOptions& options, const raft::Start& start,
                        const raft::LogReader& reader, NodeView& view, const state::Machine& machine)
-    : options_(options),
-      view_(view),
+    : view_(view),
       replica_(options, start, reader, *this),
       snapshots_(replica_, view.ports.snapshots(), view.ports,
                  [this](NodeId node) { return performs_alike(node); }),
@@ -129,7 +128,7 @@ void SetReplica::tick(MonoMs now_ms) {
         replica_.hand_over();
     }
     counters_.braked_ms += ways_.tick(now_ms);
-    snapshots_.tick(now_ms, is_mirror() ? view_.copy_bytes_per_s : 0);
+    snapshots_.tick(now_ms, is_mirror() ? view_.follow.copy_bytes_per_s : 0);
     if (serving_ && step_at_ != 0 && step_at_ <= now()) {
         propose_step();
     }
@@ -158,7 +157,7 @@ void SetReplica::drain() {
     if (follower_) {
         follower_->go_on();
     }
-    replica_.drain();
+    replica_.drain(delay_.holds());
     snapshots_.after_drain();
     feed_.answer();
 }
@@ -183,7 +182,7 @@ void SetReplica::take(const Sender& from, wire::Commands& commands) {
         in_order_.emplace_back(Behind{from, std::move(commands)});
         return;
     }
-    intake_.perform(from, commands);
+    delay_.add_commands(commands.batched, [&] { intake_.perform(from, commands); });
 }
 
 void SetReplica::propose(std::string_view command) {
@@ -458,7 +457,7 @@ void SetReplica::hold(bool held) {
 bool SetReplica::idle() const {
     const raft::Status status = replica_.status();
     return !serving_ ||
-           (in_order_.empty() && !replica_.has_waiting() && status.applied == status.last);
+           (in_order_.empty() && replica_.waiting_bytes() == 0 && status.applied == status.last);
 }
 
 void SetReplica::beat() {

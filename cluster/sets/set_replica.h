@@ -26,6 +26,7 @@
 #include "cluster/sets/mirror_follower.h"
 #include "cluster/sets/node_view.h"
 #include "cluster/sets/peer_arrivals.h"
+#include "cluster/sets/proposal_delay.h"
 #include "cluster/sets/snapshot_exchange.h"
 #include "cluster/sets/unlogged_order.h"
 #include "cluster/sets/ways.h"
@@ -48,7 +49,7 @@ public:
     SetReplica(const replica::ReplicaOptions& options, const raft::Start& start,
                const raft::LogReader& reader, NodeView& view, const state::Machine& machine);
 
-    [[nodiscard]] GroupId id() const { return options_.group; }
+    [[nodiscard]] GroupId id() const { return replica_.group(); }
     replica::Replica& replica() { return replica_; }
     [[nodiscard]] const replica::Replica& replica() const { return replica_; }
     // It leads and takes commands, which a mirror and a set that stands by do not.
@@ -169,9 +170,9 @@ private:
     [[nodiscard]] bool sending_waits() const;
     void propose_in_order();
 
-    replica::ReplicaOptions options_;
     NodeView& view_;
     replica::Replica replica_;
+    ProposalDelay delay_{replica_, view_};
     SnapshotExchange snapshots_;
     UnloggedOrder order_{replica_, [this](replica::Work work) { give_to_apply(std::move(work)); }};
     PublishCosts costs_;
@@ -197,7 +198,7 @@ private:
     MonoMs work_since_ = 0;    // long work waits for the links; 0: none does
     bool quiet_work_ = false;  // some of it sends gateways nothing
     StateLimits applied_limits_;
-    Ways ways_{options_.group, view_, replica_, fence_, applied_limits_};
+    Ways ways_{view_, replica_, fence_, delay_, applied_limits_};
     SetOnDisk on_disk_;
     // To be proposed in this order: items of the set's stream to itself, as many as the state has,
     // and what gateways and other sets sent behind them, as much as their windows let.

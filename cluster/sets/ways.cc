@@ -45,10 +45,12 @@ void Ways::send(replica::PeerRead& read) {
     if (!leader) {
         return;
     }
+    const bool batched = delay_.is_batching() && !ahead && read.batches.size() == 1 &&
+                         fence_.held_for(read.set) == 0;
     for (state::PeerBatch& batch : read.batches) {
-        view_.ports.send(leader,
-                         wire::PeerItems{set_, read.set, batch.first, std::move(batch.items),
-                                         replica_.term(), fence_.held_for(read.set), ahead});
+        view_.ports.send(
+            leader, wire::PeerItems{set_, read.set, batch.first, std::move(batch.items),
+                                    replica_.term(), fence_.held_for(read.set), ahead, batched});
         ahead = true;
     }
 }

@@ -8,6 +8,7 @@
 #include <map>
 
 #include "cluster/sets/cover_fence.h"
+#include "cluster/sets/proposal_delay.h"
 #include "cluster/sets/way.h"
 #include "core/replica/replica.h"
 
@@ -16,9 +17,14 @@ namespace causeway::node {
 class Ways {
 public:
     // `limits` are those that the set has applied.
-    Ways(GroupId set, NodeView& view, const replica::Replica& replica, const CoverFence& fence,
-         const StateLimits& limits)
-        : set_(set), view_(view), replica_(replica), fence_(fence), limits_(limits) {}
+    Ways(NodeView& view, const replica::Replica& replica, const CoverFence& fence,
+         const ProposalDelay& delay, const StateLimits& limits)
+        : set_(replica.group()),
+          view_(view),
+          replica_(replica),
+          fence_(fence),
+          delay_(delay),
+          limits_(limits) {}
 
     // Effect: forgets everything, because the replica has begun or ceased to lead.
     void reset();
@@ -54,6 +60,7 @@ private:
     NodeView& view_;
     const replica::Replica& replica_;
     const CoverFence& fence_;
+    const ProposalDelay& delay_;
     const StateLimits& limits_;
     std::map<GroupId, Way> ways_;
     std::map<GroupId, NodeId> feeders_;  // the sets that were told to brake, and their leaders

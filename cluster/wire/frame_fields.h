@@ -196,6 +196,8 @@ void fields(auto& a, flat::Is<Commands> auto& v) {
     a.varint("stream", v.stream);
     a.string("framed commands", v.frames);
     a.string("framed QoS 0 publishes", v.unlogged);
+    a.trailing("it is so, from level 16", v.batched,
+               [&] { a.boolean("the commands were batched", v.batched); });
 }
 
 void fields(auto& a, flat::Is<StreamOpened> auto& v) {
@@ -248,10 +250,14 @@ void fields(auto& a, flat::Is<PeerItems> auto& v) {
     a.varint("first", v.first);
     a.string("items", v.items);
     a.varint("term", v.term);
-    a.trailing("there is one or more follows, from level 10", v.cover != 0 || v.ahead, [&] {
+    const bool more = v.ahead || v.batched;
+    a.trailing("there is one or more follows, from level 10", v.cover != 0 || more, [&] {
         a.varint("cover", v.cover);
-        a.trailing("it is so, from level 13", v.ahead,
-                   [&] { a.boolean("earlier frames are in flight", v.ahead); });
+        a.trailing("it is so or more follows, from level 13", more, [&] {
+            a.boolean("earlier frames are in flight", v.ahead);
+            a.trailing("it is so, from level 16", v.batched,
+                       [&] { a.boolean("the items may wait for a batch", v.batched); });
+        });
     });
 }
 

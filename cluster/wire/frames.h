@@ -93,6 +93,7 @@ struct Commands {
     StreamId stream = 0;
     std::string frames;    // framed, numbered commands
     std::string unlogged;  // framed QoS 0 publishes
+    bool batched = false;  // They waited for the beat at which other loops send theirs too.
 };
 
 // --- the leader of a set to a gateway loop ------------------------------------------------------
@@ -175,6 +176,7 @@ struct PeerItems {
     // items the frame says only that, and goes to every node.
     std::uint64_t cover = 0;
     bool ahead = false;  // earlier frames are not acknowledged yet, and may be lost
+    bool batched = false;  // They come of batched commands, and may wait for the receiver's next.
 };
 // `accepted`: every item up to here was applied by `to`.
 struct PeerItemsAck {

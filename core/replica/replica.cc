@@ -119,9 +119,19 @@ SetMs Replica::stamp(MonoMs mono_ms, std::uint64_t wall_ms) {
     return stamp_base_ + (mono_ms - stamp_mono_);
 }
 
-void Replica::drain() {
+std::size_t Replica::waiting_bytes() const {
+    std::size_t bytes = entry_.size();
+    for (const SharedBytes& closed : closed_) {
+        bytes += closed.size();
+    }
+    return bytes;
+}
+
+void Replica::drain(bool held) {
     // Proposing and performing feed each other: a one-voter group commits by messages to itself.
-    propose_waiting();
+    if (!held) {
+        propose_waiting();
+    }
     while (raft_.has_ready()) {
         perform_ready();
     }
@@ -130,7 +140,8 @@ void Replica::drain() {
 
 // Commands that arrived while the last append was under way become one entry.
 void Replica::propose_waiting() {
-    if (!serving_ || !has_waiting() || appended_seq_ - durable_seq_ >= options_.appends_max) {
+    if (!serving_ || (entry_.empty() && closed_.empty()) ||
+        appended_seq_ - durable_seq_ >= options_.appends_max) {
         return;
     }
     close_entry();

@@ -93,8 +93,8 @@ public:
 
     // Leader and past the empty entry of its term, with a time: commands are taken.
     [[nodiscard]] bool serving() const { return serving_; }
-    // Commands wait to be proposed.
-    [[nodiscard]] bool has_waiting() const { return !entry_.empty() || !closed_.empty(); }
+    // The size of the entries that wait to be proposed.
+    [[nodiscard]] std::size_t waiting_bytes() const;
 
     // Where the caller appends one framed command (append_frame), stamped with set time `now` if it
     // is the first of an entry. Ask again for each command: a full entry is closed. Precondition:
@@ -113,9 +113,9 @@ public:
     // order.
     [[nodiscard]] std::uint64_t take_number(const raft::Entry& committed);
 
-    // Effect: proposes what waits if the window allows, then performs what raft asks for. Call once
-    // at the end of each loop turn in which anything happened.
-    void drain();
+    // Effect: proposes what waits if the window allows and it is not `held`, then performs what
+    // raft asks for. Call once at the end of each loop turn in which anything happened.
+    void drain(bool held = false);
 
     void on_append_done(std::uint64_t seq);
     void on_applied(Index index);

@@ -35,7 +35,7 @@ Writer::Writer(Disk& disk, std::unique_ptr<Log> log, const WriterOptions& option
 
 Writer::~Writer() { stop(); }
 
-tl::expected<AppendSeq, AppendRefusal> Writer::append(Batch batch, Completion done) {
+tl::expected<AppendSeq, AppendRefusal> Writer::append(Batch batch, Completion done, bool wakes) {
     const std::uint64_t bytes = Log::staged_bytes_of(batch);
     if (bytes > log_->batch_bytes_max()) {
         return tl::unexpected(AppendRefusal::kTooLarge);
@@ -44,19 +44,28 @@ tl::expected<AppendSeq, AppendRefusal> Writer::append(Batch batch, Completion do
     if (stopping_) {
         return tl::unexpected(AppendRefusal::kStopped);
     }
-    if (pending_bytes_ > 0 && pending_bytes_ + bytes > options_.queue_bytes_max) {
+    if (pending_.bytes > 0 && pending_.bytes + bytes > options_.queue_bytes_max) {
         return tl::unexpected(AppendRefusal::kQueueFull);
     }
     last_seq_ = last_seq_.next();
     queue_.push_back(
         Pending{last_seq_, bytes, Clock::now(), Epoch(), std::move(batch), std::move(done)});
     queue_bytes_ += bytes;
-    pending_bytes_ += bytes;
-    pending_count_ += 1;
+    pending_.bytes += bytes;
+    pending_.count += 1;
     const AppendSeq seq = last_seq_;
     lock.unlock();  // or the thread wakes up only to wait for it
-    wake_.notify_one();
+    owes_wake_ = true;
+    if (wakes) {
+        wake();
+    }
     return seq;
+}
+
+void Writer::wake() {
+    if (owes_wake_ && owes_wake_.exchange(false)) {
+        wake_.notify_one();
+    }
 }
 
 void Writer::stop() {
@@ -82,13 +91,13 @@ WriterStatus Writer::status() const {
     WriterStatus status;
     status.log = log_->status();
     const std::lock_guard lock(mutex_);
-    status.queued_bytes = pending_bytes_;
-    status.queued_count = pending_count_;
+    status.queued_bytes = pending_.bytes;
+    status.queued_count = pending_.count;
     status.stalled = stalled_;
     status.syncs = syncs_.count;
     status.sync_latency = syncs_.latency;
     status.sync_us = static_cast<std::uint64_t>(syncs_.time / std::chrono::microseconds(1));
-    if (pending_count_ > 0) {
+    if (pending_.count > 0) {
         const auto since = committing_since_ ? *committing_since_ : queue_.front().since;
         const auto waited =
             std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - since);
@@ -199,8 +208,8 @@ void Writer::complete(std::size_t begin, std::size_t end,
     }
     {
         const std::lock_guard lock(mutex_);
-        pending_bytes_ -= bytes;
-        pending_count_ -= end - begin;
+        pending_.bytes -= bytes;
+        pending_.count -= end - begin;
         committing_since_ = end < taken_.size() ? std::optional(taken_[end].since) : std::nullopt;
     }
     for (std::size_t i = begin; i < end; ++i) {

@@ -12,6 +12,7 @@
 // large. After a disk failure every append completes with LogFault::kIo and the process must exit.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
@@ -85,8 +86,9 @@ public:
 
     // Effect: the batch is queued; `done` is called exactly once. Appends of one group must come in
     // the order raft made them, from one thread at a time. Errors: nothing was queued, `done` is
-    // dropped.
-    tl::expected<AppendSeq, AppendRefusal> append(Batch batch, Completion done);
+    // dropped. Without `wakes` an idle writer may not begin before wake().
+    tl::expected<AppendSeq, AppendRefusal> append(Batch batch, Completion done, bool wakes = true);
+    void wake();
 
     // Effect: refuses further appends, commits what is queued and ends the threads. If the log has
     // no space left then, the rest completes with kNoSpace. Idempotent.
@@ -131,10 +133,14 @@ private:
     std::condition_variable wake_helper_;  // The helper thread.
     std::vector<Pending> queue_;
     std::uint64_t queue_bytes_ = 0;    // Of queue_.
-    std::uint64_t pending_bytes_ = 0;  // Of queue_ and what is being committed.
-    std::uint64_t pending_count_ = 0;
+    // Of queue_ and what is being committed.
+    struct {
+        std::uint64_t bytes = 0;
+        std::uint64_t count = 0;
+    } pending_{};
     std::optional<Clock::time_point> committing_since_;
     AppendSeq last_seq_;
+    std::atomic<bool> owes_wake_ = false;  // It needs no mutex_.
     bool stopping_ = false;
     bool stalled_ = false;
     struct {

@@ -455,6 +455,10 @@ void add_frames(Samples& all) {
     frame(all, "frame/peer_items_cover", wire::PeerItems{set, GroupId(2), 0, {}, Term(3), 300});
     frame(all, "frame/peer_items_ahead",
           wire::PeerItems{set, GroupId(2), 1, "items", Term(3), 0, true});
+    frame(all, "frame/peer_items_batched",
+          wire::PeerItems{set, GroupId(2), 1, "items", Term(3), 0, false, true});
+    frame(all, "frame/commands_batched",
+          wire::Commands{set, 2, 3, 4, std::string(kBody), {}, true});
     frame(all, "frame/peer_items_ack_behind", wire::PeerItemsAck{set, GroupId(2), 300, true});
     frame(all, "frame/peer_items_ack", wire::PeerItemsAck{set, GroupId(2), 300});
     frame(all, "frame/call", wire::Call{300, "method", "body"});

@@ -34,6 +34,7 @@ std::string read_node(const Json& json, Config& out) {
         !std::ranges::all_of(out.node.zone, is_visible)) {
         section.fault("zone", "must have at most 64 characters of ASCII, without spaces");
     }
+    section.number("batch_ms", out.node.batch_ms, 0, 20);
     section.flag("keep_last_good", out.files.keep_last_good);
     section.seconds("finish_upgrade_after_s", out.node.finish_upgrade_ms, 0, 365 * 86'400);
     if (const Json* roles = section.take("roles")) {
@@ -279,10 +280,10 @@ std::string read_cluster(const Json& json, node::NodeOptions& out, certs::PeerTl
     MonoMs grow_after_ms = 60'000;
     section.word("grow", automatic, {"manual", "auto"});
     section.seconds("grow_after_s", grow_after_ms, 1, 86'400);
-    out.grow_after_ms = automatic == 0 ? 0 : grow_after_ms;
-    std::uint32_t busy_percent = out.hot_load / 10;
+    out.growth.after_ms = automatic == 0 ? 0 : grow_after_ms;
+    std::uint32_t busy_percent = out.growth.hot_load / 10;
     section.number("busy_percent", busy_percent, 1, 100);
-    out.hot_load = busy_percent * 10;
+    out.growth.hot_load = busy_percent * 10;
     section.seconds("balance_leaders_after_s", out.balance_ms, 0, 86'400);
     section.number("kept_entries", out.kept_entries, 0, 100'000'000);
     Endpoint address;

@@ -263,6 +263,129 @@ TEST_F(StreamsTest, SendsAgainInOrderToTheNextLeaderOnlyWhatItHasNotApplied) {
                 ElementsAre("result 1 0", "result 2 0", "result 3 0", "result 4 0", "room"));
 }
 
+// A loop with a beat of 7 ms, at which a hundred devices have just published.
+class BatchingStreams : public StreamsTest {
+protected:
+    void begin(std::uint32_t level = kLevel, std::uint32_t devices = 100) {
+        options.window_commands = 4096;
+        options.batcher.beat_ms = 7;
+        make();
+        tell(LeaderIs{kSet, kFirst, Term(1)});
+        const wire::Attachment current = attachment();
+        tell(wire::StreamOpened{kSet, 0, current, 7, Index(10)});
+        auto outputs = std::make_shared<StreamOutputs>();
+        outputs->level = level;
+        tell(LocalNews{kSet, current, Index(11), outputs});
+        for (std::uint32_t slot = 0; slot < devices; ++slot) {
+            publish_from(slot);
+        }
+        pass(100);
+        sent.clear();
+    }
+    void publish_from(std::uint32_t slot, std::uint64_t epoch = 1) {
+        std::string command;
+        Publish publish;
+        publish.epoch = epoch;
+        publish.topic = "a/b";
+        encode(CommandHeader{}, publish, command);
+        streams->submit("a/b", command, CommandTag{slot, 1, 0});
+        streams->flush();
+    }
+    void pass(MonoMs ms) {
+        now += ms;
+        streams->on_tick(now);
+    }
+    // The number of commands in each frame that was sent, negative if it is no batch.
+    std::vector<int> frames() {
+        std::vector<int> found;
+        for (std::size_t at = 0; at < sent.size(); ++at) {
+            const auto count = static_cast<int>(numbers(at).size());
+            found.push_back(sent_frame<wire::Commands>(at).batched ? count : -count);
+        }
+        sent.clear();
+        return found;
+    }
+};
+
+TEST_F(BatchingStreams, PublishesOfQuietDevicesShareOneFrame) {
+    begin();
+    publish_from(1);
+    publish_from(2);
+    pass(3);
+    publish_from(2);
+    EXPECT_THAT(frames(), IsEmpty());
+    pass(7);
+    EXPECT_THAT(frames(), ElementsAre(3));
+}
+
+TEST_F(BatchingStreams, AClientThatPublishesAfterEachAnswerWaitsOnlyOnce) {
+    begin();
+    publish_from(1);
+    pass(10);
+    EXPECT_THAT(frames(), ElementsAre(1));
+    publish_from(2);
+    for (int i = 0; i < 3; ++i) {
+        publish_from(1);
+    }
+    EXPECT_THAT(frames(), ElementsAre(-2, -1, -1));
+}
+
+TEST_F(BatchingStreams, BusyClientsAreKnownAmongManyConnections) {
+    begin();
+    const auto publish_from_each = [this] {
+        for (const std::uint32_t slot : {5U, 1'029U, 65'541U}) {
+            publish_from(slot);
+        }
+    };
+    publish_from_each();
+    pass(10);
+    EXPECT_THAT(frames(), ElementsAre(3));
+    publish_from_each();
+    EXPECT_THAT(frames(), ElementsAre(-1, -1, -1));
+}
+
+TEST_F(BatchingStreams, NothingWaitsAtALoopWithFewDevices) {
+    begin(kLevel, 10);
+    publish_from(1);
+    EXPECT_THAT(frames(), ElementsAre(-1));
+}
+
+TEST_F(BatchingStreams, NothingWaitsOnceTheLoadHasGone) {
+    begin();
+    pass(2 * Batcher::kSpanMs);
+    publish_from(1);
+    EXPECT_THAT(frames(), ElementsAre(-1));
+}
+
+TEST_F(BatchingStreams, AnOlderLeaderGetsNoBatch) {
+    begin(kLevelOfBatching - 1);
+    publish_from(1);
+    EXPECT_THAT(frames(), ElementsAre(-1));
+}
+
+TEST_F(BatchingStreams, WhatCannotWaitTakesTheBatchAlong) {
+    begin();
+    publish_from(1);
+    publish_from(2, 0);
+    EXPECT_THAT(frames(), ElementsAre(-2)) << "the publish of an app";
+    publish_from(3);
+    submit_unlogged();
+    streams->flush();
+    EXPECT_THAT(frames(), ElementsAre(-1)) << "QoS 0";
+    publish_from(4);
+    streams->acknowledge("c", {1, 1, 1}, true);
+    streams->flush();
+    EXPECT_THAT(frames(), ElementsAre(-2)) << "an acknowledgement that opens a window";
+}
+
+TEST_F(BatchingStreams, AFullBatchGoesAtOnce) {
+    begin();
+    for (std::uint32_t slot = 0; slot < 256; ++slot) {
+        publish_from(slot);
+    }
+    EXPECT_THAT(frames(), ElementsAre(-256));
+}
+
 class StreamsWithRuns : public StreamsTest {
 protected:
     StreamsWithRuns() {

@@ -144,5 +144,78 @@ TEST_F(CoreTest, QoS0ForAnotherSetGoesInFramesOfABoundedSizeWhileTheLinkHasRoom)
     EXPECT_EQ(lane->find_set(kSet)->counters().unlogged_dropped, 54U);
 }
 
+// A leader whose beat is longer than the 10 ms by which the test's clock goes.
+class DelayedProposals : public CoreTest {
+protected:
+    void SetUp() override {
+        lead_beside_another();
+        attach();
+        lane->view().batching.beat_ms = 15;
+    }
+    // A publish that makes an item for the other set.
+    void publish(bool batched, std::size_t bytes = 1) {
+        std::string topic = "t";
+        while (options_.slots.set_of(topic) != kOther) {
+            topic += "t";
+        }
+        const std::string body = make_body({}, std::string(bytes, 'x'));
+        Publish command;
+        command.topic = topic;
+        command.body = body;
+        std::string frames;
+        add(command, frames);
+        ask(wire::Commands{kSet, 0, 1, stream_, std::move(frames), {}, batched});
+        end_turn();
+    }
+    std::uint64_t entries() { return lane->find_set(kSet)->replica().status().last.value(); }
+};
+
+TEST_F(DelayedProposals, TheBatchesOfOneBeatShareAnEntry) {
+    const std::uint64_t before = entries();
+    publish(true);
+    now_ += 1;
+    publish(true);
+    EXPECT_EQ(entries(), before);
+    now_ += 1;
+    end_turn();
+    EXPECT_EQ(entries(), before + 1);
+}
+
+TEST_F(DelayedProposals, AnyOtherCommandEndsTheDelay) {
+    const std::uint64_t before = entries();
+    publish(true);
+    publish(false);
+    EXPECT_EQ(entries(), before + 1);
+    run(10);
+    ASSERT_EQ(to_other_.size(), 1U);
+    EXPECT_FALSE(to_other_.front().batched);
+}
+
+TEST_F(DelayedProposals, ALargeEntryDoesNotWait) {
+    const std::uint64_t before = entries();
+    publish(true, 64U << 10);
+    EXPECT_EQ(entries(), before + 1);
+}
+
+TEST_F(DelayedProposals, NothingWaitsWithBatchingOff) {
+    lane->view().batching.beat_ms = 0;
+    const std::uint64_t before = entries();
+    publish(true);
+    EXPECT_EQ(entries(), before + 1);
+}
+
+TEST_F(DelayedProposals, AQuietSetLogsAnAcknowledgementAfterOneBeat) {
+    publish(true);
+    run(10);
+    ASSERT_EQ(to_other_.size(), 1U);
+    EXPECT_TRUE(to_other_.front().batched);
+    wire::Frame frame = wire::PeerItemsAck{kSet, kOther, 1};
+    core->on_frame(NodeId(2), frame);
+    run(10);
+    EXPECT_EQ(state_->machine().peers().at(0).messages, 1U);
+    run(10);
+    EXPECT_EQ(state_->machine().peers().at(0).messages, 0U);
+}
+
 }  // namespace
 }  // namespace causeway::node

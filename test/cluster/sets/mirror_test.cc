@@ -43,7 +43,7 @@ TEST_F(Mirror, AFoundingThatFailedOrCrashedBeginsAgain) {
     found();
     EXPECT_FALSE(child().mirror().founding || child().replica().term());
     host(2).store_refuses = false;
-    host(2).lane->view().copy_bytes_per_s = 20'000;
+    host(2).lane->view().follow.copy_bytes_per_s = 20'000;
     found();
     ASSERT_TRUE(child().mirror().founding);
     host(2).open(kChild);
@@ -54,7 +54,8 @@ TEST_F(Mirror, AFoundingThatFailedOrCrashedBeginsAgain) {
 
 TEST_F(Mirror, CopiesKeepToTheLimit) {
     put(100);
-    host(2).lane->view().copy_bytes_per_s = 2'000;  // a chunk takes longer than a sender's patience
+    host(2).lane->view().follow.copy_bytes_per_s =
+        2'000;  // a chunk takes longer than a sender's patience
     order(Action::kPrepare);
     found();
     run(19'500);

@@ -121,7 +121,9 @@ TEST(Codec, WhatALaterVersionAddedIsIgnored) {
         Frame frame = frames.make(kind);
         // A later version writes all optional fields in front of its own.
         if (auto* items = std::get_if<PeerItems>(&frame)) {
-            items->ahead = true;
+            items->batched = true;
+        } else if (auto* commands = std::get_if<Commands>(&frame)) {
+            commands->batched = true;
         } else if (auto* ack = std::get_if<PeerItemsAck>(&frame)) {
             ack->behind = true;
         }

@@ -118,10 +118,10 @@ std::string Bounds::text() const {
         replica.snapshots.piece_bytes_max, ", snapshot window ", replica.snapshots.window_chunks,
         " or ", replica.snapshots.window_bytes, ", ring ", ring.bytes_max, ", stream ",
         streams.window_commands, " or ", streams.window_bytes, ", paced ", streams.pacer.window_max,
-        ", frame ", streams.frame_bytes, ", exchange ", exchange.batch_bytes, ", its window ",
-        exchange.window_frames, " or ", exchange.window_bytes, ", mark ", exchange.mark_items,
-        " or ", exchange.mark_bytes, ", payloads up to ", payloads.bytes_max(), " in one of ",
-        payloads.long_one_in);
+        ", beat ", streams.batcher.beat_ms, ", frame ", streams.frame_bytes, ", exchange ",
+        exchange.batch_bytes, ", its window ", exchange.window_frames, " or ",
+        exchange.window_bytes, ", mark ", exchange.mark_items, " or ", exchange.mark_bytes,
+        ", payloads up to ", payloads.bytes_max(), " in one of ", payloads.long_one_in);
 }
 
 Bounds draw_bounds(Random& random, bool light, std::size_t command_bytes) {
@@ -159,6 +159,13 @@ Bounds draw_bounds(Random& random, bool light, std::size_t command_bytes) {
         bounds.streams.pacer.window_max = static_cast<std::uint32_t>(draw_size(random, 1, 8));
         bounds.streams.pacer.slow_ms = random.below(50);
         shrink(random, bounds.streams.pacer.bytes_max, 32, 1024);
+    }
+    if (random.chance(2, 3)) {
+        node::BatcherOptions& batcher = bounds.streams.batcher;
+        batcher.beat_ms = random.between(1, 11);
+        batcher.recent_ms = random.chance(1, 2) ? 0 : random.below(50);
+        batcher.busy_publishes = static_cast<std::uint32_t>(draw_size(random, 1, 16));
+        shrink(random, batcher.commands_max, 2, 32);
     }
     return bounds;
 }

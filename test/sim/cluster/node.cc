@@ -338,7 +338,7 @@ void SimNode::end_deliveries(GroupId set, std::string_view sink,
 
 void SimNode::propose(GroupId set, const std::vector<std::string>& commands) {
     node::SetReplica& led = *lane_of(set).lane->find_set(set);
-    if (led.replica().has_waiting()) {
+    if (led.replica().waiting_bytes() != 0) {
         return;
     }
     for (const std::string& command : commands) {

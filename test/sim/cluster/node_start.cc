@@ -138,6 +138,7 @@ bool SimNode::open_groups() {
         one.rules = settings_.stream_rules ? settings_.stream_rules() : nullptr;
         node::NodeView view{
             .clock = *this, .router = one.rules ? *one.rules : router_, .ports = *this};
+        view.batching.beat_ms = settings_.bounds.streams.batcher.beat_ms;
         view.limits.inbox.messages_max = 100'000;
         view.limits.queue.messages_max = settings_.queue_messages_max;
         view.limits.streams_bytes_max = settings_.streams_bytes_max;

@@ -37,7 +37,7 @@ void SlowWays::leading(const replica::Replica& replica, const raft::Status& stat
                  SlowWay::kSendWindowFull);
     }
     // With an append under way, commands wait for that.
-    count_if(replica.serving() && replica.has_waiting() && status.durable == status.last &&
+    count_if(replica.serving() && replica.waiting_bytes() != 0 && status.durable == status.last &&
                  status.applied < status.last,
              SlowWay::kProposalWaits);
 }
