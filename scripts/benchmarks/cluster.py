@@ -11,7 +11,6 @@ each byte of payload. Whatever else writes to that disk counts too.
 """
 import argparse
 import contextlib
-import os
 import shutil
 import sys
 from pathlib import Path
@@ -40,10 +39,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def costs(cluster: Cluster) -> dict[str, float]:
     """Sums over the nodes, since their start."""
-    # Of the whole device: what the kernel counts for a process is pages made dirty, huge ones as a whole.
-    device = cluster.folder.stat().st_dev
-    sectors = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat").read_text().split()[6]
-    total = {"cpu_s": 0.0, "syncs": 0.0, "log_bytes": 0.0, "disk_bytes": 512.0 * int(sectors)}
+    total = {"cpu_s": 0.0, "syncs": 0.0, "log_bytes": 0.0, "disk_bytes": machine.written_bytes(cluster.folder)}
     for node in cluster.nodes:
         if (pid := node.pid) is None:
             raise Failed(f"node {node.number} has ended")

@@ -16,6 +16,12 @@ def file_system(folder: Path) -> str:
     return first_line("stat", "-f", "-c", "%T", folder)
 
 
+def written_bytes(folder: Path) -> int:
+    """To the whole device of the folder. For a process the kernel counts the pages made dirty, huge ones as a whole."""
+    device = folder.stat().st_dev
+    return 512 * int(Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat").read_text().split()[6])
+
+
 def memory_bytes() -> dict[str, int]:
     """The sizes of /proc/meminfo by their names."""
     lines = (line.split() for line in Path("/proc/meminfo").read_text().splitlines())

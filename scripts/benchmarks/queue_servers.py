@@ -1,4 +1,4 @@
-"""Starts the systems that `scripts/bench queues` compares, on loopback and with their data in one folder."""
+"""Starts the systems that the modes `queues` and `telemetry` compare, on loopback and with their data in one folder."""
 import contextlib
 import os
 import re
@@ -40,10 +40,12 @@ def nats_can_sync(program: str) -> bool:
 class Launch:
     """The nodes of one system, which end with `stack`."""
 
-    def __init__(self, stack: contextlib.ExitStack, program: str, nodes: int, folder: Path) -> None:
+    def __init__(self, stack: contextlib.ExitStack, program: str, nodes: int, folder: Path, mqtt: bool = False) -> None:
+        """With `mqtt`, NATS is reached by that protocol."""
+        self.mqtt = mqtt
         self.stack, self.program, self.nodes, self.folder = stack, program, nodes, folder
-        *ports, self.spare_port = free_ports(2 * nodes + 1)
-        self.ports, self.peer_ports = ports[:nodes], ports[nodes:]
+        *ports, self.spare_port = free_ports(3 * nodes + 1)
+        self.ports, self.peer_ports, self.mqtt_ports = ports[0::3], ports[1::3], ports[2::3]
         self.pids: list[int] = []
         folder.mkdir(parents=True)
 
@@ -70,7 +72,7 @@ class Launch:
         wait_until(f"'{ready}' in {home}/log", started, 180, 0.05)
 
     def servers(self, system: str) -> Servers:
-        return Servers(system, [f"{HOST}:{port}" for port in self.ports], self.pids)
+        return Servers(system, [f"{HOST}:{port}" for port in (self.mqtt_ports if self.mqtt else self.ports)], self.pids)
 
     def causeway(self) -> Servers:
         if self.nodes == 1:
@@ -99,6 +101,8 @@ class Launch:
             text = f'server_name: n{index}\nlisten: "{HOST}:{port}"\njetstream {{store_dir: "{home}"{sync}}}\n'
             if self.nodes > 1:
                 text += f'cluster {{name: bench, listen: "{HOST}:{self.peer_ports[index]}", routes: [{routes}]}}\n'
+            if self.mqtt:
+                text += f'mqtt {{listen: "{HOST}:{self.mqtt_ports[index]}", stream_replicas: {self.nodes}}}\n'
             (home / "nats.conf").write_text(text)
             self.spawn(home, "Server is ready", self.program, "--config", "nats.conf")
         return self.servers("nats")

@@ -7,7 +7,7 @@ import tempfile
 import time
 from typing import IO, Self
 
-from rig.process import require
+from rig.process import require, wait_until
 from rig.report import Json
 
 Address = tuple[str, int]
@@ -71,9 +71,17 @@ class Load:
         require(text and (code == 0 or (code == 1 and may_lose)), f"the generator ended with {code}: {self._said()}")
         return dict(json.loads(text))
 
+    def wait_drained(self, limit_s: float) -> None:
+        """Waits until its subscribers have received nothing for a second."""
+        seen = len(_text(self._progress))
+        wait_until("the subscribers get no more", lambda: "received 0/s" in _text(self._progress)[seen:], limit_s, 0.05)
+
+    def end_measurement(self) -> None:
+        self._process.send_signal(signal.SIGUSR1)
+
     def finish(self) -> Json:
         """Ends the measurement now and waits for what is under way. The caller judges the report."""
-        self._process.send_signal(signal.SIGUSR1)
+        self.end_measurement()
         return self.report(may_lose=True)
 
     def be_nicer(self, by: int) -> None:

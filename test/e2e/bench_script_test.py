@@ -134,6 +134,15 @@ def test_an_app_gets_all_in_each_of_its_places():
     assert counts == {"same": 400, "other": 400, "backlog": 400} and "`backlog` against `other`" in said, said
 
 
+def test_the_apps_of_a_fleet_get_every_message():
+    if machine.file_system(tempfile.gettempdir()) == "tmpfs":
+        return  # it refuses to measure there
+    said, figures = measured("telemetry", "--devices=300", "--rates=900", "--sets=2", "--rounds=1", "--duration=0.5",
+                             "--tls", "--rule")
+    [[one]] = figures["rounds"]["fleet, 2 sets, 900 a second"]
+    assert one["messages"] > 0 and "ms from device to app" in said, said
+
+
 def test_idle_shadows_are_counted_after_a_restart():
     said, figures = measured("shadows", "--shadows=640", "--settle=0")
     assert figures["moments"]["restarted_all"]["shadows"] == 640 and "| bytes a shadow |" in said, said
