@@ -20,13 +20,13 @@ void StreamConsumer::act() {
     }
     world_.after(options_.steady ? 150 * kMs : world_.delay(100 * kMs, 600 * kMs),
                  [this] { act(); });
-    stream_ = requests_.find(options_.stream);
-    if (stream_ && world_.now() >= waits_until_) {
+    if (requests_.find(options_.stream) && world_.now() >= waits_until_) {
         advance();
     }
 }
 
 void StreamConsumer::advance() {
+    stream_ = requests_.find(options_.stream);  // An assignment may have its newest partitions.
     waits_until_ = stage_ == Stage::kConsuming ? 0 : world_.now() + kSecond;
     switch (stage_) {
         case Stage::kJoining:
