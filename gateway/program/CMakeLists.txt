@@ -28,7 +28,7 @@ add_executable(causeway_next cli/main.cc serve/program.cc)
 target_compile_definitions(causeway_next PRIVATE CAUSEWAY_NEXT)
 foreach(program causeway causeway_next)
   # Of the copies of an inline function the linker keeps the first, so the optimized modules come first.
-  target_link_libraries(${program} PRIVATE gateway_mqtt gateway_session core_message core_state core_io cluster_node
+  target_link_libraries(${program} PRIVATE gateway_mqtt gateway_session core_message core_state core_io cluster_sets cluster_node
                         gateway_server rules_engine gateway_router gateway_queues_client gateway_program)
   set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endforeach()

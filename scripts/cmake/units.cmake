@@ -16,19 +16,22 @@ function(causeway_unit name heat)
 endfunction()
 
 # From the bottom up: a unit needs none that stands below it here, so a test links only what it is near to.
-causeway_unit(unit_core hot core_base core_message core_queue core_trace core_keyed core_wal)
+causeway_unit(unit_core hot core_base core_message core_queue core_trace core_keyed core_shadow core_kafka core_wal)
 causeway_unit(unit_io hot core_crypto core_tlsrecord core_io core_curl)
-causeway_unit(unit_cluster hot core_store core_replica cluster_wire cluster_control cluster_placement cluster_link
-              cluster_client cluster_sets cluster_members cluster_backup cluster_campus cluster_node)
+causeway_unit(unit_control cold cluster_control cluster_placement)
+causeway_unit(unit_sets hot core_store core_replica cluster_wire cluster_link cluster_client cluster_sets)
+causeway_unit(unit_members cold cluster_members cluster_backup cluster_campus)
 # GCC inlines less in a large unit, and the codec and the session then take up to a sixth more instructions.
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   set(protocol gateway_mqtt gateway_session)
 endif()
 causeway_unit(unit_clients hot ${protocol} gateway_translation gateway_device_http gateway_coap gateway_auth gateway_history gateway_identity
               gateway_transport gateway_server)
+causeway_unit(unit_language cold rules_sql rules_kinds)
 causeway_unit(unit_routing hot rules_sink rules_destination rules_runner gateway_router)
 causeway_unit(unit_apps warm gateway_calls gateway_aws gateway_queues_client gateway_push gateway_sqs gateway_callout)
+causeway_unit(unit_streams warm gateway_streams_client gateway_kafka gateway_jobs)
 causeway_unit(unit_http warm gateway_tokens gateway_http gateway_queues_api gateway_streams_api gateway_shadows gateway_apps)
 causeway_unit(unit_admin cold gateway_audit gateway_registry gateway_backup gateway_api
               gateway_rulewatch gateway_sessions gateway_tracing gateway_alarms gateway_live gateway_console
-              gateway_sealing gateway_campus)
+              gateway_sealing gateway_campus gateway_streamwatch)
