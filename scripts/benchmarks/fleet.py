@@ -66,6 +66,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
                         help="of the fleet's devices: with it they yield the cores to the hubs; one storm for each")
     parser.add_argument("--leave-at-once", action="store_true",
                         help="at the end all devices disconnect in one moment, while others publish")
+    parser.add_argument("--wait-max", type=float, metavar="SECONDS",
+                        help="fail if a publisher waits longer during a storm or the leaving")
     parser.add_argument("--keep-alive", type=int, default=300, help="seconds; a session pings after three quarters")
     parser.add_argument("--settle", type=float, default=30, help="seconds after each step")
     parser.add_argument("--rate", type=int, default=500, help="messages a second of each kind of work")
@@ -278,17 +280,19 @@ class Fleet:
     def leave_at_once(self) -> Json:
         """The time runs until the sets know of no device any more."""
         with contextlib.ExitStack() as stack:
+            watcher = self.bystanders(stack, self.gateways[-1], "sub", 1, filter="plant/+/gone",
+                                      client_id="ops/last-wills", persistent=True)
             up, began = self.publishers(stack), time.monotonic()
             for devices in self.devices:
                 devices.interrupt()
-            wait_until("the fleet is gone", lambda: self.nodes[0].metrics()[ATTACHED] <= 64, LEAVE_LIMIT_S)
+            wait_until("the fleet is gone", lambda: self.nodes[0].metrics()[ATTACHED] <= 65, LEAVE_LIMIT_S)
             gone_s = time.monotonic() - began
-            up.interrupt()
-            report = up.report(may_lose=True)
+            report = up.finish()
+            wills = self.wills_received(watcher, 0)
         closed = report["connect"]["broken"]
-        say(f"all {self.held:,} have left after {gone_s:.1f} s; {closed} publishers were closed; meanwhile PUBLISH to "
-            f"PUBACK {quantiles(report['publish']['ack_us'])}")
-        return {"gone_s": gone_s, "closed": closed, "publish": report["publish"]}
+        say(f"all {self.held:,} have left after {gone_s:.1f} s; {wills:,} wills fired; {closed} publishers were "
+            f"closed; meanwhile PUBLISH to PUBACK {quantiles(report['publish']['ack_us'])}")
+        return {"gone_s": gone_s, "closed": closed, "wills": wills, "publish": report["publish"]}
 
     def leave(self) -> tuple[int, int, Json]:
         """Ends the sessions that are left, a gateway at a time.
@@ -344,6 +348,8 @@ def run(options: argparse.Namespace, folder: Path) -> None:
         memory = show_memory(points)
         work = fleet.work()
         storms = [fleet.storm(nice) for nice in options.nice if options.storm]
+        for devices in fleet.devices:
+            devices.be_nicer(options.nice[-1])
         online = fleet.look()["online"]
         left = fleet.leave_at_once() if options.leave_at_once else None
         received, broken, failures = fleet.leave()
@@ -351,7 +357,7 @@ def run(options: argparse.Namespace, folder: Path) -> None:
         commands = sum(one["commands"]["acknowledged"] for one in (work, *storms))
         ok = online >= fleet.held and broken == 0 and received >= commands
         ok = ok and all(one["wills"] >= options.storm and not one["closed"] for one in storms)
-        ok = ok and not (left and left["closed"])
+        ok = ok and not (left and (left["closed"] or left["wills"] or left["publish"]["unanswered"]))
         say(f"{online:,} online at the end, {broken} connections lost, {received:,} commands received of "
             f"{commands:,} acknowledged: {'ok' if ok else 'NOT OK'}")
         arguments.write_json(options, {"sessions": fleet.held, "tls": options.tls, "tls_sessions": options.tls_sessions,
@@ -359,4 +365,6 @@ def run(options: argparse.Namespace, folder: Path) -> None:
                                        "work": work, "storm": storms[0] if storms else None, "storms": storms,
                                        "left": left, "broken": broken, "received": received,
                                        "failures": failures})
-        require(ok, "a session, a command or a will was lost")
+        require(ok, "a session, a command or a will was lost, or a will fired after a DISCONNECT")
+        waited_s = max((one["publish"]["ack_us"]["max"] / 1e6 for one in (*storms, left) if one), default=0)
+        require(not options.wait_max or waited_s <= options.wait_max, f"a publisher waited {waited_s:.1f} s")

@@ -164,6 +164,9 @@ void Worker::settled() {
 }
 
 void Worker::on_packet(Client& client, const mqtt::Packet& packet, std::uint64_t now_ns) {
+    if (stopped_) {
+        return;
+    }
     if (client.place().role == Role::kPublisher) {
         if (!publishing_[client.notes.of_role].on_ack(packet, now_ns, publishing_.window())) {
             client.fail("the broker acknowledged what was not sent");
@@ -210,6 +213,9 @@ void Worker::on_gone(Client& client, std::string_view why) {
 }
 
 void Worker::timer_fired(std::uint64_t index) {
+    if (stopped_) {
+        return;
+    }
     Client& client = clients_[index];
     if (client.state() == Client::State::kGone) {
         connect(client);
@@ -284,12 +290,16 @@ void Worker::finish() {
     for (Subscriber& subscriber : subscribers_) {
         subscriber.count_gaps();
     }
-    for (Client& client : clients_) {
-        client.disconnect();
-    }
-    for (std::size_t flushed = 0; flushed <= clients_.size(); flushed += io::kFlushesPerTurn) {
-        loop_.again();
-        loop_.turn();  // Its end flushes the DISCONNECTs.
+    // A turn flushes only so many DISCONNECTs, and a socket that waits for long is closed without.
+    for (std::size_t done = 0; done < clients_.size() + 2 * io::kFlushesPerShortTurn; ++done) {
+        if (done < clients_.size()) {
+            timers_.cancel(clients_[done].notes.timer);
+            clients_[done].disconnect();
+        }
+        if (done % io::kFlushesPerShortTurn == 0) {
+            loop_.again();
+            loop_.turn();
+        }
     }
     outcome_.cpu_ns = cpu_ns();
     std::string bytes;
