@@ -245,7 +245,7 @@ void Covers::take_back(GroupId set) {
 
 bool Covers::on_result(LoopStream& stream, ResultCode code) {
     const Unanswered::Waiting& front = stream.commands.waiting().front();
-    if (code == ResultCode::kQuotaExceeded && front.tag.standby) {
+    if (code == ResultCode::kQuotaExceeded) {
         stream.note_refusal(front.tag);
     }
     if (code != ResultCode::kMoved || !front.covered) {

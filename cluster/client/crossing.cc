@@ -11,10 +11,12 @@ Crossing::Meaning Crossing::meaning_of(std::string_view command) {
     const auto kind = static_cast<CommandKind>(command.front());
     ByteReader in(command.substr(1));
     if (PublishRun run; kind == CommandKind::kRun && decode(in, run)) {
-        return {Way::kDirect, run.client_id, {run.topic}};
+        return {run.at_home ? Way::kForwarded : Way::kDirect, run.client_id, {run.topic}};
     }
     if (Publish one; kind == CommandKind::kPublish && decode(in, one) && one.epoch != 0) {
-        return {one.qos == 2 ? Way::kForwarded : Way::kDirect, one.client_id, {one.topic}};
+        return {one.qos == 2 || one.at_home ? Way::kForwarded : Way::kDirect,
+                one.client_id,
+                {one.topic}};
     }
     if (Subscribe subscribe; kind == CommandKind::kSubscribe && decode(in, subscribe)) {
         Meaning meaning{Way::kFilter};
@@ -27,7 +29,10 @@ Crossing::Meaning Crossing::meaning_of(std::string_view command) {
         return {Way::kFilter, {}, {leave.filters.begin(), leave.filters.end()}};
     }
     if (Close close; kind == CommandKind::kClose && decode(in, close)) {
-        return {close.reason == CloseReason::kNormal ? Way::kNone : Way::kWill};
+        return {close.reason == CloseReason::kNormal ? Way::kNone : Way::kBehind};
+    }
+    if (kind == CommandKind::kBarrier) {
+        return {Way::kBehind};
     }
     if (Open open; kind == CommandKind::kOpen && decode(in, open)) {
         return {Way::kNone, open.client_id};
@@ -40,7 +45,7 @@ bool Crossing::note(Line& line, const Meaning& meaning) const {
     switch (meaning.way) {
         case Way::kNone:
             return true;
-        case Way::kWill:
+        case Way::kBehind:
             return before.abroad.empty();
         case Way::kFilter:
             if (!before.abroad.empty() || std::ranges::any_of(meaning.names, [&](auto filter) {

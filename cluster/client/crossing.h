@@ -56,7 +56,7 @@ private:
         kDirect,     // a publish that goes to the set of its topic
         kForwarded,  // a publish that goes through the client's home
         kFilter,     // SUBSCRIBE or UNSUBSCRIBE
-        kWill,       // a CLOSE that publishes the will
+        kBehind,     // a barrier, or a CLOSE that publishes the will
     };
     struct Meaning {
         Way way = Way::kNone;

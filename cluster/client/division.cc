@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/base/seeded_bug.h"
 #include "core/message/peer.h"
+#include "core/message/run.h"
 #include "core/message/split.h"
 
 namespace causeway::node {
@@ -39,8 +40,13 @@ void Division::take(const LeaderIs& leader) {
 }
 
 void Division::follow_told_layout(LoopStream& stream) {
+    if (stream.id == 0 && adopt_spread(stream)) {
+        divide(stream, {}, 0);
+    }
     if (told_layout_ && (stream.id == 0 || CAUSEWAY_BUG(kLayoutFromControl))) {
-        divide(stream, adopt(stream, *told_layout_), 0);
+        if (const std::vector<GroupId> children = adopt(stream, *told_layout_); !children.empty()) {
+            divide(stream, children, 0);
+        }
     }
 }
 
@@ -48,8 +54,53 @@ void Division::follow_opened(LoopStream& stream, const wire::StreamOpened& opene
     ByteReader in(opened.layout);
     CommandHeader header;
     if (SetLayout layout; decode_header(in, header) && decode(in, layout)) {
-        divide(stream, adopt(stream, layout.slots), opened.applied);
+        for (const std::string& prefix : opened.spread) {
+            told_spread_.add(prefix);
+        }
+        const bool spreads = adopt_spread(stream);
+        const std::vector<GroupId> children = adopt(stream, layout.slots);
+        if (spreads || !children.empty() || opened.applied != 0) {
+            divide(stream, children, opened.applied);
+        }
     }
+}
+
+bool Division::adopt_spread(const LoopStream& owner) {
+    bool any = false;
+    for (const std::string& prefix : told_spread_.all()) {
+        any = (slots_.set_of(prefix) == owner.set && loop_.spread_.add(prefix)) || any;
+    }
+    return any;
+}
+
+void Division::take_spread(LoopStream& owner, std::string_view prefix) {
+    loop_.spread_.add(prefix);
+    divide(owner, {}, kSplitLeap);
+}
+
+void Division::forget_spread() { loop_.spread_ = told_spread_ = {}; }
+
+// A request for a shadow has outputs, and stays on the route of its topic.
+bool Division::send_home(Unnumbered& one) const {
+    const auto kind = static_cast<CommandKind>(one.command.front());
+    ByteReader in(std::string_view{one.command}.substr(1));
+    const auto change = [&](auto& publishes) {
+        if (publishes.epoch == 0 || publishes.at_home || !loop_.spread_.covers(publishes.topic) ||
+            CAUSEWAY_BUG(kDirectBehindSpread)) {
+            return false;
+        }
+        publishes.at_home = true;
+        one.slot = slot_of(publishes.client_id);
+        one.set = slots_.owner(one.slot);
+        one.command = kept_form(publishes);
+        return true;
+    };
+    if (PublishRun run; kind == CommandKind::kRun && decode(in, run)) {
+        return change(run);
+    }
+    Publish publish;
+    return kind == CommandKind::kPublish && decode(in, publish) && publish.qos == 1 &&
+           publish.outputs.empty() && change(publish);
 }
 
 // Where a layout is older than ours, it names a set that is known.
@@ -89,9 +140,6 @@ void Division::take_split(LoopStream& parent, GroupId child) {
 
 void Division::divide(LoopStream& parent, const std::vector<GroupId>& children,
                       std::uint64_t leap) {
-    if (children.empty() && leap == 0) {
-        return;
-    }
     loop_.options_.sets = slots_.sets();
     loop_.covers_.leave(parent.set);
     loop_.send_acks(parent);
@@ -104,7 +152,7 @@ void Division::divide(LoopStream& parent, const std::vector<GroupId>& children,
             half.split.owes_crossed = true;
         }
     }
-    move_commands(parent, before, halves);
+    const Unanswered given_up = move_commands(parent, before, halves);
     for (const auto& [seq, later] : std::exchange(parent.later, {})) {
         loop_.stream_of(half_of(halves, later.slot)).later.emplace(seq, later);
     }
@@ -122,6 +170,7 @@ void Division::divide(LoopStream& parent, const std::vector<GroupId>& children,
     if (parent.open) {
         loop_.ask_all(parent);
     }
+    given_up.tell_lost(loop_.events_);
 }
 
 GroupId Division::half_of(const std::vector<GroupId>& halves, Slot slot) const {
@@ -129,22 +178,36 @@ GroupId Division::half_of(const std::vector<GroupId>& halves, Slot slot) const {
     return moves ? slots_.owner(slot) : halves.back();
 }
 
-void Division::move_commands(LoopStream& parent, const Unanswered& before,
-                             const std::vector<GroupId>& halves) {
+Unanswered Division::move_commands(LoopStream& parent, const Unanswered& before,
+                                   const std::vector<GroupId>& halves) {
     std::vector<Pacer::Held> paced = parent.pacer.clear();
     std::vector<Unnumbered> held = crossing_.begin(halves, loop_.now_);
     const std::string unsent = parent.unlogged.take_back();
     ByteReader unlogged(unsent);
+    Unanswered given_up;
+    // False: only the owner knows to refuse it behind an earlier one (INV-refusal-order).
     const auto route = [&](Unnumbered& one) {
         one.set = half_of(halves, one.slot);
         if (one.oldest) {
             *one.oldest += loop_.stream_of(one.set).commands.first() - before.first();
         }
+        const GroupId direct = one.set;
+        if (loop_.spread_.empty() || !send_home(one) || one.set == direct) {
+            return true;
+        }
+        one.oldest.reset();
+        if (!parent.may_follow_refusal(one.tag, before.first())) {
+            return true;
+        }
+        given_up.add(std::move(one));
+        return false;
     };
     before.for_each([&](std::uint64_t seq, Unnumbered one) {
         move_unlogged(unlogged, seq, halves);
         const auto kind = static_cast<CommandKind>(one.command.front());
-        route(one);
+        if (!route(one)) {
+            return;
+        }
         if (kind == CommandKind::kAck) {  // each half ignores the epochs of the other
             for (const GroupId set : halves) {
                 loop_.add(loop_.stream_of(set), one.command, {});
@@ -154,10 +217,7 @@ void Division::move_commands(LoopStream& parent, const Unanswered& before,
         }
     });
     for (Unnumbered& one : held) {
-        if (one.set == parent.set) {
-            route(one);
-        }
-        if (!crossing_.holds(one)) {
+        if ((one.set != parent.set || route(one)) && !crossing_.holds(one)) {
             give_number(std::move(one));
         }
     }
@@ -172,6 +232,7 @@ void Division::move_commands(LoopStream& parent, const Unanswered& before,
         }
     }
     crossing_.end();
+    return given_up;
 }
 
 // QoS 0 cannot wait for its turn. So it is dropped where it could pass a command of its client.
@@ -184,13 +245,14 @@ void Division::move_unlogged(ByteReader& frames, std::uint64_t before,
         CommandHeader header;
         Publish publish;
         CW_CHECK(decode_header(in, header) && decode(in, publish));
+        publish.at_home = publish.epoch != 0 && loop_.spread_.covers(publish.topic);
         const GroupId client = loop_.home(publish.client_id);
         const bool parted = publish.epoch != 0 && client != loop_.home(publish.topic) &&
                             std::ranges::count(halves, client) != 0;
         if (parted || crossing_.holds_client(publish.client_id)) {
             ++loop_.unlogged_dropped_;
         } else {
-            loop_.submit_unlogged(publish.topic, publish);
+            loop_.submit_unlogged(publish.key(), publish);
         }
     }
 }

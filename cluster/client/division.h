@@ -1,8 +1,9 @@
-// Divides the command channel to a set in two when the set splits (docs/decisions/0051-splits.md).
+// Routes the unanswered commands of a channel anew when its set splits
+// (docs/decisions/0051-splits.md) or spreads a prefix (docs/decisions/0070-spread-prefixes.md).
 //
-// An open channel is divided only when its own set reports the split, in order with the results: a
-// command that is unanswered then was not applied, and never will be under its old number. A
-// channel that is not open yet has sent nothing, so any newer layout will do for it.
+// An open channel changes only when its own set reports that, in order with the results: a command
+// that is unanswered then was not applied, and never will be under its old number. A channel that
+// is not open yet has sent nothing, so anybody's newer word will do for it.
 #pragma once
 
 #include <cstdint>
@@ -33,6 +34,9 @@ public:
     void follow_opened(LoopStream& stream, const wire::StreamOpened& opened);
     void follow_told_layout(LoopStream& stream);
     void take_split(LoopStream& parent, GroupId child);
+    void take_spread(LoopStream& owner, std::string_view prefix);
+    // For a campus that has ceased to serve: it may return with the state of the other one.
+    void forget_spread();
 
     // Whether commands still wait for their turn in the Crossing.
     [[nodiscard]] bool crosses() const { return crosses_; }
@@ -45,13 +49,18 @@ public:
 private:
     // Effect: gives the parent's slots to the new sets that `layout` names. Returns those sets.
     std::vector<GroupId> adopt(const LoopStream& parent, const SlotMap& layout);
+    // Effect: spreads the prefixes of this set that other sets have told of. True: there were any.
+    bool adopt_spread(const LoopStream& owner);
     // Effect: each command of the parent in flight follows its slot, and the watchers are told. The
     // command numbers of the channels that have an id grow by `leap`.
     void divide(LoopStream& parent, const std::vector<GroupId>& children, std::uint64_t leap);
+    // Effect: a direct publish under a spread prefix is for its client's home. True: it was one.
+    bool send_home(Unnumbered& one) const;
     // In the next three functions, the parent is the last of `halves`.
     [[nodiscard]] GroupId half_of(const std::vector<GroupId>& halves, Slot slot) const;
-    void move_commands(LoopStream& parent, const Unanswered& before,
-                       const std::vector<GroupId>& halves);
+    // Returns the commands that are given up.
+    Unanswered move_commands(LoopStream& parent, const Unanswered& before,
+                             const std::vector<GroupId>& halves);
     void move_unlogged(ByteReader& frames, std::uint64_t before,
                        const std::vector<GroupId>& halves);
     // Effect: numbers the command, whatever the pacer's window says.
@@ -63,6 +72,7 @@ private:
     bool crosses_ = false;
     std::map<GroupId, LeaderIs> early_leaders_;
     std::shared_ptr<const SlotMap> told_layout_;
+    PrefixSet told_spread_;
     std::deque<Submitter::SplitWatcher> split_watchers_;
 };
 

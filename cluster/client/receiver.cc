@@ -91,13 +91,13 @@ void Receiver::take_news(GroupId set, wire::Attachment attachment, Index upto,
     // The next attach asks only for what follows these outputs, so all of them are taken first.
     bool in_step = true;
     for (const CommandResult& result : outputs->results) {
-        // A split sends all again.
-        if (stream->open && (result.code != ResultCode::kResync || !outputs->child)) {
+        // After a leap all is sent again.
+        if (stream->open && (result.code != ResultCode::kResync || !outputs->leaps())) {
             in_step = answer(*stream, result) && in_step;
         }
     }
-    if (outputs->child && stream->id != 0 && !(in_step && stream->open)) {
-        loop_.lose(*stream);  // nobody knows what was performed before the split
+    if (outputs->leaps() && stream->id != 0 && !(in_step && stream->open)) {
+        loop_.lose(*stream);  // nobody knows what was performed before the leap
     }
     if (stream->id == 0) {
         return;
@@ -112,6 +112,8 @@ void Receiver::take_news(GroupId set, wire::Attachment attachment, Index upto,
         loop_.lose(*stream);
     } else if (outputs->child && stream->open) {
         loop_.division_.take_split(*stream, outputs->child);
+    } else if (!outputs->spread.empty() && stream->open) {
+        loop_.division_.take_spread(*stream, outputs->spread);
     } else if (!in_step && stream->open) {
         loop_.reach(*stream);
     }
@@ -137,7 +139,13 @@ bool Receiver::answer(LoopStream& stream, const CommandResult& result) {
     if (stream.commands.waiting().front().packet_id != 0) {
         packet_ids_.clear();
         stream.commands.pop_range(range_of(result), packet_ids_);
-        loop_.events_.on_result(tag, code, packet_ids_);
+        if (code != ResultCode::kLater) {
+            publishes_.answer(tag, code, packet_ids_);
+        }
+        for (std::size_t i = 0; code == ResultCode::kLater && 2 * i < packet_ids_.size(); ++i) {
+            stream.later[result.seq + i] = {tag, loop_.now_, kNoSlot,
+                                            publishes_.await(tag, packet_ids_.substr(2 * i, 2))};
+        }
         return true;
     }
     const Unanswered::Waiting waiting = stream.commands.pop();
@@ -146,14 +154,18 @@ bool Receiver::answer(LoopStream& stream, const CommandResult& result) {
         loop_.go_on(stream);
     }
     const auto kind = static_cast<CommandKind>(waiting.command.front());
+    const bool is_publish = kind == CommandKind::kPublish && tag.generation != 0;
     if (kind == CommandKind::kCover) {
         loop_.covers_.on_answer(stream, waiting.command, result, loop_.now_);
     } else if (result.code == ResultCode::kLater) {
-        stream.later[result.seq] = {waiting.tag, loop_.now_, waiting.slot};
+        stream.later[result.seq] = {tag, loop_.now_, waiting.slot,
+                                    is_publish ? publishes_.await(tag, {}) : 0};
         // Of those only an OPEN can be withdrawn, and has kRefused in its place then.
         if (kind == CommandKind::kOpen || kind == CommandKind::kRefused) {
             loop_.events_.on_result(waiting.tag, result.code, result.detail);
         }
+    } else if (is_publish) {
+        publishes_.answer(tag, code, result.detail);
     } else if (tag.generation != 0) {
         loop_.events_.on_result(tag, code, result.detail);
     }
@@ -161,9 +173,19 @@ bool Receiver::answer(LoopStream& stream, const CommandResult& result) {
 }
 
 void Receiver::settle(LoopStream& stream, const Settled& settled) {
-    if (const auto found = stream.later.extract(settled.seq);
-        found && found.mapped().tag.generation != 0) {
+    const auto found = stream.later.extract(settled.seq);
+    if (found && found.mapped().ticket != 0) {
+        publishes_.settle(found.mapped().tag, found.mapped().ticket, false);
+    } else if (found && found.mapped().tag.generation != 0) {
         loop_.events_.on_result(found.mapped().tag, ResultCode::kOk, settled.detail);
+    }
+}
+
+void Receiver::give_up(const LoopStream::Later& later) {
+    if (later.ticket != 0) {
+        publishes_.settle(later.tag, later.ticket, true);
+    } else {
+        tell_lost(loop_.events_, later.tag, true);
     }
 }
 

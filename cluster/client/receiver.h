@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "cluster/client/answer_order.h"
 #include "cluster/client/loop_messages.h"
 #include "cluster/client/stream.h"
 
@@ -13,7 +14,7 @@ class Streams;
 
 class Receiver {
 public:
-    explicit Receiver(Streams& loop) : loop_(loop) {}
+    Receiver(Streams& loop, SubmitterEvents& events) : loop_(loop), publishes_(events) {}
 
     void take(const wire::StreamOpened& opened);
     void take(const wire::Welcome& welcome);
@@ -21,6 +22,8 @@ public:
     void take(const LocalNews& news);
     void take(const wire::StreamNews& news);
     void take(wire::RecordsRead& answer);
+    // Effect: a command that waited for other sets will never be settled.
+    void give_up(const LoopStream::Later& later);
 
 private:
     LoopStream* find(GroupId set, wire::Attachment attachment);
@@ -31,6 +34,7 @@ private:
     void settle(LoopStream& stream, const Settled& settled);
 
     Streams& loop_;
+    AnswerOrder publishes_;
     std::string packet_ids_;  // of the range that is being answered
 };
 

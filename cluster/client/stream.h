@@ -14,11 +14,13 @@
 namespace causeway::node {
 
 struct LoopStream {
-    // A command that waits for other sets: a SUBSCRIBE, or an OPEN that has its answer already.
+    // A command that waits for other sets: a SUBSCRIBE, a retained publish under a spread prefix,
+    // or an OPEN that has its answer already.
     struct Later {
         CommandTag tag;
         MonoMs since = 0;
         Slot slot = kNoSlot;
+        std::uint64_t ticket = 0;  // of a publish, in AnswerOrder
     };
 
     GroupId set;
@@ -50,7 +52,7 @@ struct LoopStream {
     bool listed = false;           // among the channels with work
     mutable bool blocked = false;  // a caller was told that the channel is full
     bool braked = false;
-    // The connections, by slot, that had a standby publish refused while the commands below `upto`
+    // The connections, by slot, that had a publish refused while the commands below `upto`
     // were in flight. Only this set knows to refuse their later ones too (INV-refusal-order).
     struct Refusals {
         absl::flat_hash_set<std::uint32_t> slots;
@@ -81,9 +83,12 @@ struct LoopStream {
     }
     // Whether a publish may come after a refused one of its connection, which it must not overtake.
     [[nodiscard]] bool may_follow_refusal(const CommandTag& tag) const {
-        return commands.first() < refused.upto && refused.slots.contains(tag.slot);
+        return may_follow_refusal(tag, commands.first());
     }
-    // Whether the set has split, and the notification of the split is still to come.
+    [[nodiscard]] bool may_follow_refusal(const CommandTag& tag, std::uint64_t first) const {
+        return first < refused.upto && refused.slots.contains(tag.slot);
+    }
+    // Whether the set's numbers have leapt, and the notification of that is still to come.
     [[nodiscard]] bool split_ahead() const { return contact.welcomed_at >= commands.next(); }
 };
 

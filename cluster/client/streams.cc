@@ -358,6 +358,9 @@ void Streams::take(const GatewayCount& count) {
 // and no will fires.
 void Streams::take(const Elsewhere& told) {
     const bool served = !std::exchange(elsewhere_, told.reference);
+    if (elsewhere_) {
+        division_.forget_spread();
+    }
     for (auto& [set, stream] : streams_) {
         if (served && elsewhere_) {
             lose(stream);
@@ -387,7 +390,7 @@ void Streams::lose(Stream& stream) {
         tell_lost(events_, one.tag, false);
     }
     for (const auto& [number, unsettled] : later) {
-        tell_lost(events_, unsettled.tag, true);
+        receiver_.give_up(unsettled);
     }
     reach(stream);
 }
@@ -431,7 +434,7 @@ MonoMs Streams::on_tick(MonoMs now) {
         // every command has an end.
         while (!stream.later.empty() && now - stream.later.begin()->second.since > kLaterMaxMs) {
             const auto unsettled = stream.later.extract(stream.later.begin());
-            tell_lost(events_, unsettled.mapped().tag, true);
+            receiver_.give_up(unsettled.mapped());
         }
         if (!batcher_.is_batch(stream)) {
             flush(stream);

@@ -174,7 +174,7 @@ private:
     MonoMs give_up_at_ = 0;  // no set is given up before
     RecordReads reads_;
     Division division_{*this, options_.slots};
-    Receiver receiver_{*this};
+    Receiver receiver_{*this, events_};
     Covers covers_{{streams_, events_, [this](Stream& stream) { note_work(stream); },
                     [this](Stream& stream) {
                         reads_.give_up(stream.set);

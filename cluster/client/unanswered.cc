@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/seeded_bug.h"
 #include "core/message/command_parts.h"
 #include "core/message/run.h"
 
@@ -72,7 +73,8 @@ void Unanswered::for_each_of_run(std::uint64_t last, const Waiting& run, Visit v
     std::string piece;
     const auto end_piece = [&] {
         if (!piece.empty()) {
-            visit(seq - 1, {run.tag, std::exchange(piece, {}), slot_of(head.topic), {}, oldest});
+            const Slot slot = slot_of(CAUSEWAY_BUG(kSplitDividesByTopic) ? head.topic : head.key());
+            visit(seq - 1, {run.tag, std::exchange(piece, {}), slot, {}, oldest});
         }
     };
     for (RunMessage message; next_run_message(messages, message); ++seq) {

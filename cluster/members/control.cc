@@ -324,8 +324,9 @@ void Control::own_report(absl::AnyInvocable<void(NodeReport)> take) {
             groups.push_back(report_of(id, held->replica(), hears));
             groups.back().level = held->level();
             groups.back().split = held->split();
-            groups.back().copied_bytes = held->mirror().copied_bytes;
-            groups.back().stranded = held->mirror().stranded;
+            groups.back().mirror.copied_bytes = held->mirror().copied_bytes;
+            groups.back().mirror.stranded = held->mirror().stranded;
+            groups.back().prefixes = held->intake().prefixes().found();
             for (const CoverStatus::With& cover : held->covers().held) {
                 part.covers.push_back({id, cover.set});
             }

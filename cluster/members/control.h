@@ -50,6 +50,7 @@ struct ControlOptions {
     MonoMs round_ms = 500;
     MonoMs grow_after_ms = 0;  // a set that is hot for so long splits by itself; 0: none does
     std::uint32_t hot_load = kHotLoad;
+    MonoMs spread_after_ms = 0;  // a prefix that is busy for so long is spread; 0: none is
     // A split is given up when a node of it is silent, or its child gets no further, for so long.
     MonoMs split_patience_ms = 30'000;
 };

@@ -6,6 +6,7 @@
 #include "cluster/control/archives.h"
 #include "cluster/control/growth.h"
 #include "cluster/members/admission.h"
+#include "cluster/members/auto_spread.h"
 #include "cluster/members/control.h"
 #include "core/base/gather.h"
 
@@ -346,6 +347,9 @@ void Control::on_call(std::uint64_t connection, NodeId from, std::string_view na
         order ? perform(*order, answered) : answered(refuse("a malformed order"));
     } else if (call.method == kSplitMethod) {
         on_split(connection, call);
+    } else if (call.method == kSpreadMethod) {
+        list_prefix(core_, model(), std::string(call.body));
+        control_.reply(connection, wire::Reply{call.id, true, ""});
     } else if (call.method == "propose") {
         auto command = control::decode_command(call.body);
         if (!command || !group_.serving()) {

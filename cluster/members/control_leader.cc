@@ -8,6 +8,8 @@
 
 #include "cluster/members/control.h"
 #include "cluster/members/upgrade.h"
+#include "core/base/shell_word.h"
+#include "core/message/spread.h"
 
 namespace causeway::node {
 
@@ -25,7 +27,10 @@ bool waits_for_record(const placement::Step& step, const control::Model& model) 
 }  // namespace
 
 ControlLeader::ControlLeader(Control& control)
-    : control_(control), balance_(control.options_.balance_ms), splits_(fresh_splits()) {}
+    : control_(control),
+      balance_(control.options_.balance_ms),
+      splits_(fresh_splits()),
+      auto_spread_(control.options_.spread_after_ms) {}
 
 SplitCoordinator ControlLeader::fresh_splits() const {
     const ControlOptions& options = control_.options_;
@@ -38,6 +43,7 @@ void ControlLeader::forget() {
     ordered_.clear();
     silent_ms_.clear();
     splits_ = fresh_splits();
+    auto_spread_.forget();
     creating_ = false;
 }
 
@@ -86,6 +92,7 @@ void ControlLeader::steer(NodeReport own) {
     if (whole_round) {
         asked_all_at_ = asked_at_;
         remove_silent_gateways(reports);
+        spread_busy_prefixes(reports);
     }
     // While the cluster grows, a group that has taken one step gets the next without a pause.
     const auto is_due = [this](Sent& last, Index configuration_at) {
@@ -120,6 +127,21 @@ void ControlLeader::steer(NodeReport own) {
     }
     if (const auto transfer = balance_.next(control_.model(), reports, control_.now())) {
         order(*transfer);
+    }
+}
+
+void ControlLeader::spread_busy_prefixes(const Reports& reports) {
+    const control::Model& model = control_.model();
+    for (const std::string& prefix : auto_spread_.due(model, reports, control_.now())) {
+        control_.control_.note("the prefix " + shell_word(prefix) +
+                               " keeps a set busy, so the hub asks to spread it");
+        const NodeId to = control_.core_.leader_of(model.slots.owner(kSpreadListSlot)).node;
+        if (to == control_.options_.self) {
+            list_prefix(control_.core_, model, prefix);
+        } else if (to) {
+            control_.calls_.call(to, std::string(kSpreadMethod), prefix, kCallMs,
+                                 [](bool, std::string_view) {});
+        }
     }
 }
 

@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "cluster/members/auto_spread.h"
 #include "cluster/members/split_coordinator.h"
 
 namespace causeway::node {
@@ -30,6 +31,7 @@ private:
     void create();
     void steer(NodeReport own);
     void steer_growth();
+    void spread_busy_prefixes(const Reports& reports);
     void ask_all(bool gateways_too);
     void remove_silent_gateways(const Reports& reports);
     void order(const Order& order);
@@ -37,6 +39,7 @@ private:
     Control& control_;
     Balance balance_;
     SplitCoordinator splits_;
+    AutoSpread auto_spread_;
     bool creating_ = false;
     bool reporting_ = false;  // the lanes are asked for this round
     struct Heard {

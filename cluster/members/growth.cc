@@ -63,7 +63,7 @@ void count_copies(const control::Model& model, const Reports& reports, GrowthPro
     std::uint64_t sent = 0;
     for (const NodeId id : split.voters) {
         const GroupReport* held = replica_of(reports, id, split.child);
-        sent += held == nullptr ? 0 : held->copied_bytes;
+        sent += held == nullptr ? 0 : held->mirror.copied_bytes;
         if (split.divided || (held != nullptr && held->split.child == split.child) ||
             placement::contains(model.groups.at(split.child).voters, id)) {
             ++whole;

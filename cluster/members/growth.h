@@ -71,17 +71,19 @@ GrowthProgress growth_of(const control::Model& model, const Reports& reports);
 inline constexpr std::uint32_t kHotLoad = 700;
 
 struct GrowthAdvice {
-    enum class Limit : std::uint8_t { kLane, kDisk };
+    enum class Limit : std::uint8_t { kLane, kDisk, kPrefix };
     GroupId set{};
     NodeId node{};
     Limit limit{};
     std::uint32_t sets = 0;  // growing to this many sets helps; 0: splitting alone does not
     std::string text{};      // what is near its limit
     std::string remedy{};    // with the command
+    std::string prefix{};    // at kPrefix: spreading this one helps
 };
 
-// Returns at most one advice per set and limit, the busiest first. Advice is momentary, so an alarm
-// should wait until it has lasted. Finding idle lanes needs the reports of all core nodes.
+// Returns at most one advice per set and limit or prefix, the busiest lane first. Advice is
+// momentary, so an alarm should wait until it has lasted. Finding idle lanes needs the reports of
+// all core nodes.
 std::vector<GrowthAdvice> advise_growth(const control::Model& model, const Reports& reports,
                                         std::uint32_t hot_load = kHotLoad);
 

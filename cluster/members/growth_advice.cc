@@ -1,4 +1,5 @@
-// See growth.h: which set nears what its lane or its disk can do, and what helps.
+// See growth.h: which set nears what its lane or its disk can do, which prefix keeps one busy, and
+// what helps.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -9,12 +10,15 @@
 #include "cluster/members/growth.h"
 #include "cluster/members/problems.h"
 #include "cluster/members/split_step.h"
+#include "core/base/shell_word.h"
 
 namespace causeway::node {
 namespace {
 
 // A disk that is too small for less is the business of the alarm about disk space.
 constexpr std::uint64_t kLargeSetBytes = 1U << 30;
+// Fewer publishers have too few homes to relieve a set for long.
+constexpr std::uint32_t kSpreadClientsMin = 16;
 
 class Adviser {
 public:
@@ -54,6 +58,7 @@ public:
                 all.push_back(of_disk(id, *largest, *node.room_bytes));
             }
         }
+        add_busy_prefixes(all);
         return all;
     }
 
@@ -126,16 +131,64 @@ private:
         advice.remedy = absl::StrCat(lacking, "run `causeway cluster grow --sets ", sets, "`");
     }
 
+    [[nodiscard]] GrowthAdvice of_prefix(const GroupReport& leader, const PrefixLoad& load) const {
+        GrowthAdvice advice{leader.group, leader.leader, GrowthAdvice::Limit::kPrefix};
+        advice.prefix = load.prefix;
+        advice.text = absl::StrCat(
+            group_text(leader.group), " takes ", load.per_s, " messages a second, or ",
+            load.percent, " % of its messages, under the prefix ", shell_word(load.prefix));
+        advice.remedy =
+            absl::StrCat("run `causeway cluster spread ", last_shell_argument(load.prefix), "`",
+                         model_.sets == 1 ? ", and then `causeway cluster grow --sets 2`" : "");
+        return advice;
+    }
+
+    void add_busy_prefixes(std::vector<GrowthAdvice>& all) const {
+        for (const auto& [set, size] : sizes_) {
+            const GroupReport* leader = leading(reports_, set);
+            if (leader == nullptr) {
+                continue;
+            }
+            for (const PrefixLoad& load : leader->prefixes) {
+                if (load.is_busy() &&
+                    std::ranges::count(all, load.prefix, &GrowthAdvice::prefix) == 0) {
+                    all.push_back(of_prefix(*leader, load));
+                }
+            }
+        }
+    }
+
+    // Null: no prefix has most of the set's messages.
+    [[nodiscard]] static const PrefixLoad* dominant_prefix(const GroupReport* leader) {
+        if (leader == nullptr) {
+            return nullptr;
+        }
+        const auto found = std::ranges::find_if(leader->prefixes, &PrefixLoad::is_dominant);
+        return found == leader->prefixes.end() ? nullptr : &*found;
+    }
+
     [[nodiscard]] GrowthAdvice of_lane(const LaneLoad& lane) const {
+        const bool is_crowded = idle_ && lane.busiest_load * 4 < lane.load;
+        const GroupReport* leader = leading(reports_, lane.busiest);
+        const PrefixLoad* dominant = is_crowded ? nullptr : dominant_prefix(leader);
+        if (dominant != nullptr && dominant->clients >= kSpreadClientsMin) {
+            return of_prefix(*leader, *dominant);
+        }
         GrowthAdvice advice{lane.busiest, lane.node, GrowthAdvice::Limit::kLane};
         advice.text = absl::StrCat("the lane of ", group_text(lane.busiest), " on ",
                                    name_of(model_, lane.node), " is busy ",
                                    std::min(lane.load / 10, 100U), " % of the time");
-        if (has_hot_slot(sizes_.at(lane.busiest))) {
+        if (dominant != nullptr) {
+            advice.remedy = absl::StrCat(
+                "neither splitting nor spreading helps, because too few clients publish most of "
+                "its messages, under the prefix ",
+                shell_word(dominant->prefix),
+                ": vary the first two levels of their topics, or publish with more client ids");
+        } else if (has_hot_slot(sizes_.at(lane.busiest))) {
             advice.remedy =
                 "splitting does not help, because the load is in very few slots: vary the first "
                 "two levels of the busiest topics, or let the busiest queue spread";
-        } else if (idle_ && lane.busiest_load * 4 < lane.load) {
+        } else if (is_crowded) {
             advice.remedy =
                 "the lane has many small sets while another is idle: let the hub spread leaders "
                 "and replicas, or give this node more processors";

@@ -29,6 +29,13 @@ void fields(auto& a, flat::Is<MemberReport> auto& v) {
     a.field(6, "behind ms", v.behind_ms);
 }
 
+void fields(auto& a, flat::Is<PrefixLoad> auto& v) {
+    a.field(1, "prefix", v.prefix);
+    a.field(2, "per s", v.per_s);
+    a.field(3, "percent", v.percent);
+    a.field(4, "clients", v.clients);
+}
+
 void fields(auto& a, flat::Is<GroupReport> auto& v) {
     a.field(1, "group", v.group);
     a.field(2, "leads", v.leads);
@@ -45,11 +52,12 @@ void fields(auto& a, flat::Is<GroupReport> auto& v) {
     a.field(16, "load", v.load);
     a.field(17, "bytes", v.bytes);
     a.field(18, "lane", v.lane);
-    a.field(19, "stranded", v.stranded);
-    a.field(20, "copied bytes", v.copied_bytes);
+    a.field(19, "stranded", v.mirror.stranded);
+    a.field(20, "copied bytes", v.mirror.copied_bytes);
     a.repeated(10, "voters", v.voters, raft::kMembersMax);
     a.repeated(11, "learners", v.learners, raft::kMembersMax);
     a.repeated(12, "members", v.members, raft::kMembersMax + 1);
+    a.repeated(21, "prefixes", v.prefixes, PrefixSampler::kPrefixesMax);
 }
 
 void fields(auto& a, flat::Is<CoverReport> auto& v) {

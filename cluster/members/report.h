@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cluster/control/model.h"
+#include "cluster/sets/prefix_sampler.h"
 #include "core/base/seeded_bug.h"
 #include "core/message/split.h"
 #include "core/replica/replica.h"
@@ -47,8 +48,12 @@ struct GroupReport {
     std::uint32_t load = 0;
     std::uint64_t bytes = 0;  // of its table, about
     std::uint32_t lane = 0;
-    std::uint64_t copied_bytes = 0;  // a mirror: by this process, to found it and to other replicas
-    bool stranded = false;  // a mirror: no replica of its parent has the entries that it needs
+    struct Mirror {
+        std::uint64_t copied_bytes = 0;  // by this process, to found it and to other replicas
+        bool stranded = false;           // no replica of its parent has the entries that it needs
+        bool operator==(const Mirror&) const = default;
+    } mirror{};
+    std::vector<PrefixLoad> prefixes{};  // on the leader only: PrefixSampler::found()
     bool operator==(const GroupReport&) const = default;
 };
 

@@ -221,7 +221,7 @@ private:
                 }
             }
         }
-        return child_ != nullptr && child_->stranded ? GiveUp::kStalled : GiveUp::kNone;
+        return child_ != nullptr && child_->mirror.stranded ? GiveUp::kStalled : GiveUp::kNone;
     }
 
     [[nodiscard]] SplitStep found() const {
@@ -237,7 +237,8 @@ private:
         if (!founded) {
             next.waits_for =
                 name_of(model_, split_.founder) + " copies " + group_text(split_.parent);
-            next.distance = copy == nullptr ? 0 : -static_cast<std::int64_t>(copy->copied_bytes);
+            next.distance =
+                copy == nullptr ? 0 : -static_cast<std::int64_t>(copy->mirror.copied_bytes);
             if (is_prepared(replica_of(reports_, split_.founder, split_.parent))) {
                 next.order = {split_.founder, SplitOrder::Kind::kFound, split_.parent,
                               split_.child};

@@ -31,6 +31,7 @@ ControlOptions control_options_of(const DataDirectory& data) {
     options.voters_per_set = node.voters_per_set;
     options.grow_after_ms = node.growth.after_ms;
     options.hot_load = node.growth.hot_load;
+    options.spread_after_ms = node.growth.spread_after_ms;
     options.balance_ms = node.balance_ms;
     options.gateways_leave_ms = node.gateways_leave_ms;
     for (const Member& member : node.members) {

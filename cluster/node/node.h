@@ -102,6 +102,7 @@ struct NodeOptions {
     struct Growth {
         MonoMs after_ms = 0;           // a set that is busy for so long splits; 0: none does
         std::uint32_t hot_load = 700;  // thousandths of a lane from which it is busy
+        MonoMs spread_after_ms = 0;    // a prefix that is busy for so long is spread; 0: none is
     } growth;
     MonoMs batch_ms = 7;  // between two beats of batching; 0: nothing is batched
     std::shared_ptr<ssl_ctx_st> link_server;  // certs::make_peer_contexts(); empty: no other nodes

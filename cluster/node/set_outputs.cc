@@ -27,7 +27,7 @@ void SetOutputs::answer(const replica::Route& to, Message message) {
 void SetOutputs::on_opened(GroupId group, const replica::Route& to,
                            const replica::OpenedStream& opened) {
     answer(to, wire::StreamOpened{group, to.address.loop, to.attachment, opened.stream,
-                                  opened.index, opened.applied, opened.layout});
+                                  opened.index, opened.applied, opened.layout, opened.spread});
 }
 
 void SetOutputs::on_welcome(GroupId group, const replica::Route& to, std::uint64_t applied_seq) {

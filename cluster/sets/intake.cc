@@ -118,6 +118,7 @@ Intake::Intake(const Uses& uses)
       costs_(uses.costs),
       capturing_(uses.capturing),
       counters_(uses.counters),
+      prefixes_(view_.clock.mono_ms()),
       awake_at_(view_.clock.mono_ms()) {}
 
 // --- streams -----------------------------------------------------------------------------------
@@ -178,6 +179,10 @@ void Intake::perform(const Sender& from, wire::Commands& commands) {
         refuse(from, commands.loop, commands.attachment);
         return;
     }
+    if (pause_.holds()) {
+        paused_.emplace_back(from, std::move(commands));
+        return;
+    }
     notice_stall();
     const auto attached = attached_.find({from.node, commands.loop});
     if (attached == attached_.end() || attached->second.attachment != commands.attachment ||
@@ -203,6 +208,33 @@ void Intake::perform(const Sender& from, wire::Commands& commands) {
     }
     take_unlogged(unlogged, {});
     order_.end(commands.unlogged);
+}
+
+void Intake::reset() {
+    attached_.clear();
+    pause_ = {};
+    paused_.clear();
+    prefixes_ = PrefixSampler(view_.clock.mono_ms());
+}
+
+void Intake::go_on_spreading(std::optional<SpreadTurn> turn) {
+    if (turn) {
+        pause_.see(*turn);
+    }
+    const MonoMs now_ms = view_.clock.mono_ms();
+    if (pause_.ends(now_ms)) {
+        for (auto& [from, commands] : std::exchange(paused_, {})) {
+            perform(from, commands);
+        }
+    }
+    if (view_.leaderless.empty() && !fence_.is_up() && pause_.begins(now_ms)) {
+        // Apply reports at once on a command with a number.
+        const std::uint64_t seq = set_.await([](const CommandResult&) {});
+        std::string command;
+        encode(CommandHeader{CommandKind::kSpread, 0, seq},
+               SpreadOrder{SpreadOrder::Action::kClose}, command);
+        set_.propose(command);
+    }
 }
 
 bool Intake::meets_fence(std::string_view command) {
@@ -283,6 +315,9 @@ void Intake::take_command(std::string_view command, StreamId stream, SetMs arriv
         set_.declarations().prepare_streams();
         append_frame(routed, replica_.open_entry(arrived));
     } else {
+        if (prefixes_.picks() && takes_space(header.kind, in)) {
+            prefixes_.note_other();
+        }
         const auto client = client_of(header.kind, in);
         append_frame(command,
                      client ? order_.open_entry(*client, arrived) : replica_.open_entry(arrived));
@@ -297,6 +332,7 @@ void Intake::add_publish(std::string_view command, ByteReader fields, SetMs arri
     ++counters_.publishes;
     Publish publish;
     const bool sound = decode(fields, publish);
+    prefixes_.count(publish);
     outputs_ = publish.outputs;  // a device's request, which its gateway has read
     std::uint64_t rule_version = 0;
     if (sound && is_for_rules(router(), publish)) {
@@ -327,7 +363,7 @@ void Intake::add_run(const CommandHeader& header, const PublishRun& run, SetMs a
     }
     RunRouter parts(router(), costs_, header, run);
     while (!parts.done()) {
-        const std::size_t count = parts.route_part(set_.now(), outputs_);
+        const std::size_t count = parts.route_part(set_.now(), outputs_, &prefixes_);
         if (count == 0) {
             break;
         }
@@ -385,6 +421,7 @@ void Intake::route_unlogged(std::string_view command) {
     if (!decode_header(fields, header) || !decode(fields, publish)) {
         return;
     }
+    prefixes_.count(publish);
     outputs_.clear();
     if (is_for_rules(router(), publish)) {
         publish.rule_version = router().route(publish, set_.now(), outputs_);

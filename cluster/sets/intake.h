@@ -4,9 +4,11 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include <absl/container/flat_hash_map.h>
 
@@ -14,6 +16,8 @@
 #include "cluster/sets/cover_fence.h"
 #include "cluster/sets/node_view.h"
 #include "cluster/sets/peer_arrivals.h"
+#include "cluster/sets/prefix_sampler.h"
+#include "cluster/sets/spread_pause.h"
 #include "cluster/sets/unlogged_order.h"
 #include "core/message/run.h"
 #include "core/replica/replica.h"
@@ -67,7 +71,12 @@ public:
     // Effect: drop_attachments(), if this thread has stalled so long that a cover may have begun.
     void notice_stall();
     // Effect: forgets the attachments without telling the loops: the replica's role has changed.
-    void reset() { attached_.clear(); }
+    void reset();
+
+    // Effect: begins or ends the pause in which the set spreads a prefix. Call with each report of
+    // apply, and without `turn` at each tick.
+    void go_on_spreading(std::optional<SpreadTurn> turn = {});
+    PrefixSampler& prefixes() { return prefixes_; }
 
 private:
     struct Attached {
@@ -106,6 +115,9 @@ private:
     SetCounters& counters_;
     // The newest attachment of each gateway loop, by {node, loop}.
     absl::flat_hash_map<std::pair<NodeId, wire::LoopId>, Attached> attached_;
+    SpreadPause pause_;
+    std::vector<std::pair<Sender, wire::Commands>> paused_;  // bounded by the gateways' windows
+    PrefixSampler prefixes_;
     MonoMs awake_at_ = 0;
     std::string outputs_;
 };

@@ -2,7 +2,7 @@
 
 namespace causeway::node {
 
-std::size_t RunRouter::route_part(SetMs now, std::string& outputs) {
+std::size_t RunRouter::route_part(SetMs now, std::string& outputs, PrefixSampler* prefixes) {
     const std::string_view messages = reader_.rest();
     std::size_t count = 0;
     std::size_t noted = 0;  // in routed_
@@ -10,6 +10,9 @@ std::size_t RunRouter::route_part(SetMs now, std::string& outputs) {
     part_cost_ = 0;
     while (routed_.size() < kRunBytesMax && part_cost_ < state::kSliceCost && reader_.next()) {
         const Publish& publish = reader_.publish();
+        if (prefixes != nullptr) {
+            prefixes->count(publish);
+        }
         if (count++ == 0) {
             header_ = reader_.header();
             part_.topic = publish.topic;
@@ -32,6 +35,7 @@ std::size_t RunRouter::route_part(SetMs now, std::string& outputs) {
     part_.client_id = run_.client_id;
     part_.of_version_5 = run_.of_version_5;
     part_.cover = run_.cover;
+    part_.at_home = run_.at_home;
     part_.routed = routed_;
     part_.messages = messages.substr(0, messages.size() - reader_.rest().size());
     return count;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "cluster/sets/prefix_sampler.h"
 #include "cluster/sets/publish_costs.h"
 #include "core/message/router.h"
 #include "core/message/run.h"
@@ -23,8 +24,8 @@ public:
 
     [[nodiscard]] bool done() const { return reader_.rest().empty(); }
     // Effect: evaluates the rules for the next part. Returns how many messages it has; 0: the
-    // remaining bytes are no messages. `outputs` is scratch.
-    std::size_t route_part(SetMs now, std::string& outputs);
+    // remaining bytes are no messages. `outputs` is scratch. `prefixes` counts each message.
+    std::size_t route_part(SetMs now, std::string& outputs, PrefixSampler* prefixes = nullptr);
     // Effect: appends the command for the part that route_part() has last routed.
     void append_part(std::string& out, bool with_context = false) const;
     [[nodiscard]] std::uint64_t part_cost() const { return part_cost_; }

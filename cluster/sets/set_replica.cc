@@ -141,6 +141,8 @@ void SetReplica::tick(MonoMs now_ms) {
         for (const CoverOrder& order : fence_.overdue(now_ms)) {
             propose_own(order);
         }
+        intake_.go_on_spreading();
+        intake_.prefixes().tick(now_ms);
     }
 }
 
@@ -423,6 +425,7 @@ void SetReplica::on_applied(replica::Applied& applied) {
     counters_.unlogged_dropped +=
         send_unlogged(view_, id(), replica_.term(), applied.exchange.unlogged_peers);
     ways_.on_applied(applied);
+    intake_.go_on_spreading(applied.exchange.spread_turn);
     note_changed(view_, id(), replica_.applied(), applied.changed_records);
     step_at_ = applied.next_timer;
     if (!applied.has_work) {

@@ -7,6 +7,7 @@
 
 #include "cluster/wire/codec.h"
 #include "core/base/flat.h"
+#include "core/message/spread.h"
 
 namespace causeway::raft {
 
@@ -131,13 +132,17 @@ void fields(auto& a, flat::Is<StreamOutputs> auto& v) {
     });
     a.list("takeovers", v.takeovers, flat::kAnyCount);
     a.list("late answers", v.settled, flat::kAnyCount);
-    const bool brakes = v.brake != Brake::kUnchanged;
+    const bool spreads = !v.spread.empty();
+    const bool brakes = v.brake != Brake::kUnchanged || spreads;
     a.trailing("it is told, from level 7", v.level != 0 || v.child || brakes, [&] {
         a.varint("level of the set", v.level);
         a.trailing("the set has split or more follows, from level 9", v.child || brakes, [&] {
             a.varint("child", v.child);
-            a.trailing("it has changed, from level 13", brakes,
-                       [&] { a.fixed("brake (1 open, 2 shut)", v.brake); });
+            a.trailing("it has changed or more follows, from level 13", brakes, [&] {
+                a.fixed("brake (1 open, 2 shut)", v.brake);
+                a.trailing("the set has spread a prefix, from level 16", spreads,
+                           [&] { a.string("prefix", v.spread); });
+            });
         });
     });
 }
@@ -204,10 +209,12 @@ void fields(auto& a, flat::Is<StreamOpened> auto& v) {
     stream_head(a, v);
     a.varint("stream", v.stream);
     a.varint("index", v.index);
-    a.trailing("the set knows of a split, from level 9", !v.layout.empty(), [&] {
+    a.trailing("the set knows of a split or a spread prefix, from level 9", !v.layout.empty(), [&] {
         a.varint("applied", v.applied);
         a.string("layout command", v.layout);
         a.check("not empty", !v.layout.empty());
+        a.trailing("there are any, from level 16", !v.spread.empty(),
+                   [&] { a.list("spread prefixes", v.spread, kSpreadPrefixesMax); });
     });
 }
 

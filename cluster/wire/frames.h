@@ -104,9 +104,11 @@ struct StreamOpened {
     Attachment attachment = 0;
     StreamId stream = 0;
     Index index;  // outputs behind this entry follow
-    // Only from a set that knows of a split: the stream's position, and a SetLayout command.
+    // Only from a set that knows of a split or a spread prefix: the stream's position, a SetLayout
+    // command, and the prefixes.
     std::uint64_t applied = 0;
     std::string layout{};
+    std::vector<std::string> spread{};
 };
 // WELCOME: every command up to `applied` was applied; send the rest again. What became of those not
 // answered yet follows as outputs.

@@ -135,6 +135,11 @@ void encode(const CommandHeader& header, const CoverOrder& command, std::string&
 }
 bool decode(ByteReader& in, CoverOrder& out) { return read_command(in, out); }
 
+void encode(const CommandHeader& header, const SpreadOrder& command, std::string& out) {
+    write_command(header, command, out);
+}
+bool decode(ByteReader& in, SpreadOrder& out) { return read_command(in, out); }
+
 void encode(const Covered& covered, std::string& out) { flat::write(covered, out); }
 bool decode(std::string_view in, Covered& out) {
     return flat::read<flat::Refuse::kOverflow>(in, out);

@@ -73,6 +73,7 @@ enum class CommandKind : std::uint8_t {
     kCampus,  // an order about a second campus (campus.h); from level 10 on
     kCover,   // an order about a set without a leader (cover.h); from level 10 on
     kShadow,  // shadows, commands to devices and jobs (core/shadow); from level 11 on
+    kSpread,  // an order about a spread prefix (spread.h); from level 16 on
 };
 
 // What apply decided. The gateway maps it to an MQTT reason code, the API to an HTTP status.
@@ -202,6 +203,12 @@ struct Publish {
 
     // Tagged: it is replayed, and another campus accepted it at this time.
     SetMs first_at = 0;
+
+    // Its prefix is spread (spread.h), so the client's home takes it. From level 16 on.
+    bool at_home = false;
+
+    // The topic or client id whose set takes a publish below QoS 2.
+    [[nodiscard]] std::string_view key() const { return at_home ? client_id : topic; }
 };
 
 // Who publishes on which connection, as a hash that every node computes alike; 0: no device.

@@ -13,6 +13,7 @@
 #include "core/message/peer.h"
 #include "core/message/run.h"
 #include "core/message/split.h"
+#include "core/message/spread.h"
 
 namespace causeway {
 
@@ -205,7 +206,8 @@ void routed_tags(auto& a, auto& v, const auto&... more) {
 void fields_before_tags(auto& a, flat::Is<Publish> auto& v) {
     a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("retain", v.retain),
              flat::bits<0x08>("outputs only", v.outputs_only),
-             flat::bits<0x10>("subscribers get it all the same, from level 6", v.live));
+             flat::bits<0x10>("subscribers get it all the same, from level 6", v.live),
+             flat::bits<0x20>("its prefix is spread, from level 16", v.at_home));
     a.check("QoS ≤ 2", v.qos <= 2);
     a.varint("epoch (0: no device)", v.epoch);
     a.fixed("packet id", v.packet_id);
@@ -240,7 +242,8 @@ void fields(auto& a, flat::Is<PublishRun> auto& v) {
     a.string("client id", v.client_id);
     bool covered = v.cover != 0;
     a.packed(flat::bits<0x01>("it is a 5.0 client", v.of_version_5),
-             flat::bits<0x02>("covered, from level 10", covered));
+             flat::bits<0x02>("covered, from level 10", covered),
+             flat::bits<0x04>("its prefixes are spread, from level 16", v.at_home));
     a.when("covered", covered, [&] { a.varint("cover", v.cover); });
     a.string("topic", v.topic);
     a.string("username", v.username);
@@ -438,6 +441,13 @@ void fields(auto& a, flat::Is<Covered> auto& v) {
     a.rest("a whole publish or queue command", v.command);
 }
 
+void fields(auto& a, flat::Is<SpreadOrder> auto& v) {
+    using Action = SpreadOrder::Action;
+    a.fixed("action (1 list, 2 close)", v.action);
+    a.check("1 or 2", v.action == Action::kList || v.action == Action::kClose);
+    a.string("prefix", v.prefix);
+}
+
 inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<Hello>(CommandKind::kHello, "hello"),
     flat::Kind<GatewayDown>(CommandKind::kGatewayDown, "gateway down"),
@@ -474,6 +484,7 @@ inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<Crossed>(CommandKind::kCrossed, "crossed"),
     flat::Kind<CampusOrder>(CommandKind::kCampus, "campus"),
     flat::Kind<CoverOrder>(CommandKind::kCover, "cover"),
+    flat::Kind<SpreadOrder>(CommandKind::kSpread, "spread"),
 };
 
 }  // namespace causeway

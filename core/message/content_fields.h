@@ -7,6 +7,7 @@
 #include "core/message/output.h"
 #include "core/message/peer.h"
 #include "core/message/session_queues.h"
+#include "core/message/spread.h"
 #include "core/message/topic.h"
 
 namespace causeway {
@@ -123,7 +124,8 @@ void fields_from_level_6(auto& a, flat::Is<PeerItem> auto& v) {
 void fields(auto& a, flat::Is<PeerItem> auto& v) {
     using Kind = PeerItemKind;
     a.fixed("kind", v.kind);
-    a.check("1 to 23", v.kind >= Kind::kMessage && v.kind <= Kind::kShortage);
+    a.check("1 to 24", v.kind >= Kind::kMessage && v.kind <= Kind::kSpread);
+    a.when("kind 24", v.kind == Kind::kSpread, [&] { a.string("spread notice", v.body); });
     a.when("kind 23", v.kind == Kind::kShortage,
            [&] { a.string("shortage (see state.md)", v.body); });
     a.when("kind 22", v.kind == Kind::kShadow, [&] {
@@ -146,13 +148,17 @@ void fields(auto& a, flat::Is<PeerItem> auto& v) {
            [&] { a.varint("session", v.session); });
     a.when("kind 3 to 7", !plain && v.kind < Kind::kQueue, [&] {
         a.string("filter", v.filter);
-        a.check("a valid filter", [&] { return valid_topic_filter(v.filter); });
+        a.check("a valid filter; in kind 3 or 4 from level 16 a NUL may come before it", [&] {
+            const bool hint = v.kind <= Kind::kInterestDrop && is_hint(v.filter);
+            return valid_topic_filter(v.filter.substr(hint ? 1 : 0));
+        });
     });
     a.when("kind 1, 2, 6 or 7", plain || v.kind == Kind::kRetained || v.kind == Kind::kGroup, [&] {
         a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("retain", v.retain),
-                 flat::bits<0x08>("retain only", v.retain_only),
+                 flat::bits<0x08>("retain only", v.served.all),
                  flat::bits<0x10>("made by a rule of an event", v.from_event),
-                 flat::bits<0x20>("the client's will", v.will));
+                 flat::bits<0x20>("the client's will", v.will),
+                 flat::bits<0x40>("groups are served, from level 16", v.served.groups));
         a.check("QoS ≤ 2", v.qos <= 2);
         a.varint("expires at", v.expires_at);
         a.varint("publisher epoch", v.publisher_epoch);

@@ -73,6 +73,8 @@ inline constexpr std::uint32_t kLevelOfReplays = 15;
 inline constexpr std::uint32_t kLevelOfFreeWakeUps = 16;
 // From this level on a frame may say that its commands or items can wait for a batch.
 inline constexpr std::uint32_t kLevelOfBatching = 16;
+// From this level on a prefix of topics can be spread over the sets.
+inline constexpr std::uint32_t kLevelOfSpreading = 16;
 // The highest level that this program knows. It also applies entries at every lower level.
 inline constexpr std::uint32_t kLevel = 16;
 

@@ -76,10 +76,14 @@ struct StreamOutputs {
     // Behind all of the above the set has split, and this is its child (split.h); 0: it has not.
     GroupId child{};
     Brake brake = Brake::kUnchanged;
+    // Behind all of the above the set has spread this prefix (spread.h); empty: it has not.
+    std::string spread{};
 
+    // The numbers of the command channel have leapt, so what is unanswered is never applied.
+    [[nodiscard]] bool leaps() const { return child || !spread.empty(); }
     [[nodiscard]] bool empty() const {
         return results.empty() && deliveries.empty() && takeovers.empty() && settled.empty() &&
-               unlogged_bytes_done == 0 && !dead && !child && brake == Brake::kUnchanged;
+               unlogged_bytes_done == 0 && !dead && !leaps() && brake == Brake::kUnchanged;
     }
 };
 

@@ -46,7 +46,7 @@ struct PeerAcked {
 enum class PeerItemKind : std::uint8_t {
     kMessage = 1,   // for sessions of the receiving set
     kPublish,       // its topic is the receiving set's: retained there, to subscribers anywhere
-    kInterestAdd,   // the sending set has subscriptions to `filter`
+    kInterestAdd,   // the sending set has subscriptions to `filter`, which may be a hint
     kInterestDrop,  // it has none any more
     kRetainedAsk,   // send what is retained under `filter` for `session` of the sending set
     kRetained,      // the answer, one topic each
@@ -70,6 +70,7 @@ enum class PeerItemKind : std::uint8_t {
     kCoverEnd,  // the mark behind all of the cover `session`
     kShadow,    // from level 11 on: `body` is a shadow::Request
     kShortage,  // from level 13 on: `body` is a state::Shortage
+    kSpread,    // from level 16 on: `body` is a SpreadNotice
 };
 
 // How many members of a shared subscription one set has.
@@ -91,7 +92,10 @@ struct PeerItem {
     std::uint64_t publisher_epoch = 0;  // in the set of `client_id`; 0: nobody's
     std::uint8_t qos = 0;
     bool retain = false;
-    bool retain_only = false;  // a publish: subscribers have it already (QoS 0)
+    struct {
+        bool all = false;     // subscribers have it already (QoS 0), and it is only retained
+        bool groups = false;  // the publisher's home has served the shared subscriptions
+    } served{};               // of a publish
     bool from_event = false;   // made by a rule of an event: makes no event itself
     bool will = false;         // the will of `client_id`
     // Interests, asks, retained, groups.

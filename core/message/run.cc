@@ -33,6 +33,7 @@ RunReader::RunReader(const CommandHeader& header, const PublishRun& run)
     publish_.peer_host = run.peer_host;
     publish_.device = run.device;
     publish_.cover = run.cover;
+    publish_.at_home = run.at_home;
 }
 
 bool RunReader::next() {

@@ -30,6 +30,9 @@ struct PublishRun {
     std::string_view routed;    // { RunRouted }, in the order of the messages; it may end early
     std::string_view messages;  // { RunMessage }; last, so that more can be appended to the command
     std::uint64_t cover = 0;
+    bool at_home = false;
+
+    [[nodiscard]] std::string_view key() const { return at_home ? client_id : topic; }
 };
 
 struct RunMessage {

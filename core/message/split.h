@@ -34,8 +34,9 @@ struct Follow {
 // From a gateway loop to each half, after all its commands that were unanswered at the split.
 struct Crossed {};
 
-// A split adds this to the position of every command channel, in both halves. So a command that was
-// routed by the old layout counts as a repeat, and is not applied.
+// A split adds this to the position of every command channel, in both halves, and so does the owner
+// that spreads a prefix. So a command that took the old route counts as a repeat, and is not
+// applied.
 inline constexpr std::uint64_t kSplitLeap = 1U << 24;
 
 enum class SplitStage : std::uint8_t {

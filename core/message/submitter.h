@@ -13,6 +13,7 @@
 #include "core/message/output.h"
 #include "core/message/records.h"
 #include "core/message/slots.h"
+#include "core/message/spread.h"
 
 namespace causeway {
 
@@ -78,6 +79,9 @@ public:
     [[nodiscard]] virtual GroupId home(std::string_view key) const = 0;
     // The set that owns a slot. A core with a single set need not override it.
     [[nodiscard]] virtual GroupId owner(Slot /*slot*/) const { return sets().front(); }
+
+    // The prefixes under which this loop's connections publish in their homes.
+    [[nodiscard]] const PrefixSet& spread() const { return spread_; }
 
     // Effect: queues one command for the set that owns `key` (a client id for session commands, a
     // topic for a publish). Sent at flush(). Each command's result comes back exactly once, in
@@ -163,6 +167,9 @@ public:
 
     // Effect: hands what was queued to the core. Call at the end of the loop turn.
     virtual void flush() = 0;
+
+protected:
+    PrefixSet spread_;
 };
 
 }  // namespace causeway

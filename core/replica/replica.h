@@ -61,7 +61,7 @@ struct ReplicaOptions {
     // An entry is closed when it holds so much; until then it collects what arrives while an append
     // is under way.
     std::size_t entry_bytes_max = 256U << 10;
-    // Small commands such as CLOSE are dear, and apply counts no cost for them.
+    // Small commands such as CLOSE are dear, and the leader counts no cost for them.
     std::size_t entry_commands_max = 1024;
     // Appends under way before further commands wait for the next entry.
     std::uint32_t appends_max = 1;

@@ -284,18 +284,14 @@ std::size_t SetState::publish_unlogged(std::string_view command, const Unlogged&
     if (!decode_header(fields, header) || !decode(fields, publish)) {
         return bytes;
     }
-    // It was routed before a split, and would pass the commands that its loop now sends again.
+    // It was routed before a leap, and would pass the commands that its loop now sends again.
     if (header.seq != 0 && header.seq + kSplitLeap / 2 < from.position) {
         ++news_.exchange.unlogged_dropped;
         touched_ = true;
         return bytes;
     }
     const std::size_t named = outputs_.unlogged_peers.size();
-    if (from.stream == 0) {
-        machine_->publish_unlogged_from_peer(publish, from.frames, outputs_);
-    } else {
-        machine_->publish_unlogged(publish, from.frames, outputs_);
-    }
+    machine_->publish_unlogged(publish, from.frames, outputs_, from.stream == 0);
     for (std::size_t i = named; i < outputs_.unlogged_peers.size(); ++i) {
         state::UnloggedPeers& peers = outputs_.unlogged_peers[i];
         peers.term = from.term;
@@ -398,10 +394,13 @@ void SetState::perform(OpenRoute& work) {
     }
     routes_[work.stream] = work.route;
     OpenedStream opened{work.stream, machine_->applied()};
-    if (const SetLayout* layout = machine_->layout();
-        layout != nullptr && machine_->split().child) {
+    opened.spread = machine_->spread().spread.all();
+    const SetLayout* layout = machine_->layout();
+    if ((layout != nullptr && machine_->split().child) || !opened.spread.empty()) {
         opened.applied = machine_->stream_position(work.stream).value_or(0);
-        encode(CommandHeader{}, *layout, opened.layout);
+        encode(CommandHeader{},
+               layout != nullptr ? *layout : SetLayout{group_, SlotMap::even(group_, 1)},
+               opened.layout);
     }
     sink_.on_opened(group_, work.route, opened);
     if (braked_) {
@@ -507,6 +506,7 @@ void SetState::report() {
     news_.limits = machine_->limits();
     news_.disk_use = machine_->disk_use();
     news_.exchange.widths = machine_->take_width_changes(news_.exchange.accepted.has_value());
+    news_.exchange.spread_turn = machine_->spread().turn;
     news_.captures = reported_captures_ = machine_->captures();
     for (const GroupId set : outputs_.ready_peers) {
         if (serving_) {

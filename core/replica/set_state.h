@@ -76,6 +76,7 @@ struct Applied {
         // Once when it begins to lead: how far it has applied the stream of each other set.
         std::optional<std::map<GroupId, std::uint64_t>> accepted;
         std::uint64_t late_messages = 0;
+        SpreadTurn spread_turn = SpreadTurn::kNone;
     } exchange{};
     SplitStatus split;
     CampusStatus campus;
@@ -104,6 +105,7 @@ struct OpenedStream {
     Index index{};
     std::uint64_t applied = 0;
     std::string layout{};
+    std::vector<std::string> spread{};
 };
 
 struct ReadRecords;

@@ -85,19 +85,20 @@ void CampusFollower::apply(Index index, const SharedBytes& entry, Outputs& out) 
 void CampusFollower::perform(Index index, const SharedBytes& entry, Outputs& out) {
     Machine::Parts& parts = *parts_;
     parts.applied = index;
-    parts.notes_undone = static_cast<bool>(row_.status.kept);
+    if (row_.status.kept) {
+        parts.undone.emplace();
+    }
     parts.splitting.mirrors() ? parts.follow(entry, out) : parts.apply(entry, out);
-    parts.notes_undone = false;
-    if (parts.undone.empty()) {
+    const std::string undone = std::exchange(parts.undone, {}).value_or("");
+    if (undone.empty()) {
         return;
     }
     if (row_.notes < kNotesMax) {
         ++row_.notes;
-        kv_.put(note_key(index), parts.undone);
+        kv_.put(note_key(index), undone);
     } else {
         row_.status.unnoted = index;
     }
-    parts.undone.clear();
 }
 
 std::vector<Undone> CampusFollower::undone_in(Index index) const {

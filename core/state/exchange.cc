@@ -26,7 +26,7 @@ ResultCode Exchange::set_layout(const SetLayout& command) {
 }
 
 void Exchange::fit() {
-    if (table_.size() != 0) {
+    if (sessions_.table.size() != 0) {
         WorkItem item;
         item.kind = WorkItem::Kind::kFit;
         work_.add(std::move(item));
@@ -71,12 +71,18 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
     if (item.expires_at != 0 && item.expires_at <= context_.now()) {
         ++counters.peer.expired;
         steps::note(context_, item.body, steps::Kind::kExpired, {}, "on the way between two sets");
+        // Even one that is over replaces the retained message before it.
+        if (item.served.groups && item.retain && context_.layout.owns(item.topic)) {
+            publisher_.peer_publish(outgoing_of(item), true);
+        }
         return;
     }
     ++counters.peer.done;
     splitting_.arrives(from, item.kind);
     if (item.kind == PeerItemKind::kShortage) {
         shortages_.hear(from, item.body);
+    } else if (item.kind == PeerItemKind::kSpread) {
+        spreading_.take(from, item.body);
     } else if (!is_for_other_half(item)) {
         steps::arrived(context_, item.body, from);
         perform(from, item);
@@ -99,16 +105,16 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
     message.will = item.will && context_.since(kLevelOfOneBroker);
     switch (item.kind) {
         case PeerItemKind::kMessage:
-            fanout_.deliver_here(message);
+            sessions_.fanout.deliver_here(message);
             break;
         case PeerItemKind::kPublish:
-            publisher_.peer_publish(message, item.retain_only);
+            publisher_.peer_publish(message, item.served.all);
             break;
         case PeerItemKind::kInterestAdd:
-            index_.add_interest(from, item.filter, item.qos0_only);
+            sessions_.index.add_interest(from, item.filter, item.qos0_only);
             break;
         case PeerItemKind::kInterestDrop:
-            index_.drop_interest(from, item.filter);
+            sessions_.index.drop_interest(from, item.filter);
             break;
         case PeerItemKind::kRetainedAsk:
         case PeerItemKind::kPageAsk:
@@ -118,14 +124,14 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
             replays_.take_page(from, item);
             break;
         case PeerItemKind::kMark:
-            late_answers_.take_mark(from, item);
+            sessions_.late_answers.take_mark(from, item);
             break;
         case PeerItemKind::kMarkPassed:
-            late_answers_.take_passed(from, item);
+            sessions_.late_answers.take_passed(from, item);
             break;
         case PeerItemKind::kPresence:
-            if (index_.set_presence(from, item.filter, item.presence)) {
-                sharing_.wake_group(item.filter, nullptr);
+            if (sessions_.index.set_presence(from, item.filter, item.presence)) {
+                sessions_.sharing.wake_group(item.filter, nullptr);
             }
             break;
         case PeerItemKind::kQueue:
@@ -141,10 +147,10 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
             shadows_.take_from_peer(item.body, item.from_event);
             break;
         case PeerItemKind::kGroup:
-            sharing_.deliver_to_group(item.filter, message, item.passed);
+            sessions_.sharing.deliver_to_group(item.filter, message, item.passed);
             break;
         case PeerItemKind::kRetained:
-            inboxes_.deliver_retained_from_peer(item.session, item.filter, message);
+            sessions_.inboxes.deliver_retained_from_peer(item.session, item.filter, message);
             break;
         case PeerItemKind::kSplit:
             split_observer_.take_mark(from, GroupId(static_cast<std::uint32_t>(item.session)));
@@ -203,7 +209,7 @@ void Exchange::advance(Peer& peer, std::uint64_t upto) {
         trim.set = peer.set;
         work_.add(std::move(trim));
     }
-    late_answers_.peer_applied(peer.set, upto);
+    sessions_.late_answers.peer_applied(peer.set, upto);
     Covering(context_, peers_).on_acknowledged(peer);
     wake(peer.set);
 }

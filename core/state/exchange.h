@@ -11,15 +11,11 @@
 #include "core/state/keyed_state.h"
 #include "core/state/publish.h"
 #include "core/state/queue/service.h"
-#include "core/state/session/fanout.h"
-#include "core/state/session/inbox.h"
-#include "core/state/session/late_answers.h"
 #include "core/state/session/replays.h"
-#include "core/state/session/session_table.h"
-#include "core/state/session/share.h"
-#include "core/state/session/subscription_index.h"
+#include "core/state/session/session_parts.h"
 #include "core/state/split_observer.h"
 #include "core/state/splitting.h"
+#include "core/state/spreading.h"
 #include "core/state/table/context.h"
 #include "core/state/table/peers.h"
 #include "core/state/table/work.h"
@@ -33,12 +29,7 @@ public:
         Peers& peers;
         WorkList& work;
         Publisher& publisher;
-        const SessionTable& table;
-        SubscriptionIndex& index;
-        Inboxes& inboxes;
-        Sharing& sharing;
-        Fanout& fanout;
-        LateAnswers& late_answers;
+        SessionParts& sessions;
         QueueService& queues;
         KeyedState& keys;
         Replays& replays;
@@ -49,18 +40,14 @@ public:
         HandBack& hand_back;
         ShadowService& shadows;
         Shortages& shortages;
+        Spreading& spreading;
     };
     Exchange(Context& context, const Uses& uses)
         : context_(context),
           peers_(uses.peers),
           work_(uses.work),
           publisher_(uses.publisher),
-          table_(uses.table),
-          index_(uses.index),
-          inboxes_(uses.inboxes),
-          sharing_(uses.sharing),
-          fanout_(uses.fanout),
-          late_answers_(uses.late_answers),
+          sessions_(uses.sessions),
           queues_(uses.queues),
           keys_(uses.keys),
           replays_(uses.replays),
@@ -70,7 +57,8 @@ public:
           split_observer_(uses.split_observer),
           hand_back_(uses.hand_back),
           shadows_(uses.shadows),
-          shortages_(uses.shortages) {}
+          shortages_(uses.shortages),
+          spreading_(uses.spreading) {}
 
     ResultCode set_layout(const SetLayout& command);
     // Effect: long work tells the other sets what they lack of this set's subscriptions.
@@ -94,12 +82,7 @@ private:
     Peers& peers_;
     WorkList& work_;
     Publisher& publisher_;
-    const SessionTable& table_;
-    SubscriptionIndex& index_;
-    Inboxes& inboxes_;
-    Sharing& sharing_;
-    Fanout& fanout_;
-    LateAnswers& late_answers_;
+    SessionParts& sessions_;
     QueueService& queues_;
     KeyedState& keys_;
     Replays& replays_;
@@ -110,6 +93,7 @@ private:
     HandBack& hand_back_;
     ShadowService& shadows_;
     Shortages& shortages_;
+    Spreading& spreading_;
 };
 
 }  // namespace causeway::state

@@ -75,10 +75,13 @@ bool HandBack::is_superseded(const Publish& publish) {
 }
 
 void HandBack::take_publish(GroupId partner, const Publish& publish, bool late) {
-    if (context_.half.for_both && context_.is_ghost(publish.topic)) {
+    if (context_.half.for_both && context_.is_ghost(publish.key())) {
         return;
     }
-    judge(is_superseded(publish) || late);
+    uses_.spreading.note(publish);
+    // Since its prefix was spread, its client's later publishes have not passed this set.
+    const bool passed = !publish.at_home && context_.spread.spread.covers(publish.topic);
+    judge(is_superseded(publish) || late || passed);
     steps::arrived(context_, publish.body, partner);
     if (!context_.late) {
         uses_.publisher.publish_held(publish);

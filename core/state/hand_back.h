@@ -10,6 +10,7 @@
 #include "core/message/cover.h"
 #include "core/state/publish.h"
 #include "core/state/queue/service.h"
+#include "core/state/spreading.h"
 
 namespace causeway::state {
 
@@ -23,6 +24,7 @@ public:
         const SessionTable& table;
         Fences& fences;
         const Retained& retained;
+        Spreading& spreading;
     };
     HandBack(Context& context, const Uses& uses) : context_(context), uses_(uses) {}
 

@@ -39,7 +39,7 @@ bool Machine::Parts::load() {
     if (context.kv.get(key_of(Table::kMeta), record) && !decode(record, context.meta)) {
         return false;
     }
-    const bool placed = context.layout.load(context.kv) && splitting.load() && load_grace();
+    const bool placed = context.layout.load(context.kv) && splitting.load() && spreading.load() && load_grace();
     retained.load();
     return placed && streams.load() && queues.load() && work.load() && peers.load() &&
            interests.load() && fences.load() && sessions.load() && records.load() &&
@@ -100,6 +100,7 @@ void Machine::Parts::apply(const SharedBytes& entry, Outputs& out) {
             sessions.sharing.end_entry();
             shortages.end_entry();
         } while (splitting.end_entry(applied));
+        spreading.end_entry();
     }
     for (StreamOutputs& stream : out.streams) {
         stream.time = context.now();
@@ -137,7 +138,9 @@ void Machine::Parts::apply_command(std::string_view command) {
         // The command itself may have moved or removed the records of streams.
         stream = streams.find(header.stream);
         if (stream != nullptr) {
-            streams.applied(*stream, header.seq, result.code, refused_of);
+            const bool is_publish = header.kind == CommandKind::kPublish;
+            streams.applied(*stream, header.seq, is_publish ? kept_code(result.code) : result.code,
+                            refused_of);
         }
     } else if (admitted == ResultCode::kDuplicate) {
         result.code = Streams::earlier_result(*stream, header.seq);
@@ -147,7 +150,7 @@ void Machine::Parts::apply_command(std::string_view command) {
     } else {
         result.code = admitted;
     }
-    if (notes_undone) {
+    if (undone) {
         note_outcome(header, admitted == ResultCode::kOk, result.code, result.detail);
     }
     result.seq = header.seq;
@@ -170,11 +173,7 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
         }
         case CommandKind::kPublish:
             result.code = with<Publish>(in, [&](const Publish& command) {
-                Publisher::Known known;
-                // QoS 0 that was routed before a split. Later ones may have reached the other half.
-                const bool late = command.outputs_only && context.is_ghost(command.topic);
-                context.counters().publishes_refused += late ? 1 : 0;
-                return late ? ResultCode::kMoved : publisher.publish(command, header.stream, known);
+                return publish_unnumbered(command, header.stream);
             });
             break;
         case CommandKind::kSelfPublish:
@@ -226,6 +225,7 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
         case CommandKind::kSplit:
         case CommandKind::kCrossed:
         case CommandKind::kCover:
+        case CommandKind::kSpread:
             result.code = perform_peer(header, in, result.detail);
             break;
         default:
@@ -400,6 +400,8 @@ ResultCode Machine::Parts::perform_peer(const CommandHeader& header, ByteReader&
     switch (header.kind) {
         case CommandKind::kSplit:
             return with<Split>(in, [&](const Split& c) { return splitting.perform(c, applied); });
+        case CommandKind::kSpread:
+            return with<SpreadOrder>(in, [&](const auto& c) { return spreading.perform(c); });
         case CommandKind::kCrossed:
             return splitting.crossed(header.stream);
         case CommandKind::kCover:
@@ -534,27 +536,7 @@ void Machine::Parts::step(bool quiet) {
     stream_service.step();
     splitting.step();
     split_observer.step();
-}
-
-void Machine::Parts::publish_unlogged(const Publish& publish, const SharedBytes& owner,
-                                      Outputs& out, bool from_peer) {
-    context.out = &out;
-    context.entry = &owner;
-    publisher.publish_unlogged(publish, from_peer);
-    for (StreamOutputs& stream : out.streams) {
-        stream.time = context.now();
-    }
-    context.out = nullptr;
-    context.entry = nullptr;
-}
-
-void Machine::publish_unlogged(const Publish& publish, const SharedBytes& owner, Outputs& out) {
-    parts_->publish_unlogged(publish, owner, out, false);
-}
-
-void Machine::publish_unlogged_from_peer(const Publish& publish, const SharedBytes& owner,
-                                         Outputs& out) {
-    parts_->publish_unlogged(publish, owner, out, true);
+    spreading.step();
 }
 
 void Machine::Parts::flush() {

@@ -109,9 +109,9 @@ public:
 
     // Effect: delivers a QoS 0 publish to the connections that want it, and names the other sets
     // that have such; changes no state. `owner` holds what the views of `publish` point to.
-    void publish_unlogged(const Publish& publish, const SharedBytes& owner, Outputs& out);
-    // The same with what another set named this one for: to the connections of this set only.
-    void publish_unlogged_from_peer(const Publish& publish, const SharedBytes& owner, Outputs& out);
+    // `from_peer`: another set has named this one for it.
+    void publish_unlogged(const Publish& publish, const SharedBytes& owner, Outputs& out,
+                          bool from_peer = false);
 
     // Effect: in the place of the entry at `index`, so many numbers of leases and of the items of
     // each queue and outbox are left out. For a restored state: the cluster it was copied from has
@@ -130,6 +130,7 @@ public:
     [[nodiscard]] const StateLimits& limits() const;
     [[nodiscard]] SplitStatus split() const;
     [[nodiscard]] CoverStatus covers() const;
+    [[nodiscard]] const SpreadRow& spread() const;
     // Null: it is the only set, and has never split. A mirror has its parent's.
     [[nodiscard]] const SetLayout* layout() const;
     // When the next timer is due (0: none): propose kStep then.
@@ -155,7 +156,7 @@ public:
                      OutboxVisitor visit);
     struct OutboxMarks {
         std::uint64_t front = 0;  // No delivery up to this number is owed any more. It may lag.
-        std::uint64_t awaited_upto = UINT64_MAX;  // The next child of a split waits for these.
+        std::uint64_t awaited_upto = UINT64_MAX;  // The next set that awaits it waits for these.
     };
     [[nodiscard]] OutboxMarks outbox_marks(std::string_view sink) const;
     [[nodiscard]] std::vector<SelfItem> read_self(std::uint64_t after, std::uint64_t bytes_max);

@@ -75,8 +75,9 @@ void Machine::Parts::note_outcome(const CommandHeader& header, bool performed, R
                                   std::string_view detail) {
     Undone one{header.stream, header.seq};
     const bool repeated = std::exchange(context.repeated, false);
-    bool failed =
-        !performed || repeated || (code != ResultCode::kOk && code != ResultCode::kNoSubscribers);
+    bool failed = !performed || repeated ||
+                  (code != ResultCode::kOk && code != ResultCode::kNoSubscribers &&
+                   code != ResultCode::kLater);
     switch (header.kind) {
         case CommandKind::kQueue:
             if (mq::Answer answer; !failed && mq::decode(detail, answer)) {
@@ -108,7 +109,7 @@ void Machine::Parts::note_outcome(const CommandHeader& header, bool performed, R
             return;
     }
     if (failed || !one.places.empty()) {
-        flat::write(one, undone);
+        flat::write(one, *undone);
     }
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -23,6 +24,9 @@
 #include "core/state/table/work.h"
 
 namespace causeway::state {
+
+// What a command channel remembers of the result of a publish.
+[[nodiscard]] ResultCode kept_code(ResultCode of_publish);
 
 // Large because it is the one place where all parts of the state are wired together.
 struct Machine::Parts {
@@ -46,10 +50,9 @@ struct Machine::Parts {
           publisher(context, {queues, peers, fences, retained, sessions.table, sessions.incoming,
                               sessions.sharing, sessions.fanout, keys, stream_service, covering,
                               shadows, shortages}),
-          exchange(context, {peers, work, publisher, sessions.table, sessions.index,
-                             sessions.inboxes, sessions.sharing, sessions.fanout,
-                             sessions.late_answers, queue_service, keys, replays, stream_service,
-                             queues, splitting, split_observer, hand_back, shadows, shortages}) {}
+          exchange(context,
+                   {peers, work, publisher, sessions, queue_service, keys, replays, stream_service,
+                    queues, splitting, split_observer, hand_back, shadows, shortages, spreading}) {}
 
     Context context;
     Items items;
@@ -73,8 +76,10 @@ struct Machine::Parts {
                         {peers, queues, stream_service, sessions.table, sessions.store,
                          sessions.users, sessions.groups, sessions.fanout}};
     Publisher publisher;
+    Spreading spreading{context, {streams, peers, queues, sessions, refusals, stream_service}};
     HandBack hand_back{
-        context, {peers, covering, publisher, queue_service, sessions.table, fences, retained}};
+        context,
+        {peers, covering, publisher, queue_service, sessions.table, fences, retained, spreading}};
     Splitting splitting{context,
                         {streams, work, peers, interests, sessions, queues, queue_service, keys,
                          stream_service, retained, records, shadows}};
@@ -82,8 +87,7 @@ struct Machine::Parts {
     Exchange exchange;
     Steering steering{context, items, streams, sessions, retained};
     Index applied;
-    bool notes_undone = false;
-    std::string undone;  // { Undone }, of the entry at hand
+    std::optional<std::string> undone;  // { Undone }, of the entry at hand; nothing: none are noted
 
     // False: a row is damaged.
     bool load();
@@ -112,8 +116,8 @@ struct Machine::Parts {
     ResultCode hello(const Hello& command, std::string& detail);
     void publish_wills();
     ResultCode set_limits(const StateLimits& limits);
-    void publish_unlogged(const Publish& publish, const SharedBytes& owner, Outputs& out,
-                          bool from_peer);
+    // A publish outside every command channel: what QoS 0 has logged.
+    ResultCode publish_unnumbered(const Publish& publish, StreamId stream);
     void gateway_down(StreamId stream);
     // `item` is the first item of the work list, or its first quiet one.
     std::uint32_t work_slice(WorkItem item, std::uint32_t budget);

@@ -1,12 +1,18 @@
-// The publishes of a gateway's stream, alone and in runs, and their order behind a refusal.
+// The publishes of a gateway, alone, in runs and at QoS 0, and their order behind a refusal.
 #include <utility>
 
 #include "core/base/seeded_bug.h"
 #include "core/message/run.h"
 #include "core/state/machine_parts.h"
 #include "core/state/table/steps.h"
+#include "core/state/unlogged.h"
 
 namespace causeway::state {
+
+// A fleet may have thousands of late answers, and each code but kOk is kept in its channel's row.
+ResultCode kept_code(ResultCode of_publish) {
+    return of_publish == ResultCode::kLater ? ResultCode::kOk : of_publish;
+}
 
 // Each message is admitted and performed as a command of its own would be. What is applied for the
 // first time shares no range with what is not, since a gateway skips a range that it has had.
@@ -34,11 +40,11 @@ bool Machine::Parts::apply_run(const CommandHeader& header, ByteReader in) {
         if (is_new) {
             std::uint64_t refused_of = 0;
             code = publish_in_order(reader.header(), reader.publish(), *stream, known, refused_of);
-            streams.applied(*stream, seq, code, refused_of);
+            streams.applied(*stream, seq, kept_code(code), refused_of);
         } else if (code == ResultCode::kDuplicate) {
             code = Streams::earlier_result(*stream, seq);
         }
-        if (notes_undone) {
+        if (undone) {
             note_outcome(reader.header(), is_new, code, {});
         }
         const bool alike = code == range.code || CAUSEWAY_BUG(kRunAnsweredAsItsFirst);
@@ -78,6 +84,7 @@ CommandResult Machine::Parts::perform_in_order(const CommandHeader& header, Byte
                          result.code == ResultCode::kQuotaExceeded && decode(again, refused)) {
         refused_of = refused.publisher;
         refusals.refused(refused.mark);
+        spreading.reopen();
     }
     return result;
 }
@@ -88,6 +95,7 @@ ResultCode Machine::Parts::publish_in_order(const CommandHeader& header, const P
     if (publish.cover != 0 && !covering.set_of(publish.cover)) {
         return ResultCode::kMoved;
     }
+    spreading.note(publish);
     const bool follows = header.behind != 0 && !stream.not_ok.empty() && publish.epoch != 0 &&
                          !CAUSEWAY_BUG(kAcceptBehindRefused) &&
                          Streams::follows_refusal(stream, header, publisher_of(publish));
@@ -112,7 +120,37 @@ ResultCode Machine::Parts::publish_in_order(const CommandHeader& header, const P
     } else {
         steps::refused(context, publish.body, "it would be out of order with a refused publish");
     }
-    return code;
+    const bool awaits_owner = publish.at_home && publish.retain && code == ResultCode::kOk &&
+                              publish.cover == 0 && !context.layout.owns(publish.topic);
+    return awaits_owner ? sessions.late_answers.await_owner(publish, header) : code;
+}
+
+ResultCode Machine::Parts::publish_unnumbered(const Publish& publish, StreamId stream) {
+    // It took the route from before a split or a spread. Later ones may have arrived by the new
+    // one.
+    const bool direct = !publish.at_home && !publish.client_id.empty() &&
+                        context.spread.spread.covers(publish.topic) &&
+                        !context.layout.owns(publish.client_id);
+    if (publish.outputs_only && (direct || context.is_ghost(publish.key()))) {
+        ++context.counters().publishes_refused;
+        return ResultCode::kMoved;
+    }
+    spreading.note(publish);
+    Publisher::Known known;
+    return publisher.publish(publish, stream, known);
+}
+
+void Machine::publish_unlogged(const Publish& publish, const SharedBytes& owner, Outputs& out,
+                               bool from_peer) {
+    Context& context = parts_->context;
+    context.out = &out;
+    context.entry = &owner;
+    UnloggedPublisher(context, parts_->peers, parts_->sessions).publish(publish, from_peer);
+    for (StreamOutputs& stream : out.streams) {
+        stream.time = context.now();
+    }
+    context.out = nullptr;
+    context.entry = nullptr;
 }
 
 }  // namespace causeway::state

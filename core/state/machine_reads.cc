@@ -30,6 +30,7 @@ SetFigures set_figures(const Context& context, const Peers& peers) {
 
 SplitStatus Machine::split() const { return parts_->splitting.status(); }
 CoverStatus Machine::covers() const { return parts_->covering.status(); }
+const SpreadRow& Machine::spread() const { return parts_->context.spread; }
 const SetLayout* Machine::layout() const { return parts_->context.layout.held(); }
 
 // A mirror leaves timers and work to its parent's leader.
@@ -56,7 +57,7 @@ bool Machine::has_quiet_work() const {
     return !p.splitting.mirrors() &&
            (p.work.has_quiet() || p.queue_service.has_work() || p.keys.has_work() ||
             (of_streams != 0 && of_streams <= time()) || p.splitting.has_work() ||
-            p.split_observer.has_work());
+            p.split_observer.has_work() || p.spreading.has_work());
 }
 
 std::optional<std::uint64_t> Machine::stream_position(StreamId id) const {
@@ -136,6 +137,8 @@ ReadPlan Machine::plan_read(const RecordQuery& query) const {
         encode(parts_->keys.read(*kept), found.records.emplace_back().value);
     } else if (const auto of_shadows = shadow::query_of(query.key)) {
         encode(parts_->shadows.read(*of_shadows), found.records.emplace_back().value);
+    } else if (query.key == kSpreadQuery && parts_->context.since(kLevelOfSpreading)) {
+        encode(parts_->spreading.view(), found.records.emplace_back().value);
     } else {
         found = parts_->records.read(query);
     }

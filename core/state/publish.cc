@@ -25,17 +25,6 @@ trace::Copy copy_for(const RouteOutput& output) {
                                            : steps::queue(output.target);
 }
 
-Outgoing qos0_message_of(const Publish& command, SetMs now) {
-    Outgoing message;
-    message.topic = command.topic;
-    message.body = command.body;
-    message.client_id = command.client_id;
-    message.publisher_epoch = command.epoch;
-    message.retain = command.retain;
-    message.expires_at = command.expiry_s == 0 ? 0 : now + std::uint64_t{command.expiry_s} * 1000;
-    return message;
-}
-
 }  // namespace
 
 Item Publisher::item_of(const RouteOutput& output, const Origin& origin) {
@@ -56,7 +45,7 @@ streaming::MqttRecord Publisher::record_of(const RouteOutput& output, const Orig
 std::string Publisher::shortage_for(const Publish& command) const {
     Outgoing message = qos0_message_of(command, 0);
     message.qos = command.outputs_only ? 0 : command.qos;
-    std::string full = command.cover == 0 ? shortages_.lack(message) : "";
+    std::string full = command.cover == 0 ? shortages_.lack(message, command.at_home) : "";
     ByteReader in(command.outputs);
     for (RouteOutput output; full.empty() && next_route_output(in, output);) {
         if (output.kind == RouteKind::kRepublish) {
@@ -81,7 +70,8 @@ ResultCode Publisher::check(const Publish& command, const Origin& origin) const 
     }
     Needs needs(context_, retained_);
     if (!context_.layout.owns(command.topic)) {
-        if (command.cover == 0) {
+        if (command.cover == 0 &&
+            (!command.at_home || command.retain || fanout_.is_wanted_by_owner(command.topic))) {
             needs.add_forwarded(command.topic, command.body, command.client_id);
         }
     } else if (command.retain) {
@@ -125,17 +115,6 @@ ResultCode Publisher::check(const Publish& command, const Origin& origin) const 
     return ResultCode::kOk;
 }
 
-void Publisher::forward(const Outgoing& message, bool retain_only) {
-    Outgoing dated = message;
-    // It may still be on its way at a cut, and must then count as older than what is replayed.
-    if (message.retain && !message.replayed && context_.since(kLevelOfReplays)) {
-        dated.first_at = context_.accepted_at();
-    }
-    PeerItem item = peer_item_of(dated, PeerItemKind::kPublish);
-    item.retain_only = retain_only;
-    peers_.append(context_.layout.owner(message.topic), item);
-}
-
 void Publisher::keep(const Outgoing& message) {
     RetainedNeed need;
     retained_.add_need(message.topic, message.body, need);
@@ -174,7 +153,7 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
             if (context_.layout.owns(message.topic)) {
                 peer_publish(message, false);
             } else {
-                forward(message, false);
+                fanout_.forward(message, false);
             }
             continue;
         }
@@ -245,10 +224,26 @@ ResultCode Publisher::publish(const Publish& command, StreamId stream, Known& kn
     const ResultCode code = publish_logged(logged, stream, known);
     Outgoing message = qos0_message_of(command, context_.now());
     message.from_event = true;  // like all QoS 0 of a client, it makes no event
-    if (fanout_.deliver(message) == 0 && command.outputs.empty()) {
+    if (!deliver(message, command.at_home, code == ResultCode::kOk) && command.outputs.empty()) {
         steps::unwanted(context_, message.body);
     }
     return code;
+}
+
+bool Publisher::deliver(const Outgoing& message, bool at_home, bool may_retain) {
+    return at_home && !context_.layout.owns(message.topic)
+               ? fanout_.deliver_at_home(message, message.retain && may_retain)
+               : fanout_.deliver(message) != 0;
+}
+
+// The owner's notice names the sinks for which it has earlier deliveries, and is still on its way.
+void Publisher::hold_sinks(const Publish& command) {
+    ByteReader in(command.outputs);
+    for (RouteOutput output; next_route_output(in, output);) {
+        if (output.kind == RouteKind::kSink && !CAUSEWAY_BUG(kHomeCallsSinkEarly)) {
+            Outboxes(queues_).await(output.target, context_.layout.owner(command.topic));
+        }
+    }
 }
 
 // A connection that lost its session before a split has met no fence, since it was at home here.
@@ -288,7 +283,7 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     const Origin origin{command.topic, command.client_id, expires_at, true, command.body, first_at};
     const bool ours = known.owns_topic ? *known.owns_topic : context_.layout.owns(command.topic);
     known.owns_topic = ours;
-    if (command.cover != 0 && !ours) {
+    if (command.cover != 0 && !context_.layout.owns(command.key())) {
         return publish_covered(command, origin);
     }
     const bool takes_room =
@@ -314,18 +309,21 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     message.retain = command.retain;
     message.first_at = first_at;
     message.replayed = first_at != 0;
-    if (!ours && (command.retain || !command.outputs_only)) {
-        forward(message, command.outputs_only);
-    } else if (command.retain) {  // [MQTT-3.3.1-8]
+    if (ours && command.retain) {  // [MQTT-3.3.1-8]
         retained_.put(message);
+    } else if (!ours && !command.at_home && (command.retain || !command.outputs_only)) {
+        fanout_.forward(message, command.outputs_only);
     }
     if (!command.outputs.empty()) {
+        if (!ours && command.at_home && !context_.spread.spread.covers(command.topic)) {
+            hold_sinks(command);
+        }
         perform_outputs(command.outputs, origin);
     }
-    if (!ours || command.outputs_only) {
+    if (!(ours || command.at_home) || command.outputs_only) {
         return ResultCode::kOk;
     }
-    if (fanout_.deliver(message) != 0 || !command.outputs.empty()) {
+    if (deliver(message, !ours) || !command.outputs.empty()) {
         return ResultCode::kOk;
     }
     tell_unwanted(message);
@@ -361,7 +359,7 @@ ResultCode Publisher::publish_covered(const Publish& command, const Origin& orig
     part.cover = part.rule_version = 0;
     std::string held;
     encode(CommandHeader{}, part, held);
-    const GroupId owner = context_.layout.owner(command.topic);
+    const GroupId owner = context_.layout.owner(command.key());
     if (code == ResultCode::kOk && !covering_.has_room(owner, held.size())) {
         steps::refused(context_, command.body, "its set has no leader, and the partner is full");
         code = ResultCode::kQuotaExceeded;
@@ -382,8 +380,15 @@ void Publisher::publish_held(const Publish& command) {
     Outgoing message = qos0_message_of(command, context_.held_since);
     message.qos = command.qos;
     const bool expired = message.expires_at != 0 && message.expires_at <= context_.now();
-    if (message.retain) {
+    const bool ours = !command.at_home || context_.layout.owns(command.topic);
+    // Other homes have gone on publishing, and what they have retained since then stays.
+    message.replayed = command.at_home && message.retain;
+    message.first_at = message.replayed ? context_.held_since : 0;
+    if (message.retain && ours) {
         keep(message);  // Even one that is over has replaced the one before.
+    } else if (message.retain && expired) {
+        message.groups_served = true;
+        fanout_.forward(message, true);
     }
     perform_outputs(command.outputs,
                     {command.topic, command.client_id, message.expires_at, true, command.body});
@@ -391,7 +396,7 @@ void Publisher::publish_held(const Publish& command) {
         --context_.counters().peer.done;
         ++context_.counters().peer.expired;
         steps::note(context_, command.body, steps::Kind::kExpired, {}, "while its set was away");
-    } else if (fanout_.deliver(message) == 0 && command.outputs.empty()) {
+    } else if (!deliver(message, !ours) && command.outputs.empty()) {
         steps::unwanted(context_, message.body);
     }
 }
@@ -409,75 +414,6 @@ void Publisher::tell_unwanted(const Outgoing& message) {
         event.qos = message.qos;
         event.retain = message.retain;
         queues_.emit(event);
-    }
-}
-
-void Publisher::publish_unlogged(const Publish& command, bool from_peer) {
-    const Outgoing message = qos0_message_of(command, context_.now());
-    steps::note(context_, command.body, steps::Kind::kApplied, {}, "at QoS 0, without the log");
-    if (from_peer) {
-        if (command.groups.empty()) {
-            fanout_.deliver_unlogged_here(message);
-        } else {
-            share_unlogged(command, message);
-        }
-        return;
-    }
-    if (context_.is_ghost(command.topic)) {  // later ones may have reached the other half already
-        ++context_.out->unlogged_dropped;
-        return;
-    }
-    const Fanout::Elsewhere elsewhere = fanout_.deliver_unlogged(message);
-    if (elsewhere.sets.empty() && elsewhere.groups.empty()) {
-        return;
-    }
-    Publish bare = command;
-    bare.outputs = {};
-    bare.rule_version = 0;
-    bare.username = {};
-    bare.peer_host = {};
-    bare.device = {};
-    name_unlogged(bare, elsewhere.sets);
-    for (const auto& [set, filters] : elsewhere.groups) {
-        bare.groups = filters;
-        name_unlogged(bare, {set});
-    }
-}
-
-void Publisher::share_unlogged(const Publish& command, const Outgoing& message) {
-    for (ByteReader in(command.groups); !in.at_end();) {
-        std::string_view filter = in.string();
-        std::string passed;
-        if (filter.starts_with('\0')) {
-            passed = filter.substr(1);
-            filter = in.string();
-        }
-        if (const auto next = sharing_.deliver_unlogged_to_group(filter, message, passed)) {
-            std::string groups;
-            ByteWriter(groups).string('\0' + passed);
-            ByteWriter(groups).string(filter);
-            Publish onward = command;
-            onward.groups = groups;
-            name_unlogged(onward, {*next});
-        }
-    }
-}
-
-// Sets that need no place share one frame.
-void Publisher::name_unlogged(const Publish& bare, const std::vector<GroupId>& sets) {
-    std::vector<UnloggedPeers>& all = context_.out->unlogged_peers;
-    std::optional<std::size_t> unplaced;
-    for (const GroupId set : sets) {
-        steps::forwarded(context_, bare.body, set);
-        CommandHeader place;
-        place.seq = CAUSEWAY_BUG(kCopyPassesStream) ? 0 : peers_.under_way(set, bare.client_id);
-        if (place.seq == 0 && unplaced) {
-            all[*unplaced].sets.push_back(set);
-            continue;
-        }
-        unplaced = place.seq == 0 ? std::optional(all.size()) : unplaced;
-        all.emplace_back().sets.push_back(set);
-        encode(place, bare, all.back().frame);
     }
 }
 
@@ -516,10 +452,11 @@ void Publisher::publish_will(std::string record) {
     const SharedBytes* entry = std::exchange(context_.entry, &shared);
     if (context_.layout.owns(message.topic)) {
         peer_publish(message, false);
+    } else if (context_.spread.spread.covers(message.topic)) {
+        fanout_.deliver_at_home(message, message.retain);
     } else {
-        PeerItem forwarded = peer_item_of(message, PeerItemKind::kPublish);
-        forwarded.will = true;
-        peers_.append(context_.layout.owner(message.topic), forwarded);
+        message.will = true;
+        fanout_.forward(message, false);
     }
     context_.entry = entry;
 }
@@ -532,7 +469,7 @@ void Publisher::publish_late_will(const SharedBytes& record, std::string_view ou
     const bool ours = context_.layout.owns(message.topic);
     const SharedBytes* entry = std::exchange(context_.entry, &record);
     if (!ours) {
-        forward(message, false);
+        fanout_.forward(message, false);
     } else if (message.retain) {
         keep(message);
     }

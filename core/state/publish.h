@@ -83,9 +83,6 @@ public:
     void peer_publish(const Outgoing& message, bool retain_only);
     // The same for one that a partner has held, with the outputs that it has left undone.
     void publish_held(const Publish& command);
-    // QoS 0, which changes no state: to connections, and named for the other sets that have such,
-    // unless it is from one.
-    void publish_unlogged(const Publish& command, bool from_peer);
 
 private:
     // The client is at home in another set.
@@ -111,14 +108,12 @@ private:
     void note_refusal(std::string_view outputs);
     // As a partner. Effect: sinks and queues without order get their outputs, and the rest is held.
     ResultCode publish_covered(const Publish& command, const Origin& origin);
+    // False: nobody was interested. The owner of a spread prefix retains it only with `may_retain`.
+    bool deliver(const Outgoing& message, bool at_home, bool may_retain = true);
+    // Effect: the publish's sinks are not called until the owner of its prefix says so.
+    void hold_sinks(const Publish& command);
     // Nobody was interested in an accepted message.
     void tell_unwanted(const Outgoing& message);
-    // Effect: the sets get the frame of this publish, each with its place in the stream to it.
-    void name_unlogged(const Publish& bare, const std::vector<GroupId>& sets);
-    // To the set that owns its topic.
-    // QoS 0 that another set has sent for shared subscriptions.
-    void share_unlogged(const Publish& command, const Outgoing& message);
-    void forward(const Outgoing& message, bool retain_only);
     // Keeps a retained message, or counts that it did not fit.
     void keep(const Outgoing& message);
     void publish_late_will(const SharedBytes& record, std::string_view outputs);

@@ -51,6 +51,9 @@ public:
                     join_stream(from, to);
                 }
             }
+        }
+        agree_on_spread();
+        for (Set& from : sets_) {
             copy_interests(from);
         }
         agree_on_queues();
@@ -193,6 +196,22 @@ private:
             // An interest that is held only at QoS 0 may have missed that more is wanted.
             for (const std::string& filter : wanted) {
                 to.parts.sessions.index.add_interest(from.id, filter);
+            }
+        }
+    }
+
+    // All sets list prefixes in one order, so the longest list has all the others.
+    void agree_on_spread() {
+        std::vector<std::string> listed;
+        std::uint64_t done = 0;
+        for (const Set& set : sets_) {
+            const SpreadRow& row = set.parts.context.spread;
+            listed = row.prefixes.size() > listed.size() ? row.prefixes : listed;
+            done = std::max(done, row.done);
+        }
+        for (Set& set : sets_) {
+            if (!listed.empty()) {
+                set.parts.spreading.catch_up(listed, done);
             }
         }
     }

@@ -1,5 +1,6 @@
 #include "core/state/refused_publishes.h"
 
+#include <algorithm>
 #include <string>
 
 #include "core/message/level.h"
@@ -42,11 +43,35 @@ void RefusedPublishes::refused(const PublishMark& mark) {
         return;
     }
     forget(mark.packet);
+    append({mark.packet, mark.flow, mark.content, false});
+}
+
+void RefusedPublishes::append(const RefusalMark& mark) {
     const std::uint64_t n = rows_.empty() ? 0 : rows_.rbegin()->first + 1;
     if (!rows_.empty() && rows_.begin()->first + kKeptMax <= n) {
         forget(rows_.begin()->second.packet);
     }
-    write(RefusedRow{n, mark.packet, mark.flow, mark.content, false});
+    write(RefusedRow{n, mark.packet, mark.flow, mark.content, mark.overtaken});
+}
+
+std::vector<RefusalMark> RefusedPublishes::newest(std::size_t count) const {
+    std::vector<RefusalMark> marks;
+    for (auto at = rows_.rbegin(); at != rows_.rend() && marks.size() < count; ++at) {
+        const RefusedRow& row = at->second;
+        marks.push_back({row.packet, row.flow, row.content, row.overtaken});
+    }
+    std::ranges::reverse(marks);
+    return marks;
+}
+
+void RefusedPublishes::adopt(const RefusalMark& mark) {
+    const auto known = by_packet_.find(mark.packet);
+    if (known == by_packet_.end()) {
+        append(mark);
+    } else if (RefusedRow row = rows_.at(known->second);
+               row.flow == mark.flow && mark.overtaken && !std::exchange(row.overtaken, true)) {
+        write(row);  // It came with an earlier try of the owner.
+    }
 }
 
 void RefusedPublishes::accepted(const Publish& publish) {

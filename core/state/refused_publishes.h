@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <utility>
+#include <vector>
 
 #include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
@@ -33,9 +34,15 @@ public:
     void refused(const PublishMark& mark);
     void accepted(const Publish& publish);
 
+    // The newest refusals, the oldest of them first, for the homes of a prefix that is spread.
+    [[nodiscard]] std::vector<RefusalMark> newest(std::size_t count) const;
+    // Effect: remembers another set's refusal, unless one of this packet id is known here.
+    void adopt(const RefusalMark& mark);
+
 private:
     using Place = std::pair<std::uint64_t, std::uint64_t>;  // flow, n
 
+    void append(const RefusalMark& mark);
     void index(const RefusedRow& row);
     void write(const RefusedRow& row);
     void forget(std::uint64_t packet);

@@ -195,8 +195,9 @@ void Shortages::end_entry() {
     store();
 }
 
-std::string Shortages::lack(const Outgoing& message) const {
-    if (!context_.layout.owns(message.topic)) {
+std::string Shortages::lack(const Outgoing& message, bool at_home) const {
+    const bool ours = context_.layout.owns(message.topic);
+    if (!ours && (!at_home || message.retain || uses_.fanout.is_wanted_by_owner(message.topic))) {
         const GroupId owner = context_.layout.owner(message.topic);
         if (row_.of(owner).ways && message.qos != 0) {
             return "a way from set " + std::to_string(owner.value());
@@ -205,7 +206,9 @@ std::string Shortages::lack(const Outgoing& message) const {
             !parse_body(message.body).payload.empty()) {
             return "the table of retained messages";
         }
-    } else if (const GroupId set = uses_.fanout.full_way(message.topic); set && message.qos != 0) {
+    }
+    if (const GroupId set = ours || at_home ? uses_.fanout.full_way(message.topic) : GroupId();
+        set && message.qos != 0) {
         return "the way to set " + std::to_string(set.value());
     }
     const auto refuses = [&](const Shortage& shortage) {

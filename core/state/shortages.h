@@ -49,7 +49,7 @@ public:
 
     // Both overloads say in words what is too full for a message, or for a rule's observation. The
     // result is empty if nothing is known to be full.
-    [[nodiscard]] std::string lack(const Outgoing& message) const;
+    [[nodiscard]] std::string lack(const Outgoing& message, bool at_home = false) const;
     [[nodiscard]] std::string lack(const RouteOutput& observation,
                                    std::uint64_t rule_version) const;
 

@@ -117,7 +117,7 @@ bool Splitting::end_entry(Index index) {
     // The child's copies of what waits for other sets take up its own room for them.
     const auto crowded = [this](GroupId set) { return uses_.peers.crowded(set); };
     if ((self != nullptr && self->messages > kDividedSelfItemsMax) ||
-        uses_.sessions.groups.size() > kDividedGroupsMax ||
+        uses_.sessions.groups.size() > kDividedGroupsMax || context_.spread.is_pending() ||
         std::ranges::any_of(context_.layout.others(), crowded) ||
         !Covering(context_, uses_.peers).status().held.empty()) {
         return false;

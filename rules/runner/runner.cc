@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <limits>
 #include <map>
 #include <optional>
 #include <utility>
@@ -52,6 +53,7 @@ struct Runner::Impl : std::enable_shared_from_this<Runner::Impl> {
         bool marked = false;
         std::optional<MonoMs> wake_at;
         MonoMs next_overtaking_at = 0;
+        std::optional<MonoMs> removed_at;  // since then no rule file has named it
     };
     using Sinks = std::map<std::string, One, std::less<>>;
 
@@ -71,6 +73,7 @@ struct Runner::Impl : std::enable_shared_from_this<Runner::Impl> {
     void start(Sinks::value_type& entry, StartDelivery what);
     void tell(const std::string& name, const One& one, const DeliveryOutcome& outcome);
     void read(const std::string& name, const ReadOutbox& what);
+    void note_named(std::span<const SinkConfig> configs);
     void follow_level(One& one);
     void wake();
     void lead(bool leads);
@@ -85,6 +88,7 @@ struct Runner::Impl : std::enable_shared_from_this<Runner::Impl> {
     trace::Notes steps;
     bool leading = true;
     std::set<std::string> paused;
+    std::set<std::string, std::less<>> named;  // by the rules in force
     Sinks sinks;  // Entries stay: callbacks find theirs by name.
     std::vector<Sinks::value_type*> marked;
     std::vector<Sinks::value_type*> stepping;
@@ -100,6 +104,7 @@ Runner::Impl::One* Runner::Impl::find_or_add(std::string_view name) {
             return nullptr;
         }
         at = sinks.try_emplace(std::string(name), *this, hash64(name, options.seed)).first;
+        at->second.removed_at = named.contains(name) ? std::nullopt : std::optional(loop.now_ms());
         at->second.dispatcher.lead(leading);
         at->second.dispatcher.suspend(paused.contains(at->first));
     }
@@ -139,6 +144,15 @@ void Runner::Impl::step(Sinks::value_type& entry) {
         read(name, *actions.read);
     }
     one.wake_at = actions.wake_at;
+    // The backlog of a removed sink may stay for ever, and other sets must not wait for it so long.
+    if (leading && one.removed_at) {
+        const MonoMs due = std::max(*one.removed_at + options.removed_ms, one.next_overtaking_at);
+        if (loop.now_ms() < due) {
+            one.wake_at = std::min(one.wake_at.value_or(due), due);
+        } else {
+            actions.may_overtake = std::numeric_limits<std::int64_t>::max();
+        }
+    }
     if (actions.may_overtake && loop.now_ms() >= one.next_overtaking_at) {
         outbox.let_overtake(name, *actions.may_overtake);
         one.next_overtaking_at = loop.now_ms() + kOvertakingEveryMs;
@@ -216,6 +230,22 @@ void Runner::Impl::read(const std::string& name, const ReadOutbox& what) {
                         impl->mark(*at);
                     }
                 });
+}
+
+void Runner::Impl::note_named(std::span<const SinkConfig> configs) {
+    named.clear();
+    for (const SinkConfig& config : configs) {
+        named.insert(config.id);
+    }
+    for (auto& entry : sinks) {
+        std::optional<MonoMs>& removed_at = entry.second.removed_at;
+        if (named.contains(entry.first)) {
+            removed_at.reset();
+        } else if (!removed_at) {
+            removed_at = loop.now_ms();
+            mark(entry);
+        }
+    }
 }
 
 // What has waited for parking is tried again at once.
@@ -347,6 +377,7 @@ std::vector<SinkProblem> Runner::apply(std::span<const SinkConfig> sinks, const 
             problems.push_back({config.id, "there are too many sinks"});
         }
     }
+    impl_->note_named(sinks);
     for (auto& entry : impl_->sinks) {
         const bool stays = std::find(allowed.begin(), allowed.end(), entry.first) != allowed.end();
         if (!stays && entry.second.dispatcher.configured()) {

@@ -69,6 +69,8 @@ struct RunnerOptions {
     SinkLog* log = nullptr;               // outlives the runner; null: nothing is logged
     trace::Recorder* recorder = nullptr;  // the same for the attempts of traced messages
     bool parks = true;                    // else what is given up is dropped
+    // When no rule file has named a sink for so long, other sets wait for its backlog no more.
+    MonoMs removed_ms = 30'000;
 };
 
 // One sink whose configuration cannot be used. If it names what it may not, or has other settings

@@ -8,6 +8,7 @@ records   publishes that go into a stream, and their judge
 recovery  what the cluster must have done within 30 s after a fault
 damage    flips bits in the files of a node
 growth    asks for splits, follows them, and judges the loss balance
+spread    a fleet whose prefix is spread in the middle of the run, and its apps
 faults    the faults, the rolling restart and the upgrade
 run       puts them together and reports
 """

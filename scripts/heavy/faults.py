@@ -15,6 +15,7 @@ from heavy.floods import Floods
 from heavy.growth import STAGES, Growth
 from heavy.nodes import Nodes, serves
 from heavy.recovery import REPLICAS, Recovery, sets_of
+from heavy.spread import Spread
 from rig.cluster import Node
 from rig.losses import require_no_eviction
 from rig.network_namespaces import Network
@@ -93,6 +94,19 @@ class Faults:
             return False
         self.hits[f"{aim} at {split['stage']}"] += 1
         return True
+
+    def spread_under_kills(self, spread: Spread) -> None:
+        """The owner's leader is killed right behind the request, and then another node. The switch is short, so it
+        may be over by then."""
+        victim = self._leader_by_set().get(spread.owner) or self._victim()
+        spread.ask()
+        self._pause(0, 0.1)
+        with self._away(victim, "kill"):
+            self.say(f"  the prefix is now: {spread.view()}")
+            self._pause(0.2, 3)
+        with self._away(self._victim(), "kill"):
+            self._pause(0.2, 3)
+        spread.await_end()
 
     def revive(self) -> None:
         self.bulk.hurried = False

@@ -142,11 +142,12 @@ class Records:
         self._over = threading.Event()
         self._thread = threading.Thread(target=self._follow, daemon=True)
 
-    def define(self) -> None:
+    def define(self, more: Sequence[Json] = ()) -> None:
+        """One version has all rules of a hub, so those of other workloads come along in `more`."""
         def is_active() -> bool:
             active = [one.get("active") for one in self.nodes[0].get("/v1/rules")[1].get("nodes", [])]
             return active == [made["active"]] * len(self.nodes)
-        files = [{"name": "records.json", "text": json.dumps(RULES)}]
+        files = [{"name": "records.json", "text": json.dumps([*RULES, *more])}]
         status, made = self.nodes[0].send("PUT", "/v1/rules", {"files": files})
         require(status == 200, f"the rules of the stream: {status} {made}")
         wait_until("all nodes have the rules of the stream", is_active, 60)

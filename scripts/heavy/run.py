@@ -11,6 +11,7 @@ from heavy.devices import Devices
 from heavy.faults import DECK, Faults, possible_kinds
 from heavy.nodes import Nodes
 from heavy.records import Records
+from heavy.spread import RULES as SPREAD_RULES, Spread
 from rig.losses import require_no_eviction
 from rig.network_namespaces import Network, Unsupported
 from rig.process import Failed, require
@@ -36,6 +37,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
                        help="so many splits must complete under the faults, spread over --duration")
     group.add_argument("--records", type=int, default=0, metavar="N",
                        help="so many publishes at QoS 2 go through a rule into a stream, and are judged there")
+    group.add_argument("--spread", action="store_true",
+                       help="the prefix of one more fleet is spread under kills, after a third of --duration")
     instead = group.add_mutually_exclusive_group()
     instead.add_argument("--faults", nargs="+", choices=DECK, metavar="KIND", help=f"only these of: {', '.join(DECK)}")
     instead.add_argument("--rolling", type=float, metavar="SECONDS",
@@ -54,6 +57,7 @@ class Run:
         self.bulk = Bulk(self.nodes, options.program, options.seed)
         self.faults = Faults(self.nodes, network, self.devices, self.bulk, options.seed, self.say)
         self.records = Records(self.nodes.all, self.nodes.well, options.records)
+        self.spread = Spread(self.nodes, self.devices.history, options.rate) if options.spread else None
         self.kinds: list[str] = options.faults or possible_kinds(options.nodes, options.sets + options.splits)
         self.breaches: list[str] = []  # that did not end the run
         self.collected = False
@@ -69,9 +73,11 @@ class Run:
 
     def perform(self) -> None:
         self.nodes.create()
-        if self.records.count:
-            self.records.define()
+        if self.records.count or self.spread:
+            self.records.define(SPREAD_RULES if self.spread else ())
         self.devices.start()
+        if self.spread:
+            self.spread.start()
         if not self.options.upgrade_from:
             self.devices.start_hoarding()
         self.bulk.measure()
@@ -99,6 +105,8 @@ class Run:
         self.say("the faults are over, and subscribers and apps collect")
         self.devices.finish()
         self.breaches += self.devices.site.finish()
+        if self.spread:
+            self.breaches += self.spread.finish()
         self.collected = True
         if self.records.count:
             self.breaches += self.records.finish()
@@ -107,6 +115,10 @@ class Run:
         require_no_eviction(self.nodes.all)
         for node in self.nodes.all:
             self.nodes.stop(node)
+
+    def problems(self) -> list[str]:
+        found = self.devices.problem(), self.bulk.problem, self.records.problem(), self.spread and self.spread.problem()
+        return [problem for problem in found if problem]
 
     def _between_calms(self, kind: str, argument: object) -> None:
         self.nodes.sleep(WARM_UP_S)
@@ -121,8 +133,10 @@ class Run:
         while time.monotonic() < until or accepted < self.records.accepted() < self.records.count:
             accepted = self.records.accepted()
             self.faults.play(next(deck))
-            if self.devices.problem() or self.bulk.problem or self.records.problem():
+            if self.problems():
                 return
+            if self.spread and not self.spread.asked_us and time.monotonic() > self.began + self.options.duration / 3:
+                self.faults.play("spread_under_kills", self.spread)
         if self.options.duration >= FLOORS_FROM_S:
             # How many faults fit into the time depends on the machine, so what is missing is played now.
             for kind in 3 * kinds:
@@ -144,8 +158,7 @@ class Run:
                 self.breaches.append(text_of(problem))
                 self.say(f"FAIL {self.breaches[-1]}")
                 self.faults.revive()
-            problems = self.devices.problem(), self.bulk.problem, self.records.problem()
-            require(not any(problems) and len(self.breaches) < BREACHES_MAX, "the run cannot go on")
+            require(not self.problems() and len(self.breaches) < BREACHES_MAX, "the run cannot go on")
         if growth.completed() < wanted:
             self.breaches.append(f"floor: {growth.completed()} splits are complete, and {wanted} are demanded")
 
@@ -194,11 +207,12 @@ def run(options: argparse.Namespace, folder: Path, network: Network) -> Json:
     finally:
         one.devices.abandon()
         one.records.abandon()
+        if one.spread:
+            one.spread.abandon()
         one.bulk.stop()
         one.nodes.close()
     verdict, broken = one.judge(finished=one.collected)
-    failures += [problem for problem in (one.devices.problem(), one.bulk.problem, one.records.problem()) if problem]
-    failures += broken + one.breaches + one.nodes.findings()[:20]
+    failures += one.problems() + broken + one.breaches + one.nodes.findings()[:20]
     return {"seed": options.seed, "seconds": round(one.seconds), "faults": dict(sorted(one.faults.counts.items())),
             "snapshots": one.faults.recovery.snapshots, "slowest_recovery_s": round(one.faults.recovery.slowest_s, 1),
             "acknowledged": one.devices.acknowledged(), "acknowledged_bytes": one.devices.acknowledged_bytes(),
@@ -209,6 +223,7 @@ def run(options: argparse.Namespace, folder: Path, network: Network) -> Json:
                         "stored": one.records.final.count},
             "splits": {"completed": one.faults.growth.completed(), "given_up": one.faults.growth.given_up,
                        "hits": dict(sorted(one.faults.hits.items())), "balance": one.faults.growth.balance},
+            "logged_at_home": one.spread.at_home if one.spread else 0,
             "failures": failures, "verdict": verdict, "dir": str(folder)}
 
 
@@ -225,6 +240,8 @@ def show(summary: Json) -> None:
               + ", ".join(f"{hit} {count}" for hit, count in splits["hits"].items()))
         for kind, account in splits["balance"].items():
             print(f"balance of {kind}: " + ", ".join(f"{name} {count}" for name, count in account.items()))
+    if summary["logged_at_home"]:
+        print(f"under the spread prefix, {summary['logged_at_home']} publishes at QoS 1 were logged at home")
     if summary["records"]["accepted"]:
         print("into the stream: {accepted} publishes accepted, {read_meanwhile} records read during the run, "
               "and {stored} at its end".format(**summary["records"]))

@@ -79,13 +79,17 @@ class Api:
 
     def drain_queue(self, queue: str, wait_s: float = 0) -> list[Any]:
         """Receives and acknowledges everything in the queue; returns the payloads."""
-        payloads: list[Any] = []
+        return [message["payload"] for message in self.drain_messages(queue, wait_s)]
+
+    def drain_messages(self, queue: str, wait_s: float = 0) -> list[Json]:
+        """The same, but returns the whole messages."""
+        messages: list[Json] = []
         while True:
             status, answer = self.post(f"/v1/queues/{queue}/receive", {"max": 256, "wait_s": wait_s})
             assert status == 200, (status, answer)
             if not answer["messages"]:
-                return payloads
-            payloads += [message["payload"] for message in answer["messages"]]
+                return messages
+            messages += answer["messages"]
             receipts = [message["receipt"] for message in answer["messages"]]
             status, answer = self.post(f"/v1/queues/{queue}/ack", {"receipts": receipts})
             assert status == 200 and not answer["failed"], (status, answer)

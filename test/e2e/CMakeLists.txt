@@ -34,6 +34,12 @@ causeway_e2e(kafka_listener quick 25 2 THREADS)
 causeway_e2e(lanes quick 10 2)
 causeway_e2e(splits_first quick 8 2 THREADS SCRIPT splits test_a_hub_alone_gets_lanes_as_it_splits)
 causeway_e2e(splits growth 90 4 THREADS)
+causeway_e2e(spread_first quick 15 3 THREADS SCRIPT spread test_the_work_goes_to_the_homes_and_stays_there
+             test_a_switch_under_load_keeps_each_devices_order test_subscribers_from_before_and_after_the_switch
+             test_every_qos_and_wills_and_retained_messages)
+causeway_e2e(spread growth 150 4 test_sets_split_under_a_spread_prefix test_a_prefix_is_spread_while_sets_split
+             test_a_backup_has_the_prefix_and_its_hints test_an_alarm_names_the_busy_prefix
+             test_the_hub_spreads_a_busy_prefix_if_it_may test_the_list_of_prefixes_has_an_end)
 causeway_e2e(campus_first quick 15 2 THREADS SCRIPT campus test_a_switch_keeps_everything)
 causeway_e2e(campus campus 200 4)
 causeway_e2e(campus_disasters campus 90 3)
@@ -257,7 +263,7 @@ causeway_e2e(shadows_backup faults 40 1 SCRIPT shadows_last test_a_backup_and_it
 causeway_e2e(shadows_campus campus 40 2 SCRIPT shadows_last test_switches_of_campus)
 causeway_e2e(growing_page growth 20 2 SCRIPT tutorial growing.md)
 
-causeway_e2e(bench_script tools 80 6)
+causeway_e2e(bench_script tools 95 6)
 
 causeway_e2e(chart containers 180 4)
 
@@ -274,8 +280,10 @@ causeway_add_test(heavy_four_sets LONG heavy SECONDS 310 QUARTERS 8
 causeway_add_test(heavy_splits LONG heavy SECONDS 200 QUARTERS 8
                   COMMAND ${nemesis} --heavy --nodes 3 --sets 1 --duration 90 --splits 6 --records 20000
                           --faults short_outage kill_all full_disk)
+causeway_add_test(heavy_spread LONG heavy SECONDS 130 QUARTERS 8
+                  COMMAND ${nemesis} --heavy --nodes 3 --sets 4 --duration 60 --spread --faults short_outage kill_all)
 # They first measure what the machine takes.
-set_tests_properties(heavy_one_set heavy_four_sets heavy_splits PROPERTIES RUN_SERIAL ON)
+set_tests_properties(heavy_one_set heavy_four_sets heavy_splits heavy_spread PROPERTIES RUN_SERIAL ON)
 
 # Sinks that write to PostgreSQL and MySQL.
 causeway_e2e(sink_postgres_first quick 15 3 THREADS SCRIPT sql_sinks postgres test_the_example_of_the_manual

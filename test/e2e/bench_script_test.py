@@ -143,6 +143,14 @@ def test_the_apps_of_a_fleet_get_every_message():
     assert one["messages"] > 0 and "ms from device to app" in said, said
 
 
+def test_a_spread_prefix_takes_work_off_the_busiest_set():
+    def percents(*words):
+        said, figures = measured("layouts", "--layouts=aliyun,thingsboard", "--rounds=1", "--duration=0.5", *words)
+        assert "| thingsboard | `v1/devices/me/telemetry` |" in said, said
+        return [one["percent"] for reader in figures["rounds"][0].values() for one in reader.values()]
+    assert max(percents()) < min(percents("--no-spread"))
+
+
 def test_idle_shadows_are_counted_after_a_restart():
     said, figures = measured("shadows", "--shadows=640", "--settle=0")
     assert figures["moments"]["restarted_all"]["shadows"] == 640 and "| bytes a shadow |" in said, said

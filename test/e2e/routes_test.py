@@ -71,7 +71,7 @@ def test_every_role_and_request():
                 "GET /v1/clients", "GET /v1/sinks", "GET /v1/log", "GET /v1/rules/nothing", "GET /v1/queues/other",
                 "GET /v1/streams/other", "GET /v1/consumer-groups/other", "GET /v1/cluster/grow",
                 "GET /v1/cluster/grow/plan", "GET /v1/campus", "GET /v1/jobs", "GET /v1/jobs/j/devices",
-                "GET /v1/losses"],
+                "GET /v1/losses", "GET /v1/cluster/spread"],
         "raoA": ["GET /v1/session", "GET /v1/openapi.json", "GET /v1/topics", "GET /v1/queues/alarms",
                  "GET /v1/streams", "GET /v1/consumer-groups"],
         "aoA": ["POST /v1/queues/alarms/messages", "POST /v1/queues/alarms/ack", "POST /v1/queues/plant-7/ack",
@@ -87,6 +87,7 @@ def test_every_role_and_request():
         "A": ["POST /v1/cluster/drain", "GET /v1/tokens", "POST /v1/tokens", "DELETE /v1/tokens/0a", "GET /v1/other",
               "PUT /v1/other", "GET /v1/productsx", "GET //v1/tokens", "GET /v1/%74okens", "POST /v1/alarms",
               "GET /healthz/x", "POST /v1/cluster/grow", "POST /v1/cluster/grow/cancel", "POST /v1/cluster/replicas",
+              "POST /v1/cluster/spread",
               "POST /v1/campus/follow", "POST /v1/campus/switch", "POST /v1/campus/promote", "POST /v1/campus/export"],
         "": ["POST /v1/backups", "GET /v1/backups/1"]}
     areas = {"rules": "POST /v1/rules/test", "products": "PUT /v1/products/p", "devices": "POST /v1/clients/ban/kick",

@@ -10,6 +10,7 @@
 #include "cluster/wire/frame_fields.h"
 #include "core/message/command_fields.h"
 #include "core/message/content_fields.h"
+#include "core/message/spread_fields.h"
 #include "core/message/steer_fields.h"
 #include "core/raft/stored_fields.h"
 #include "core/shadow/fields.h"
@@ -19,6 +20,7 @@
 #include "core/state/table/campus_rows.h"
 #include "core/state/table/chunk_fields.h"
 #include "core/state/table/row_fields.h"
+#include "core/state/table/spread_row.h"
 #include "core/store/extent_fields.h"
 #include "core/streaming/cursor_fields.h"
 #include "core/streaming/settings.h"
@@ -102,6 +104,7 @@ std::string state_rows() {
         row<state::MirrorRow>("mirror"),
         row<state::Shortage>("shortage, in an item for another set"),
         row<state::ShortageRow>("shortages"),
+        row<state::SpreadRow>("spread"),
     });
 }
 
@@ -169,6 +172,10 @@ std::string peer_items() {
                     row<Covered>("covered message")});
 }
 
+std::string spread_records() {
+    return records({row<SpreadNotice>("notice"), row<SpreadView>("view")});
+}
+
 std::vector<Table> shadow_tables() {
     return {
         {"shadows.md", "records",
@@ -198,6 +205,7 @@ std::vector<Table> tables() {
          records({row<steer::Command>("command"), row<steer::Answer>("answer"),
                   row<steer::Query>("query"), row<steer::View>("view")})},
         {"commands.md", "peer items", peer_items()},
+        {"commands.md", "spreading", spread_records()},
         {"state.md", "rows", state_rows()},
         {"queues.md", "actions", kinds("action", mq::kActionKinds)},
         {"queues.md", "records",

@@ -176,12 +176,34 @@ void add_contents(Samples& all) {
                              "content/peer_ask", "content/peer_retained", "content/peer_group"}) {
         ++kind;
         plain(all, name,
-              PeerItem{static_cast<PeerItemKind>(kind), "a/b", "body", "c", kTime, 300, 2,
-                       kind == 1, kind == 2, kind == 6, kind == 7, "a/+", kind == 2 ? 0U : 400U});
+              PeerItem{static_cast<PeerItemKind>(kind),
+                       "a/b",
+                       "body",
+                       "c",
+                       kTime,
+                       300,
+                       2,
+                       kind == 1,
+                       {kind == 2},
+                       kind == 6,
+                       kind == 7,
+                       "a/+",
+                       kind == 2 ? 0U : 400U});
     }
     plain(all, "content/peer_publish_replayed",
-          PeerItem{PeerItemKind::kPublish, "a/b", "body", "c", 0, 0, 0, false, false, false, false,
-                   "", kTime});
+          PeerItem{PeerItemKind::kPublish,
+                   "a/b",
+                   "body",
+                   "c",
+                   0,
+                   0,
+                   0,
+                   false,
+                   {},
+                   false,
+                   false,
+                   "",
+                   kTime});
     Publish publish;
     publish.topic = "t";
     publish.first_at = kTime;
@@ -474,6 +496,12 @@ void add_frames(Samples& all) {
     frame(all, "frame/stream_opened_layout", wire::StreamOpened{set, 2, 3, 4, Index(300), 6, "l"});
     frame(all, "frame/fetch_entries", wire::FetchEntries{set, told.child, Index(300), Index(7)});
     frame(all, "frame/parent_entries", wire::ParentEntries{set, Index(300), {}, {body, {}}});
+    StreamOutputs leapt;
+    leapt.level = 16;
+    leapt.spread = "a/b";
+    frame(all, "frame/stream_news_spread", wire::StreamNews{set, 2, 3, Index(300), leapt, 0});
+    frame(all, "frame/stream_opened_spread",
+          wire::StreamOpened{set, 2, 3, 4, Index(300), 6, "l", {"a/b", "c"}});
 }
 
 void add_control(Samples& all) {
@@ -672,6 +700,7 @@ std::vector<Sample> samples() {
     add_backpressure_samples(all);
     add_parking_samples(all);
     add_shadow_samples(all);
+    add_spread_samples(all);
     return all;
 }
 

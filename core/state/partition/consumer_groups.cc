@@ -189,12 +189,12 @@ ResultCode ConsumerGroups::perform(ByteReader& in, std::string& detail) {
     if (context_.has_moved(command.group)) {
         return ResultCode::kMoved;
     }
-    if (context_.pushed >= kAnsweredBytesMax) {
+    if (context_.pushes.bytes >= kAnsweredBytesMax) {
         return ResultCode::kQuotaExceeded;
     }
     const cg::Refusal refusal = cg::refusal_of(command);
     cg::encode(refusal == cg::Refusal::kNone ? perform(command) : cg::Answer{refusal}, detail);
-    context_.pushed += detail.size();
+    context_.pushes.bytes += detail.size();
     return ResultCode::kOk;
 }
 

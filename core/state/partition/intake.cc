@@ -224,8 +224,10 @@ bool Intake::give_away(std::uint64_t number) {
     std::string bytes;
     UnplacedRow row;
     CW_CHECK(context_.kv.get(key, bytes) && read_row(bytes, row));
-    const std::string_view topic = row.record.topic;
-    if (context_.half.child ? context_.layout.owns(topic) : !context_.is_ghost(topic)) {
+    const bool at_home =
+        !row.record.client_id.empty() && context_.spread.spread.covers(row.record.topic);
+    const std::string_view name = at_home ? row.record.client_id : row.record.topic;
+    if (context_.half.child ? context_.layout.owns(name) : !context_.is_ghost(name)) {
         return false;
     }
     context_.kv.erase(key);

@@ -60,7 +60,7 @@ void DropNotices::tell(Session& session, std::uint64_t n) {
     messages.push_back(Message{SharedBytes::copy(kDroppedTopic), SharedBytes::copy(body), 0});
     add_delivery(*context_.out, session, static_cast<std::uint32_t>(messages.size() - 1))
         .subscription_ids = std::move(ids);
-    context_.pushed += kDroppedTopic.size() + body.size();
+    context_.pushes.bytes += kDroppedTopic.size() + body.size();
 }
 
 void DropNotices::confirmed(Inbox& inbox, std::uint64_t n) {

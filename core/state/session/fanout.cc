@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/seeded_bug.h"
 #include "core/state/table/steps.h"
 
 namespace causeway::state {
@@ -13,7 +14,7 @@ constexpr std::size_t kGroupsBytesMax = 1U << 20;
 
 }  // namespace
 
-void Fanout::collect(const Outgoing& message, ToGroups to_groups) {
+void Fanout::collect(const Outgoing& message, ToGroups to_groups, bool groups_only) {
     targets_.clear();
     recipients_.clear();
     sets_.clear();
@@ -21,6 +22,9 @@ void Fanout::collect(const Outgoing& message, ToGroups to_groups) {
     const auto add = [&](const Target& target) {
         if (target.shared) {
             collect_group(target.identifier, message, to_groups);
+            return;
+        }
+        if (groups_only) {
             return;
         }
         if (target.session == nullptr) {
@@ -61,7 +65,8 @@ void Fanout::collect(const Outgoing& message, ToGroups to_groups) {
 }
 
 void Fanout::collect_group(std::uint32_t slot, const Outgoing& message, ToGroups to_groups) {
-    if (to_groups == ToGroups::kNone) {
+    if (to_groups == ToGroups::kNone ||
+        (message.groups_served && !CAUSEWAY_BUG(kOwnerServesGroupsAgain))) {
         return;
     }
     if (const auto chosen = sharing_.choose_for(slot, message, to_groups == ToGroups::kUnlogged)) {
@@ -144,6 +149,10 @@ std::size_t Fanout::deliver(const Outgoing& message) {
             }
         }
     }
+    return subscribers + sets_.size() + send_to_groups(message);
+}
+
+std::size_t Fanout::send_to_groups(const Outgoing& message) {
     std::size_t groups = 0;
     for (const Sharing::Chosen& chosen : chosen_) {
         if (chosen.member.session == nullptr) {
@@ -151,7 +160,41 @@ std::size_t Fanout::deliver(const Outgoing& message) {
             ++groups;
         }
     }
-    return subscribers + sets_.size() + groups;
+    return groups;
+}
+
+bool Fanout::deliver_at_home(Outgoing message, bool retain) {
+    collect(message, ToGroups::kLogged, true);
+    const bool to_groups = !chosen_.empty();
+    deliver_collected(message, false);
+    send_to_groups(message);
+    const std::optional<std::uint8_t> wanted = index_.plain_qos(message.topic);
+    if (!retain && !wanted) {
+        return to_groups;
+    }
+    if (!retain && std::min(*wanted, message.qos) == 0 &&
+        peers_.busy(context_.layout.owner(message.topic))) {
+        ++context_.out->unlogged_dropped;
+        steps::dropped(context_, message.body, {},
+                       "it is wanted only at QoS 0, and the way to its topic's set is busy");
+        return true;
+    }
+    message.retain = retain;
+    message.groups_served = true;
+    forward(message, false);
+    return true;
+}
+
+void Fanout::forward(const Outgoing& message, bool retain_only) {
+    Outgoing dated = message;
+    // It may still be on its way at a cut, and must then count as older than what is replayed.
+    if (message.retain && !message.replayed && !message.will && context_.since(kLevelOfReplays)) {
+        dated.first_at = context_.accepted_at();
+    }
+    PeerItem item = peer_item_of(dated, PeerItemKind::kPublish);
+    item.served.all = retain_only;
+    item.will = message.will;
+    peers_.append(context_.layout.owner(message.topic), item);
 }
 
 std::size_t Fanout::deliver_here(const Outgoing& message) {
@@ -160,9 +203,12 @@ std::size_t Fanout::deliver_here(const Outgoing& message) {
     return recipients_.size();
 }
 
-Fanout::Elsewhere Fanout::deliver_unlogged(const Outgoing& message) {
-    collect(message, ToGroups::kUnlogged);
-    if (recipients_.empty() && sets_.empty() && chosen_.empty()) {
+Fanout::Elsewhere Fanout::deliver_unlogged(const Outgoing& message, bool at_home) {
+    collect(message, ToGroups::kUnlogged, at_home);
+    if (at_home && index_.plain_qos(message.topic)) {
+        sets_.push_back(context_.layout.owner(message.topic));
+    }
+    if (recipients_.empty() && sets_.empty() && chosen_.empty() && !message.groups_served) {
         steps::unwanted(context_, message.body);
     }
     deliver_collected(message, true);

@@ -35,6 +35,12 @@ public:
     // or pushed at once, and to the peer channels to other sets that have such sessions, one item
     // each. Returns how many sessions and sets it went to.
     std::size_t deliver(const Outgoing& message);
+    // For a message under a spread prefix, in its publisher's home. Effect: serves the shared
+    // subscriptions, and forwards it if the owner has to `retain` it or may have plain
+    // subscribers. False: it went nowhere.
+    bool deliver_at_home(Outgoing message, bool retain);
+    // Effect: sends the message to the set that owns its topic.
+    void forward(const Outgoing& message, bool retain_only);
     // Delivers a message that came from another set, to the sessions of this set only.
     std::size_t deliver_here(const Outgoing& message);
     // An unlogged publish goes only to connections, at QoS 0. These other sets want it too.
@@ -42,17 +48,24 @@ public:
         std::vector<GroupId> sets;
         std::map<GroupId, std::string> groups;  // shared subscriptions by set: Publish::groups
     };
-    Elsewhere deliver_unlogged(const Outgoing& message);
+    // With `at_home` as in deliver_at_home(), and then `sets` has at most the owner.
+    Elsewhere deliver_unlogged(const Outgoing& message, bool at_home);
     // Delivers an unlogged publish that came from another set, to this set's connections only.
     void deliver_unlogged_here(const Outgoing& message);
     // False: a message of this topic would go to nobody.
     [[nodiscard]] bool is_wanted(std::string_view topic);
+    // For a spread prefix. False: deliver_at_home() would forward only what is retained.
+    [[nodiscard]] bool is_wanted_by_owner(std::string_view topic) {
+        return index_.plain_qos(topic).has_value();
+    }
     // A set whose peer channel is full and that may get a copy above QoS 0 of this topic; 0: none.
     [[nodiscard]] GroupId full_way(std::string_view topic);
 
 private:
     enum class ToGroups : std::uint8_t { kNone, kLogged, kUnlogged };
-    void collect(const Outgoing& message, ToGroups to_groups);
+    void collect(const Outgoing& message, ToGroups to_groups, bool groups_only = false);
+    // Returns how many copies went to groups of other sets.
+    std::size_t send_to_groups(const Outgoing& message);
     void collect_group(std::uint32_t slot, const Outgoing& message, ToGroups to_groups);
     void merge_targets();
     // True: drop the copy for `set`, as it would arrive at QoS 0 and the peer channel is busy.

@@ -161,7 +161,7 @@ void Inboxes::push_direct(Session& session, const Outgoing& message, const Recip
     delivery.qos = to.qos;
     delivery.retain = to.retain;
     delivery.subscription_ids = to.ids;
-    context_.pushed += pushed_bytes(delivery);
+    context_.pushes.bytes += pushed_bytes(delivery);
     if (to.paced) {
         const bool was_full = page_is_full(session);
         session.page_bytes +=
@@ -234,7 +234,7 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
         !push_window::admit(session, to.qos, message.expires_at)) {
         return;
     }
-    if (context_.pushed >= kPushedBytesMax) {
+    if (context_.pushes.bytes >= kPushedBytesMax) {
         pump_later(session);
         return;
     }
@@ -249,7 +249,7 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
     delivery.qos = to.qos;
     delivery.retain = to.retain;
     delivery.subscription_ids = to.ids;
-    context_.pushed += pushed_bytes(delivery);
+    context_.pushes.bytes += pushed_bytes(delivery);
     events_.copy(EventKind::kMessageDelivered, session, item, message_of(message), {});
 }
 

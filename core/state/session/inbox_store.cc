@@ -173,7 +173,7 @@ std::uint64_t InboxStore::append(Session& session, std::string_view record, std:
                                  bool is_wake_up) {
     Inbox& inbox = *session.inbox;
     const std::uint64_t n = ++inbox.tail;  // [MQTT-4.6.0-5] [MQTT-4.6.0-6]
-    context_.kv.append(key_of(Table::kItem, session.id, n), record);
+    context_.kv.append(ItemKey(session.id, n).view(), record);
     add_item(inbox, bytes);
     if (is_wake_up) {
         wake_ups_[{session.id, n}] = bytes;

@@ -84,6 +84,22 @@ ResultCode LateAnswers::barrier(const Barrier& command, const CommandHeader& hea
     return ResultCode::kLater;
 }
 
+ResultCode LateAnswers::await_owner(const Publish& publish, const CommandHeader& header) {
+    if (!interests_.publish_may_wait() || CAUSEWAY_BUG(kRetainedAnsweredAtHome)) {
+        return ResultCode::kOk;
+    }
+    const GroupId owner = context_.layout.owner(publish.topic);
+    const Peer* way = peers_.find(owner);
+    if (way == nullptr || way->acked == way->tail) {  // It is a repeat, and the owner has it.
+        return ResultCode::kOk;
+    }
+    WaitingSubscribe waiting;
+    waiting.session = header.stream;
+    waiting.seq = header.seq;
+    wait(std::move(waiting), {Asked{owner, way->tail}});
+    return ResultCode::kLater;
+}
+
 std::uint64_t LateAnswers::mark(GroupId set, std::string_view client_id, std::uint64_t waiting_id) {
     PeerItem item;
     item.kind = PeerItemKind::kMark;

@@ -48,6 +48,9 @@ public:
                            const std::string& answer);
     // Returns kLater, unless there is nothing to wait for or a limit forbids the wait.
     ResultCode barrier(const Barrier& command, const CommandHeader& header);
+    // For a retained publish that its client's home has just forwarded. kLater: the answer waits
+    // until the owner has it, so that a later SUBSCRIBE cannot read the old value.
+    ResultCode await_owner(const Publish& publish, const CommandHeader& header);
     // Take a kMark and a kMarkPassed from another set's peer channel.
     void take_mark(GroupId from, const PeerItem& mark);
     void take_passed(GroupId from, const PeerItem& passed);

@@ -32,7 +32,7 @@ inline std::uint32_t message_index(Context& context, StreamId stream, const Outg
                       messages.back().topic.view().data() == message.topic.data() &&
                       messages.back().expires_at == message.expires_at;
     if (!same) {
-        context.pushed += message.topic.size() + message.body.size();
+        context.pushes.bytes += message.topic.size() + message.body.size();
         messages.push_back(
             Message{context.share(message.topic), context.share(message.body), message.expires_at});
     }

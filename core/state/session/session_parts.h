@@ -8,6 +8,7 @@
 #include "core/state/session/fanout.h"
 #include "core/state/session/former_owners.h"
 #include "core/state/session/groups.h"
+#include "core/state/session/hints.h"
 #include "core/state/session/inbox.h"
 #include "core/state/session/inbox_store.h"
 #include "core/state/session/incoming.h"
@@ -50,8 +51,9 @@ struct SessionParts {
           sharing(context, {table, uses.items, uses.work, uses.streams, uses.peers, groups, store,
                             inboxes, presences, users}),
           fanout(context, uses.peers, index, inboxes, sharing),
+          hints(context, uses.interests),
           subscriptions(context, {table, uses.work, uses.peers, uses.interests, events, store,
-                                  notices, index, sharing}),
+                                  notices, index, sharing, hints}),
           late_answers(context, {table, uses.streams, uses.peers, uses.interests, subscriptions}),
           life(context, {table, uses.streams, former_owners, events, wills, store, inboxes, sharing,
                          subscriptions, users}) {}
@@ -65,6 +67,7 @@ struct SessionParts {
             return false;
         }
         index.load_interests();
+        hints.load();
         for (const auto& [id, session] : table.all()) {
             wills.arm(*session);
             life.arm(*session);
@@ -94,6 +97,7 @@ struct SessionParts {
     Presences presences;
     Sharing sharing;
     Fanout fanout;
+    Hints hints;
     Subscriptions subscriptions;
     LateAnswers late_answers;
     Sessions life;

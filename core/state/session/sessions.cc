@@ -146,6 +146,7 @@ void Sessions::attach(Session& session, const Open& command, StreamId stream) {
 }
 
 void Sessions::detach(Session& session, CloseReason reason, SetMs at, std::string_view why) {
+    context_.spend(kSliceCost / 1'024);  // So gateways get their beats while a fleet leaves.
     events_.detached(session, why);
     table_.detach(session);
     wills_.detached(session, reason, at);

@@ -105,7 +105,9 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
                    (queue && queues_of(session).queues.size() >= kSessionQueuesMax));
     const bool across =
         !queue && context_.layout.shared() && !context_.reached(request.filter).empty();
-    if (full || (across && (!interests_.has_room(request.filter) || !interests_.may_wait(true)))) {
+    const bool hinted = context_.layout.shared() && hints_.needs_one(request.filter);
+    const std::string_view told = hinted ? std::string_view(&kHintMark, 1) : request.filter;
+    if (full || ((across || hinted) && !(interests_.has_room(told) && interests_.may_wait(true)))) {
         return kQuotaExceededCode;
     }
     if (!is_new) {  // [MQTT-3.8.4-3]
@@ -129,19 +131,11 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
     const bool alone = across && !index_.has_own_subscription(request.filter);
     // In one step with index_.unlink(), so that no message falls between [MQTT-3.8.4-4].
     index_.link(session, subscription);
-    if (across) {
-        interests_.add(request.filter, request.qos, alone);
-        AskedSets on = interests_.outstanding(request.filter);
-        for (const Asked& told : shared ? sharing_.joined(request.filter) : AskedSets{}) {
-            on.push_back(told);
-        }
-        if (!on.empty()) {
-            waiting.id = waiting.id == 0 ? interests_.next_id() : waiting.id;
-            subscription.waiting = waiting.id;
-            waiting.filters.push_back(
-                WaitingFilter{static_cast<std::uint32_t>(waiting.detail.size()),
-                              std::string(request.filter), std::move(on)});
-        }
+    if (AskedSets on = tell(request, across, alone); !on.empty()) {
+        waiting.id = waiting.id == 0 ? interests_.next_id() : waiting.id;
+        subscription.waiting = waiting.id;
+        waiting.filters.push_back(WaitingFilter{static_cast<std::uint32_t>(waiting.detail.size()),
+                                                std::string(request.filter), std::move(on)});
     }
     write(session, subscription);
     held.insert(is_new ? same : held.erase(same), std::move(subscription));
@@ -157,6 +151,23 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
     notices_.subscribed(session, request.filter);
     events_.subscription(EventKind::kSessionSubscribed, session, request.filter, request.qos);
     return static_cast<char>(request.qos);
+}
+
+AskedSets Subscriptions::tell(const SubscriptionRequest& request, bool across, bool alone) {
+    AskedSets on;
+    const auto await = [&on](const AskedSets& more) { on.insert(on.end(), more.begin(), more.end()); };
+    if (across) {
+        interests_.add(request.filter, request.qos, alone);
+        on = interests_.outstanding(request.filter);
+    }
+    if (across && is_shared_filter(request.filter)) {
+        await(sharing_.joined(request.filter));
+    }
+    if (hints_.needs_one(request.filter)) {
+        const std::string hint = hints_.add(request.filter, request.qos);
+        await(CAUSEWAY_BUG(kSubackBeforeHint) ? AskedSets{} : interests_.outstanding(hint));
+    }
+    return on;
 }
 
 void Subscriptions::write(const Session& session, const Subscription& subscription) {
@@ -204,6 +215,9 @@ void Subscriptions::unsubscribe_one(Session& session, SubscriptionSet::iterator 
     }
     if (interests_.asked() != 0 && !index_.has_own_subscription(filter)) {
         interests_.drop(filter);
+    }
+    if (hints_.needs_one(filter) && !index_.has_own_subscription(filter)) {
+        hints_.drop(filter);
     }
 }
 
@@ -257,6 +271,10 @@ void Subscriptions::fit(const Session& session) {
         }
         if (is_shared_filter(held.filter)) {
             sharing_.fit(held.filter);
+        }
+        if (hints_.needs_one(held.filter) &&
+            !(context_.half.child && CAUSEWAY_BUG(kChildLacksHint))) {
+            hints_.add(held.filter, held.qos);
         }
     }
 }

@@ -21,6 +21,7 @@
 
 #include "core/state/session/drop_notices.h"
 #include "core/state/session/events.h"
+#include "core/state/session/hints.h"
 #include "core/state/session/inbox_store.h"
 #include "core/state/session/session_table.h"
 #include "core/state/session/share.h"
@@ -44,6 +45,7 @@ public:
         DropNotices& notices;
         SubscriptionIndex& index;
         Sharing& sharing;
+        Hints& hints;
     };
     Subscriptions(Context& context, const Uses& uses)
         : context_(context),
@@ -55,7 +57,8 @@ public:
           store_(uses.store),
           notices_(uses.notices),
           index_(uses.index),
-          sharing_(uses.sharing) {}
+          sharing_(uses.sharing),
+          hints_(uses.hints) {}
 
     // Effect: reads the subscriptions of the sessions that were loaded. False: a row is damaged.
     bool load();
@@ -81,7 +84,7 @@ public:
     void confirm(Session& session, std::string_view filter, std::uint64_t waiting);
     void take_back(Session& session, std::string_view filter, std::uint64_t waiting);
 
-    // Effect: fits the interests for the session's subscriptions to the layout.
+    // Effect: fits the interests and hints for the session's subscriptions to the layout.
     void fit(const Session& session);
     // Does a slice of fit() for all sessions; returns the units done and sets `more`.
     std::uint32_t fit_slice(WorkItem& item, std::uint32_t budget, bool& more);
@@ -91,6 +94,8 @@ private:
     // Returns the filter's reason code. `waiting` gets what the filter waits for.
     char subscribe_one(Session& session, const SubscriptionRequest& request,
                        WaitingSubscribe& waiting);
+    // Effect: tells other sets of a new subscription. Returns the items that its SUBACK waits for.
+    AskedSets tell(const SubscriptionRequest& request, bool across, bool alone);
     void ask_retained(const Session& session, const SubscriptionRequest& request);
     void write(const Session& session, const Subscription& subscription);
     void unsubscribe_one(Session& session, SubscriptionSet::iterator at);
@@ -105,6 +110,7 @@ private:
     DropNotices& notices_;
     SubscriptionIndex& index_;
     Sharing& sharing_;
+    Hints& hints_;
     std::vector<WorkItem> replays_;
 };
 

@@ -150,6 +150,26 @@ bool SubscriptionIndex::has_own_subscription(std::string_view filter) {
     return group != nullptr && group->members.front().session != nullptr;  // sessions come first
 }
 
+std::optional<std::uint8_t> SubscriptionIndex::plain_qos(std::string_view topic) {
+    std::optional<std::uint8_t> highest;
+    const auto add = [&highest](const Target& target) {
+        if (!target.shared) {
+            highest = std::max(highest.value_or(0), target.qos);
+        }
+    };
+    match(topic, add);
+    hints_.match(topic, add);
+    return highest;
+}
+
+TopicTrie<Target>& SubscriptionIndex::changing(std::string_view& interest) {
+    if (!is_hint(interest)) {
+        return changing();
+    }
+    interest.remove_prefix(1);
+    return hints_;
+}
+
 bool SubscriptionIndex::link_set(GroupId set, std::string_view filter, bool qos0_only) {
     if (parse_shared_filter(filter)) {
         Member member;
@@ -167,11 +187,12 @@ bool SubscriptionIndex::link_set(GroupId set, std::string_view filter, bool qos0
         };
         Target target;
         target.qos = qos0_only ? 0 : 2;
-        if (Target* held = changing().find(filter, same)) {
+        TopicTrie<Target>& trie = changing(filter);
+        if (Target* held = trie.find(filter, same)) {
             return std::exchange(held->qos, target.qos) != target.qos;
         }
         target.identifier = set.value();
-        changing().insert(filter, target);
+        trie.insert(filter, target);
     }
     ++held_interests_;
     return true;
@@ -203,7 +224,9 @@ void SubscriptionIndex::drop_interest(GroupId set, std::string_view filter) {
         member.set = set;
         held_interests_ -= leave(filter, member.order()) ? 1 : 0;
     } else {
-        held_interests_ -= changing().erase(filter, [&](const Target& target) {
+        std::string_view plain = filter;
+        TopicTrie<Target>& trie = changing(plain);
+        held_interests_ -= trie.erase(plain, [&](const Target& target) {
             return is_set(target) && target.identifier == set.value();
         });
     }
@@ -229,7 +252,7 @@ bool SubscriptionIndex::erase_ghosts(std::string& cursor, std::size_t count) {
                      });
     for (const std::string_view key : keys) {
         const std::string_view filter = key.substr(9);
-        if (!is_shared_filter(filter) && !has_wildcard(device_key(filter)) &&
+        if (!is_shared_filter(filter) && !is_hint(filter) && !has_wildcard(device_key(filter)) &&
             context_.is_ghost(filter)) {
             const auto set = static_cast<std::uint32_t>(ByteReader(key.substr(1)).key_u64());
             drop_interest(GroupId(set), filter);

@@ -13,6 +13,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -70,6 +71,9 @@ public:
             visit(target);
         }
     }
+    // The highest QoS at which a plain subscription of any set may want a topic under a listed
+    // prefix. Nothing: none does.
+    [[nodiscard]] std::optional<std::uint8_t> plain_qos(std::string_view topic);
     // Whether a session of this set subscribes to exactly this filter.
     [[nodiscard]] bool has_own_subscription(std::string_view filter);
 
@@ -98,6 +102,8 @@ private:
         matched_topic_.clear();
         return trie_;
     }
+    // Returns the trie of a plain interest or a hint for a change, and makes `interest` its filter.
+    TopicTrie<Target>& changing(std::string_view& interest);
     // False: the interest is held already, at that QoS.
     bool link_set(GroupId set, std::string_view filter, bool qos0_only);
     void join(std::string_view filter, const Member& member);
@@ -108,6 +114,7 @@ private:
     Groups& groups_;
     const Users& users_;
     TopicTrie<Target> trie_;
+    TopicTrie<Target> hints_;  // of other sets
     NarrowedIndex narrowed_;
     WideFilters wide_;
     bool matched_denied_ = false;

@@ -23,6 +23,7 @@
 #include "core/state/table/layout.h"
 #include "core/state/table/shortage_rows.h"
 #include "core/state/table/split_row.h"
+#include "core/state/table/spread_row.h"
 #include "core/trace/notes.h"
 
 namespace causeway::state {
@@ -124,7 +125,7 @@ struct LiveStream {
 };
 
 // A QoS 0 publish that other sets have subscribers of: a kPublish command, not in any log. Their
-// leaders give it to Machine::publish_unlogged_from_peer. The `seq` of its header is the item of
+// leaders give it to Machine::publish_unlogged. The `seq` of its header is the item of
 // the stream to them that it must come behind; 0: none.
 struct UnloggedPeers {
     std::vector<GroupId> sets;  // ascending
@@ -182,8 +183,9 @@ inline constexpr std::uint64_t kReplayAtOnceBytes = 256U << 10;
 // More numbers than a cluster can have given out in one queue after its data was copied.
 inline constexpr std::uint64_t kSkippedNumbers = 1'000'000'000'000;
 
-// What Inboxes counts within one entry.
+// What one entry has pushed to gateways so far.
 struct EntryPushes {
+    std::uint64_t bytes = 0;  // that its deliveries take on a link, about
     // This takes the place of Context::replay_left for the places that acknowledgements free.
     std::uint64_t refill_left = kReplayStepBytes;
     // What was sent above QoS 0 to each session without an inbox, by its id.
@@ -209,10 +211,10 @@ struct Context {
     absl::btree_set<Timer> timers;
     Layout layout;
     std::uint64_t replay_left = 0;  // bytes; above 0 one message more may be taken, of any size
-    std::uint64_t pushed = 0;       // bytes that the entry's deliveries take on a link, about
     EntryPushes pushes{};
     SplitRow split{};
     Half half{};
+    SpreadRow spread{};
     GraceRow grace{};
     bool repeated = false;                   // the publish at hand was accepted before
     SetMs held_since = 0;                    // when a partner took the message at hand; 0: none did
@@ -262,7 +264,6 @@ struct Context {
         logged = true;
         replay_left = kReplayAtOnceBytes;
         pushes = {};
-        pushed = 0;
     }
 
     [[nodiscard]] SetMs now() const { return meta.time; }
@@ -272,10 +273,10 @@ struct Context {
     [[nodiscard]] bool since(std::uint32_t level) const { return meta.limits.level >= level; }
     [[nodiscard]] Counters& counters() { return meta.counters; }
     // The other sets that are told of the filter. From level 6 on all know of a shared one, so that
-    // each can pass a message straight to a set with a connected member.
+    // each can pass a message straight to a set with a connected member. All know of a hint.
     [[nodiscard]] std::vector<GroupId> reached(std::string_view filter) const {
-        return since(kLevelOfOneBroker) && is_shared_filter(filter) ? layout.others()
-                                                                    : layout.reached(filter);
+        const bool to_all = is_hint(filter) || (since(kLevelOfOneBroker) && is_shared_filter(filter));
+        return to_all ? layout.others() : layout.reached(filter);
     }
     // Whether the rules ask for this event, and it can be made now.
     [[nodiscard]] bool wants(EventKind kind) const {

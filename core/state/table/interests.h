@@ -71,6 +71,10 @@ public:
 
     // From level 6 on SUBSCRIBEs have their room, and the rest as much again.
     [[nodiscard]] bool may_wait(bool subscribe) const;
+    // Publishes get only half of the second room, so that they crowd out no OPEN and no barrier.
+    [[nodiscard]] bool publish_may_wait() const {
+        return waiting_.size() - waiting_subscribes_ < context_.meta.limits.waiting_subscribes_max / 2;
+    }
     // Effect: keeps it, sets its timer. `waiting.id` must come from next_id().
     void wait(WaitingSubscribe waiting);
     [[nodiscard]] std::uint64_t next_id() { return context_.meta.next_id++; }

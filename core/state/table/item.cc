@@ -9,21 +9,21 @@ void Items::put(std::uint64_t queue, std::uint64_t n, const Item& item) {
     // The item's views may point into a record the caller holds, never into scratch_.
     scratch_.clear();
     encode(item, scratch_);
-    context_.kv.put(key_of(Table::kItem, queue, n), scratch_);
+    context_.kv.put(ItemKey(queue, n).view(), scratch_);
 }
 
 void Items::append(std::uint64_t queue, std::uint64_t n, const Item& item) {
     scratch_.clear();
     encode(item, scratch_);
-    context_.kv.append(key_of(Table::kItem, queue, n), scratch_);
+    context_.kv.append(ItemKey(queue, n).view(), scratch_);
 }
 
 bool Items::get(std::uint64_t queue, std::uint64_t n, std::string& record, Item& item) const {
-    return context_.kv.get(key_of(Table::kItem, queue, n), record) && decode(record, item);
+    return context_.kv.get(ItemKey(queue, n).view(), record) && decode(record, item);
 }
 
 void Items::erase(std::uint64_t queue, std::uint64_t n) {
-    context_.kv.erase(key_of(Table::kItem, queue, n));
+    context_.kv.erase(ItemKey(queue, n).view());
 }
 
 void Items::scan(std::uint64_t queue, std::uint64_t from, std::uint64_t to, Visitor visitor) const {

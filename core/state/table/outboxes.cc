@@ -194,4 +194,51 @@ void Outboxes::give_way(Queue& outbox, std::uint32_t budget) {
     queues_.set_timer(outbox, next);
 }
 
+std::vector<std::string> Outboxes::with_backlog() const {
+    std::vector<std::string> sinks;
+    for (const auto& [key, queue] : queues_.by_name_) {
+        if (queue->kind == QueueKind::kOutbox && queue->messages != 0) {
+            sinks.push_back(queue->name);
+        }
+    }
+    return sinks;
+}
+
+void Outboxes::bequeath(const std::vector<GroupId>& sets) {
+    for (std::string& sink : with_backlog()) {
+        Queue& outbox = *queues_.find(QueueKind::kOutbox, sink);
+        for (const GroupId set : sets) {
+            outbox.heirs.push_back({set, outbox.tail, outbox.messages});
+        }
+        queues_.mark(outbox);
+        context_.out->ready_sinks.push_back(std::move(sink));  // It may let them be overtaken.
+    }
+}
+
+void Outboxes::await(std::string_view sink, GroupId owner) {
+    Queue& outbox = queues_.open(QueueKind::kOutbox, sink);
+    outbox.awaits = owner;
+    queues_.mark(outbox);
+}
+
+void Outboxes::await_only(const std::vector<std::string>& sinks, GroupId owner) {
+    for (const auto& [key, queue] : queues_.by_name_) {
+        if (std::ranges::find(sinks, queue->name) == sinks.end()) {
+            queues_.take_clear(owner, queue->name);
+        }
+    }
+    for (const std::string& sink : sinks) {
+        await(sink, owner);
+    }
+}
+
+std::string_view Outboxes::one_that_awaits() const {
+    for (const auto& [key, queue] : queues_.by_name_) {
+        if (queue->awaits) {
+            return queue->name;
+        }
+    }
+    return {};
+}
+
 }  // namespace causeway::state

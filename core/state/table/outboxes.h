@@ -3,7 +3,9 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/state/table/queues.h"
 
@@ -19,6 +21,18 @@ public:
     void give_way_after(std::string_view sink, std::uint32_t age_s);
     // Effect: parks up to `budget` old deliveries of a full outbox, and sets the next timer.
     void give_way(Queue& outbox, std::uint32_t budget);
+
+    // These keep the order of each sink when a prefix is spread.
+    // For the owner: the sinks that have deliveries. Then bequeath() them to all other sets.
+    [[nodiscard]] std::vector<std::string> with_backlog() const;
+    // Effect: each of `sets` gets a kOutboxClear when what a sink has now is ended.
+    void bequeath(const std::vector<GroupId>& sets);
+    // Effect: the sink is not called here until the owner's kOutboxClear.
+    void await(std::string_view sink, GroupId owner);
+    // Effect: exactly these sinks await the owner.
+    void await_only(const std::vector<std::string>& sinks, GroupId owner);
+    // A sink that waits for another set; empty: there is none.
+    [[nodiscard]] std::string_view one_that_awaits() const;
 
 private:
     ResultCode take_delivered(Queue& outbox, std::uint64_t first, std::uint64_t following);

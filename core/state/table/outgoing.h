@@ -20,8 +20,21 @@ struct Outgoing {
     bool from_event = false;  // made by a rule of an event: makes no event itself
     bool will = false;        // the next connection of `client_id` waits for its copies
     bool replayed = false;    // another campus has accepted it first
+    bool groups_served = false;  // the publisher's home has served the shared subscriptions
     SetMs first_at = 0;       // when that or another set did; 0: now
 };
+
+// The message of a publish, at QoS 0.
+inline Outgoing qos0_message_of(const Publish& command, SetMs now) {
+    Outgoing message;
+    message.topic = command.topic;
+    message.body = command.body;
+    message.client_id = command.client_id;
+    message.publisher_epoch = command.epoch;
+    message.retain = command.retain;
+    message.expires_at = command.expiry_s == 0 ? 0 : now + std::uint64_t{command.expiry_s} * 1000;
+    return message;
+}
 
 // The same as an item for another set.
 inline PeerItem peer_item_of(const Outgoing& message, PeerItemKind kind) {
@@ -38,6 +51,7 @@ inline PeerItem peer_item_of(const Outgoing& message, PeerItemKind kind) {
     item.will = message.will && kind == PeerItemKind::kMessage;
     if (kind == PeerItemKind::kPublish) {
         item.session = 2 * message.first_at + (message.replayed ? 1 : 0);
+        item.served.groups = message.groups_served;
     }
     return item;
 }
@@ -56,6 +70,7 @@ inline Outgoing outgoing_of(const PeerItem& item) {
     if (item.kind == PeerItemKind::kPublish) {
         message.first_at = item.session / 2;
         message.replayed = item.session % 2 == 1;
+        message.groups_served = item.served.groups;
     }
     return message;
 }

@@ -33,7 +33,7 @@ enum class QueueKind : char { kOperator = 'q', kOutbox = 'o', kSelf = 's' };
 
 class Peers;
 
-// A child of the set that waits for what an outbox held at their split.
+// A set that waits for what an outbox held at their split, or when this set spread a prefix.
 struct OutboxHeir {
     GroupId set;
     std::uint64_t upto = 0;
@@ -64,7 +64,7 @@ struct Queue {
     } declared{};
     SetMs timer_at = 0;  // of the retention; 0: not armed
     GroupId awaits{};    // an outbox is not read before this set's kOutboxClear; 0: it is
-    std::vector<OutboxHeir> heirs{};  // at most ten, since each split halves the slots
+    std::vector<OutboxHeir> heirs{};  // at most one for each other set
     ReadSizes read{};
     bool dirty = false;
     // In memory only; both spare the store what was taken out lately.

@@ -2,6 +2,7 @@
 // number. docs/formats/state.md lists the values.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -89,6 +90,9 @@ enum class Table : char {
     kAskedQos0 = '*',  // filter: the other sets were told that it is wanted only at QoS 0
     kOwner = '+',      // session id: the device that last opened it; from level 15 on
     kCleared = ',',    // bucket: the last retained topic that was cleared; from level 15 on
+    // From level 16 on.
+    kSpread = '-',  // the listed and the spread prefixes (spreading.h)
+    kHinted = '.',  // filter: the hint that stands for it (session/hints.h)
 };
 
 inline std::string key_of(Table table) { return {static_cast<char>(table)}; }
@@ -102,6 +106,20 @@ inline std::string key_of(Table table, std::uint64_t id, std::uint64_t n) {
     ByteWriter(key).key_u64(n);
     return key;
 }
+// The same key without an allocation, for the rows of messages.
+class ItemKey {
+public:
+    ItemKey(std::uint64_t queue, std::uint64_t n) {
+        for (std::size_t i = 0; i < 8; ++i) {
+            bytes_[1 + i] = static_cast<char>(queue >> (56 - 8 * i));
+            bytes_[9 + i] = static_cast<char>(n >> (56 - 8 * i));
+        }
+    }
+    [[nodiscard]] std::string_view view() const { return {bytes_.data(), bytes_.size()}; }
+
+private:
+    std::array<char, 17> bytes_{static_cast<char>(Table::kItem)};
+};
 inline std::string key_of(Table table, std::uint64_t id, std::string_view text) {
     return key_of(table, id).append(text);
 }

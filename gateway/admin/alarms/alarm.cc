@@ -9,6 +9,7 @@
 #include <absl/strings/str_split.h>
 
 #include "core/base/one_line.h"
+#include "core/base/shell_word.h"
 
 namespace causeway::alarms {
 namespace {
@@ -133,9 +134,25 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
     {"zone_risk", "The loss of one zone can stop the cluster, or a part of it.",
      "`causeway cluster status` shows the zones. Start the nodes that are away, give every core "
      "node its node.zone, and have core nodes in three zones."},
+    {"busy_prefix",
+     "One set does all the work for these topics, and no split divides it. At the limit of its "
+     "lane it answers slowly.",
+     "Run `causeway cluster spread NAME`, which first says what changes about order."},
 }};
 
 const Meaning& meaning_of(Kind kind) { return kMeanings.at(static_cast<std::size_t>(kind)); }
+
+// Strangers choose prefixes. One that no subject can hold exactly has none.
+std::string remedy_of_prefix(const Finding& finding) {
+    const std::string remedy =
+        finding.subject.empty()
+            ? "Spread it with the command that `causeway cluster grow --status` shows."
+            : absl::StrReplaceAll(std::string(meaning_of(finding.kind).remedy),
+                                  {{"NAME", last_shell_argument(finding.subject)}});
+    return finding.cause.starts_with(kOnlyOneSet)
+               ? remedy + " Then run `causeway cluster grow --sets 2`, or ask for more."
+               : remedy;
+}
 
 }  // namespace
 
@@ -171,6 +188,9 @@ std::string_view effect_of(Kind kind) { return meaning_of(kind).effect; }
 std::string remedy_of(const Finding& finding) {
     if (finding.subject == kMore) {
         return "Deal with the listed alarms of this kind. The others then take their places.";
+    }
+    if (finding.kind == Kind::kBusyPrefix) {
+        return remedy_of_prefix(finding);
     }
     return absl::StrReplaceAll(std::string(meaning_of(finding.kind).remedy),
                                {{"NAME", finding.subject}});

@@ -51,8 +51,9 @@ enum class Kind : std::uint8_t {
     kParkingFull,
     kJobStopped,
     kZoneRisk,
+    kBusyPrefix,
 };
-inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kZoneRisk) + 1;
+inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kBusyPrefix) + 1;
 
 enum class Severity : std::uint8_t { kNone, kWarning, kCritical };
 
@@ -63,12 +64,14 @@ inline constexpr std::size_t kCauseBytesMax = 200;
 inline constexpr std::size_t kSubjectBytesMax = 128;
 // The subject of the alarm that stands for those of its kind beyond kOfOneKindMax.
 inline constexpr std::string_view kMore = "*";
+// How the cause of a kBusyPrefix begins if the hub must grow as well.
+inline constexpr std::string_view kOnlyOneSet = "The only set is kept busy by one prefix";
 
 // Something that is wrong at this moment.
 struct Finding {
     Kind kind{};
     std::string node;     // the node concerned; empty: the cluster
-    std::string subject;  // a queue, sink, rule or part; may be empty
+    std::string subject;  // a queue, sink, rule, prefix or part; may be empty
     // kNone: the value is between the two thresholds, so it neither raises nor clears an alarm.
     Severity severity = Severity::kNone;
     std::string cause;

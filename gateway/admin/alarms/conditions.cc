@@ -218,9 +218,27 @@ struct Examination {
         }
     }
 
-    // One finding for all sets, with a number of sets that is enough for each.
+    // The remedy cannot be undone, so its subject is the exact prefix or empty.
+    void prefix(const node::GrowthAdvice& advice) {
+        const bool fits =
+            plain(advice.prefix, kSubjectBytesMax) == advice.prefix && advice.prefix != kMore;
+        const std::string begin(
+            facts.growth.progress.wanted == 1 ? kOnlyOneSet : "A set is kept busy by one prefix");
+        add(Severity::kWarning, Kind::kBusyPrefix, {}, fits ? advice.prefix : "",
+            StrCat(begin, ": ", advice.text, "."));
+    }
+
+    // Besides the prefixes, one finding for all sets, with a number of sets that is enough for
+    // each.
     void limits() {
-        const std::vector<node::GrowthAdvice>& advice = facts.growth.advice;
+        std::vector<node::GrowthAdvice> advice;
+        for (const node::GrowthAdvice& one : facts.growth.advice) {
+            if (one.limit == node::GrowthAdvice::Limit::kPrefix) {
+                prefix(one);
+            } else {
+                advice.push_back(one);
+            }
+        }
         if (advice.empty() || facts.growth.progress.stage != node::GrowthStage::kNone) {
             return;
         }

@@ -18,7 +18,7 @@ bool is_out_of_sight(const Finding& alarm, const Round& round) {
                             alarm.kind == Kind::kWaysFull || alarm.kind == Kind::kWayOld ||
                             alarm.kind == Kind::kRuleFailing || alarm.kind == Kind::kParked ||
                             alarm.kind == Kind::kParkingFull || alarm.kind == Kind::kJobStopped ||
-                            alarm.kind == Kind::kZoneRisk;
+                            alarm.kind == Kind::kZoneRisk || alarm.kind == Kind::kBusyPrefix;
     return round.silent.contains(alarm.node) || (of_leaders && !round.all_sets);
 }
 

@@ -11,6 +11,7 @@
 #include "gateway/admin/api/memory.h"
 #include "gateway/admin/api/metrics.h"
 #include "gateway/admin/api/rules_api.h"
+#include "gateway/admin/api/spread_api.h"
 #include "gateway/admin/api/whole_lists.h"
 #include "gateway/apps/app_loops.h"
 #include "gateway/http/json_body.h"
@@ -129,6 +130,7 @@ void Api::attach() {
         std::bind_front(&registry::Directory::shared_catalogue, &parts_.directory)};
     apps_ = std::make_unique<Apps>(loop_, *submitter_, shared, parts_.routes);
     records_.attach(&apps_->client().sets, &node.keys());
+    add_spread_routes(parts_.routes, apps_->client().sets, parts_.directory);
     app_loops_ = std::make_unique<AppLoops>(*server_, parts_.gateway, shared);
     pusher_ = std::make_unique<push::Pusher>(loop_, apps_->client(),
                                              push::JsonWriters{put_message, put_transaction},

@@ -34,7 +34,7 @@ bool submit(Connection& connection, Connection::Shared& shared, Submitter& submi
                                     commands.substr(submission.begin, submission.size), own);
     }
     if (effects.has_unlogged) {
-        full |= !submitter.submit_unlogged(effects.unlogged.topic, effects.unlogged);
+        full |= !submitter.submit_unlogged(effects.unlogged.key(), effects.unlogged);
     }
     return !full;
 }

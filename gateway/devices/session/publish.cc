@@ -211,6 +211,8 @@ void Inbound::pass_on(Context& c, const mqtt::Publish& packet, std::string_view 
     publish.qos = packet.qos;
     publish.retain = packet.retain && request.empty();
     publish.outputs = request;
+    publish.at_home =
+        request.empty() && out.run.core != nullptr && out.run.core->spread().covers(topic);
     publish.username = c.username;
     publish.peer_host = c.peer.host;
     if (c.admission) {
@@ -247,7 +249,8 @@ void Inbound::pass_on(Context& c, const mqtt::Publish& packet, std::string_view 
     } else if (!request.empty()) {
         c.submit(make_token(Ticket::kRequest, packet.packet_id), publish, topic, out);
     } else {
-        c.submit(make_token(Ticket::kPublish, packet.packet_id), publish, topic, out);
+        c.submit(make_token(Ticket::kPublish, packet.packet_id), publish,
+                 publish.at_home ? std::string_view() : topic, out);
     }
 }
 

@@ -1,6 +1,7 @@
 // Publishes at QoS 1 that come in a row become one command, and are answered in ranges
 // (core/message/run.h, docs/decisions/0047).
 #include <algorithm>
+#include <utility>
 
 #include "core/message/run.h"
 #include "gateway/devices/session/parts.h"
@@ -15,8 +16,10 @@ bool Inbound::join_run(Context& c, const mqtt::Publish& packet, std::string_view
     }
     RunMessage message;
     if (run.room == 0 || topic != run.topic) {
-        const GroupId set = run.core->home(topic);
-        if (run.room != 0 && set == out.submissions.back().set) {
+        const bool at_home = run.core->spread().covers(topic);
+        const GroupId set = run.core->home(at_home ? c.client_id : topic);
+        const bool same_route = std::exchange(run.at_home, at_home) == at_home;
+        if (run.room != 0 && same_route && set == out.submissions.back().set) {
             message.topic = topic;
         } else if (!begin_run(c, set, topic, out)) {
             return false;
@@ -51,6 +54,7 @@ bool Inbound::begin_run(Context& c, GroupId set, std::string_view topic, Effects
     command.client_id = c.client_id;
     command.of_version_5 = c.terms.version == mqtt::Version::k5;
     command.topic = topic;
+    command.at_home = out.run.at_home;
     command.username = c.username;
     command.peer_host = c.peer.host;
     if (c.admission) {

@@ -41,8 +41,9 @@ bool Turn::has_its_turn(Context& c, const mqtt::Packet& packet, const Submitter&
         return true;
     }
     if (publish != nullptr) {
-        const GroupId set =
-            core.home(publish->qos == 2 ? c.client_id : c.inbound.topic_of(c, *publish));
+        const std::string_view topic = c.inbound.topic_of(c, *publish);
+        const bool at_home = core.spread().covers(topic);
+        const GroupId set = core.home(publish->qos == 2 || at_home ? c.client_id : topic);
         braked_by_ = core.is_braked(standby_ ? core.taker_of(set) : set) ? set : GroupId();
         if (braked_by_) {
             return false;
@@ -56,8 +57,9 @@ bool Turn::has_its_turn(Context& c, const mqtt::Packet& packet, const Submitter&
     }
     if (publish != nullptr && c.rare &&
         !(c.rare->subscribes.empty() && c.rare->unsubscribes.empty())) {
-        // Its message, or the reply to it, must find the subscriptions as they are to be.
-        out_of_turn_ = (under_way_ && under_way_->has_asked()) ||
+        // Its message, or the reply to it, must find the subscriptions as they are to be. A hint
+        // goes to all sets, whichever owns the filter.
+        out_of_turn_ = (under_way_ && under_way_->has_asked()) || !core.spread().empty() ||
                        core.home(c.inbound.topic_of(c, *publish)) != core.home(c.client_id);
     }
     if (crossing_ && publish != nullptr) {  // at QoS 0 it would pass what is held back
@@ -96,6 +98,7 @@ void Turn::on_split(Context& c, GroupId parent, GroupId child, const Submitter& 
         kinds.forwarded = at_qos2 != 0;
         kinds.filters = page_ended_ || !c.rare->subscribes.empty() || !c.rare->unsubscribes.empty();
     }
+    kinds.forwarded = kinds.forwarded || (kinds.direct && !core.spread().empty());
     under_way().assume(halves, kinds);
     crossing_ = crossing_ || kinds.filters || (kinds.direct && kinds.forwarded);
 }
@@ -111,8 +114,14 @@ bool Turn::note_under_way(Context& c, const mqtt::Packet& packet, const Submitte
     if (const auto* publish = std::get_if<mqtt::Publish>(&packet)) {
         const std::string_view topic = c.inbound.topic_of(c, *publish);
         const GroupId set = core.home(topic);
-        return set == core.home(c.client_id) ||
-               under_way().publish(UnderWay::bit_of(set), topic, publish->qos);
+        if (set == core.home(c.client_id)) {
+            return true;
+        }
+        if (core.spread().covers(topic)) {
+            under_way().publish_at_home(UnderWay::bit_of(set));
+            return true;
+        }
+        return under_way().publish(UnderWay::bit_of(set), topic, publish->qos);
     }
     const UnderWay before = under_way_ ? *under_way_ : UnderWay{};
     if (const auto* subscribe = std::get_if<mqtt::Subscribe>(&packet)) {
@@ -144,6 +153,7 @@ std::string_view Inbound::topic_of(const Context& c, const mqtt::Publish& packet
 
 void Turn::submit_barriers(Context& c, const Submitter& core, Effects& out) {
     const GroupId home = core.home(c.client_id);
+    under_way().see_spread(core.spread().all().size());
     const UnderWay::Barriers next = under_way().take_barriers();
     Barrier from_home{c.client_id, {}};
     const auto submit_at = [&](GroupId set, const Barrier& barrier) {

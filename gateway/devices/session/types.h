@@ -135,8 +135,8 @@ struct Effects {
     std::string bytes;
     std::vector<Piece> pieces;
     // Commands for the core, in `commands` one behind the other. The key is the topic of a publish,
-    // else the client id (no topic): so is that of a QoS 2 publish, whose packet id is noted with
-    // the session.
+    // else the client id (no topic): so is that of a publish under a spread prefix, and of one at
+    // QoS 2, whose packet id is noted with the session.
     struct Submission {
         std::uint64_t token = 0;
         std::size_t begin = 0;
@@ -162,6 +162,7 @@ struct Effects {
         std::size_t room = 0;  // for so many more messages; 0: there is none
         std::string topic;     // of its last message, as is `retain`
         bool retain = false;
+        bool at_home = false;  // as in PublishRun
 
         // Its last message has passed every check of topic and permissions for this one.
         [[nodiscard]] bool is_repeated_by(const mqtt::Publish& packet,

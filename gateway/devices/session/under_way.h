@@ -7,8 +7,10 @@
 // but misses none. Pure.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
+#include <utility>
 
 #include "core/base/hash.h"
 #include "core/base/tagged.h"
@@ -32,6 +34,11 @@ public:
         published_ |= set;
         return true;
     }
+    // The same under a spread prefix, where every QoS goes through the home and so may go at once.
+    void publish_at_home(Sets owner) {
+        forwarded_ |= owner;
+        published_ |= owner;
+    }
     // The retained messages for a filter must come before its subscription is replaced or ends.
     [[nodiscard]] bool may_subscribe(Sets sets, std::string_view filter) const {
         return (published_ & sets) == 0 &&
@@ -52,6 +59,13 @@ public:
         for (Sets* sets : {&forwarded_, &published_, &asked_}) {
             *sets |= (*sets & parent) != 0 ? child : Sets{0};
         }
+    }
+    // Effect: if the loop has spread a prefix since the last call, direct publishes may have been
+    // sent through the home instead.
+    void see_spread(std::size_t prefixes) {
+        forwarded_ |= std::exchange(spread_, static_cast<std::uint16_t>(prefixes)) != prefixes
+                          ? published_
+                          : Sets{0};
     }
     // Effect: assume() acts as if packets of these kinds had gone to every topic of these sets.
     struct Kinds {
@@ -85,7 +99,7 @@ public:
             return next;
         }
         const Barriers next{static_cast<Sets>(published_ | asked_), false};
-        *this = UnderWay{};
+        spread_ = std::exchange(*this, {}).spread_;
         return next;
     }
 
@@ -99,6 +113,7 @@ private:
     Sets forwarded_ = 0;           // sets with something in flight from the home
     Sets published_ = 0;           // sets from which a message of this client may come
     Sets asked_ = 0;               // sets from which retained messages may come
+    std::uint16_t spread_ = 0;     // as see_spread() was last told
 };
 
 }  // namespace causeway::session

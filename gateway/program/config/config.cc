@@ -281,6 +281,11 @@ std::string read_cluster(const Json& json, node::NodeOptions& out, certs::PeerTl
     section.word("grow", automatic, {"manual", "auto"});
     section.seconds("grow_after_s", grow_after_ms, 1, 86'400);
     out.growth.after_ms = automatic == 0 ? 0 : grow_after_ms;
+    std::size_t spreads = 0;
+    MonoMs spread_after_ms = 30'000;
+    section.word("spread", spreads, {"manual", "auto"});
+    section.seconds("spread_after_s", spread_after_ms, 1, 86'400);
+    out.growth.spread_after_ms = spreads == 0 ? 0 : spread_after_ms;
     std::uint32_t busy_percent = out.growth.hot_load / 10;
     section.number("busy_percent", busy_percent, 1, 100);
     out.growth.hot_load = busy_percent * 10;

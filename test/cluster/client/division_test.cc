@@ -1,4 +1,5 @@
-// A gateway loop's side of a split: its streams, and the turns of its sessions.
+// A gateway loop's side of a split and of a spread prefix: its streams, and the turns of its
+// sessions.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -54,6 +55,7 @@ protected:
         std::vector<CommandHeader> commands{};
         std::vector<std::uint64_t> unlogged{};
         std::vector<std::uint64_t> questions{};
+        std::vector<std::string> bodies{};  // of publishes, perhaps with " at home"
     };
 
     static StreamsOptions options() {
@@ -73,6 +75,17 @@ protected:
     void on_home_lost(GroupId) override {}
     void on_split(GroupId, GroupId child) override { children.push_back(child); }
 
+    void note(GroupId set, const Publish& one) {
+        seen[set].bodies.push_back(std::string(one.body) + (one.at_home ? " at home" : ""));
+    }
+    void note_if_publish(GroupId set, std::string_view command) {
+        ByteReader fields(command);
+        CommandHeader header;
+        if (Publish one;
+            decode_header(fields, header) && header.kind == Kind::kPublish && decode(fields, one)) {
+            note(set, one);
+        }
+    }
     void note(const wire::Commands& frame) {
         std::string_view command;
         for (ByteReader in(frame.frames); next_frame(in, command);) {
@@ -81,15 +94,18 @@ protected:
             ASSERT_TRUE(decode_header(fields, header));
             if (PublishRun run; header.kind == Kind::kRun && decode(fields, run)) {
                 for (RunReader reader(header, run); reader.next();) {
-                    EXPECT_EQ(streams.home(reader.publish().topic), frame.set);
+                    EXPECT_EQ(streams.home(reader.publish().key()), frame.set);
+                    note(frame.set, reader.publish());
                     seen[frame.set].commands.push_back(reader.header());
                 }
             } else {
                 seen[frame.set].commands.push_back(header);
+                note_if_publish(frame.set, command);
             }
         }
         for (ByteReader in(frame.unlogged); next_frame(in, command);) {
             seen[frame.set].unlogged.push_back(number_of(command));
+            note_if_publish(frame.set, command);
         }
     }
     void note(const wire::Frame& frame) {
@@ -401,6 +417,248 @@ TEST_F(Division, ASessionWaitsOnlyWhereItCouldPassWhatItHadInsideItsHome) {
     EXPECT_TRUE(goes_on(2, 2));
     EXPECT_FALSE(goes_on(1, 2));
     EXPECT_FALSE(goes_on(2, 0));
+}
+
+// Two sets, whose channels are not open yet. The client `stays` is at home in the first, and the
+// second owns the prefix.
+class SpreadPrefix : public Division {
+protected:
+    static constexpr GroupId kHome = kParent;
+    static constexpr GroupId kOwner = kChild;
+
+    SpreadPrefix() {
+        tell(LayoutIs{std::make_shared<SlotMap>(layout_of({kChild}))});
+        while (streams.home(prefix) != kOwner) {
+            prefix += "k";
+        }
+        topic = prefix + "/1";
+    }
+    void open_both() {
+        open(kHome);
+        open(kOwner);
+    }
+    void open_behind_spreading(GroupId set, std::uint64_t applied = 0) {
+        tell(LeaderIs{set, kLeader, Term(1)});
+        wire::StreamOpened opened{set, 0, seen[set].attachment, kStream, Index(9), applied};
+        opened.layout = bytes_of(SetLayout{set, layout_of({kChild})});
+        opened.spread = {prefix};
+        tell(opened);
+    }
+    // What the owner was sent before is forgotten.
+    void leap(StreamOutputs outputs = {}) {
+        seen[kOwner].commands.clear();
+        seen[kOwner].bodies.clear();
+        outputs.spread = prefix;
+        news(kOwner, outputs);
+    }
+    void declare_dead(GroupId set) {
+        StreamOutputs outputs;
+        outputs.dead = true;
+        news(set, outputs);
+    }
+    [[nodiscard]] Publish saying(std::string_view body, std::uint8_t qos = 1) const {
+        Publish one = message(topic, qos);
+        one.body = body;
+        return one;
+    }
+    // A run with the token 9 and packet ids from 1 on. It begins with `topic`.
+    void submit_run(std::string_view client_id, bool at_home, std::vector<RunMessage> messages) {
+        PublishRun run;
+        run.epoch = 5;
+        run.client_id = client_id;
+        run.topic = topic;
+        run.at_home = at_home;
+        std::string bytes = bytes_of(run);
+        std::uint16_t packet_id = 0;
+        for (RunMessage& one : messages) {
+            one.packet_id = ++packet_id;
+            append_run_message(one, bytes);
+        }
+        streams.submit_to(streams.home(run.key()), bytes, {1, 1, 9});
+        streams.flush();
+    }
+
+    std::string prefix = "p/k";
+    std::string topic;
+};
+
+TEST_F(SpreadPrefix, WhatIsUnansweredGoesHomeInOrderAndTheRestIsSentAgain) {
+    open_both();
+    submit(topic, saying("a"));
+    const std::string second = prefix + "/2";
+    submit_run(stays, false, {{"", "b"}, {moves, "of another prefix"}, {second, "c"}, {"", "d"}});
+    Publish of_api = saying("of the API");
+    of_api.epoch = 0;
+    submit(topic, of_api, 2);
+    Publish request = saying("a request");
+    request.outputs = "for a shadow";
+    submit(topic, request, 3);
+    streams.flush();
+    EXPECT_FALSE(streams.spread().covers(topic));
+    leap();
+    EXPECT_TRUE(streams.spread().covers(topic));
+    EXPECT_THAT(seen[kHome].bodies,
+                ElementsAre("a at home", "b at home", "c at home", "d at home"));
+    EXPECT_THAT(seen[kOwner].bodies, ElementsAre("of another prefix", "of the API", "a request"));
+    EXPECT_EQ(seen[kHome].commands.at(0).seq, 1U);
+    EXPECT_EQ(seen[kHome].commands.at(3).behind, 3U);
+    EXPECT_EQ(seen[kOwner].commands.at(0).seq, kSplitLeap + 1);
+    perform(kHome);
+    perform(kOwner);
+    EXPECT_THAT(results, ElementsAre(1, 9, 9, 9, 9, 2, 3));
+    EXPECT_EQ(details, std::string("\1\0\3\0\4\0\2\0", 8));
+    EXPECT_THAT(lost, IsEmpty());
+}
+
+TEST_F(SpreadPrefix, ResultsCountInFrontOfTheLeapAndNotBehindIt) {
+    open_both();
+    submit(topic, saying("a"));
+    submit(topic, saying("b"));
+    streams.flush();
+    StreamOutputs outputs;
+    outputs.results = {{1, ResultCode::kOk, {}}};
+    leap(outputs);
+    outputs.results = {{2, ResultCode::kOk, {}}};
+    news(kOwner, outputs);
+    EXPECT_THAT(results, ElementsAre(1));
+    EXPECT_THAT(seen[kHome].bodies, ElementsAre("b at home"));
+}
+
+TEST_F(SpreadPrefix, UnsentQos0GoesHomeInItsPlace) {
+    open_both();
+    submit(topic, saying("a"));
+    streams.submit_unlogged(topic, saying("at QoS 0", 0));
+    submit(topic, saying("b"));
+    leap();
+    EXPECT_THAT(seen[kHome].bodies, ElementsAre("a at home", "b at home", "at QoS 0 at home"));
+    EXPECT_THAT(seen[kHome].unlogged, ElementsAre(2)) << "it comes in front of b";
+    EXPECT_EQ(streams.unlogged_dropped(), 0U);
+}
+
+TEST_F(SpreadPrefix, ALoopThatWasDetachedHearsOfItBehindItsWelcome) {
+    open_both();
+    submit(topic, saying("a"));
+    streams.flush();
+    tell(PeerReset{kLeader});
+    welcome(kHome, 0);
+    welcome(kOwner, kSplitLeap);
+    EXPECT_THAT(seen[kOwner].bodies, ElementsAre("a")) << "it is not sent again";
+    leap();
+    EXPECT_THAT(seen[kHome].bodies, ElementsAre("a at home"));
+}
+
+TEST_F(SpreadPrefix, AChannelThatOpensLaterLearnsOfItBeforeItSends) {
+    open(kHome);
+    submit(topic, saying("a"));
+    Publish other = message(moves);
+    other.body = "of another prefix";
+    submit(moves, other);
+    open_behind_spreading(kOwner, kSplitLeap);
+    EXPECT_THAT(seen[kHome].bodies, ElementsAre("a at home"));
+    EXPECT_THAT(seen[kOwner].bodies, ElementsAre("of another prefix"));
+    EXPECT_EQ(seen[kOwner].commands.at(0).seq, kSplitLeap + 1);
+}
+
+TEST_F(SpreadPrefix, AnotherSetsWordCountsOnlyWhileTheOwnersChannelIsNotOpen) {
+    open(kOwner);
+    open_behind_spreading(kHome);
+    streams.on_tick(++now);
+    EXPECT_FALSE(streams.spread().covers(topic));
+    declare_dead(kOwner);
+    submit(topic, saying("a"));
+    streams.on_tick(++now);
+    EXPECT_TRUE(streams.spread().covers(topic));
+    EXPECT_THAT(seen[kHome].bodies, ElementsAre("a at home"));
+}
+
+TEST_F(SpreadPrefix, TheNumbersLeapEvenIfTheLoopHasHeardOfItFromAnotherSet) {
+    open_behind_spreading(kHome);
+    streams.on_tick(++now);
+    EXPECT_TRUE(streams.spread().covers(topic));
+    open(kOwner);
+    leap();
+    EXPECT_EQ(seen[kOwner].commands.at(0).seq, kSplitLeap + 1);
+}
+
+TEST_F(SpreadPrefix, APublishBehindARefusalIsGivenUpUnlessItStaysWithTheOwner) {
+    open_both();
+    Publish of_owner = saying("stays behind its refusal");
+    of_owner.client_id = moves;
+    submit(topic, saying("refused"), 1);
+    submit(topic, of_owner, 2);
+    submit(topic, saying("given up"), 1);
+    submit(topic, of_owner, 2);
+    submit(topic, saying("of another connection"), 3);
+    streams.flush();
+    seen[kOwner].commands.resize(2);
+    perform(kOwner, ResultCode::kQuotaExceeded);
+    leap();
+    EXPECT_THAT(lost, ElementsAre(3));
+    EXPECT_THAT(seen[kHome].bodies, ElementsAre("of another connection at home"));
+    EXPECT_THAT(seen[kOwner].bodies, ElementsAre("stays behind its refusal at home"));
+    const CommandHeader& header = seen[kOwner].commands.at(0);
+    EXPECT_LE(header.seq - header.behind, kSplitLeap + 2);
+}
+
+TEST_F(SpreadPrefix, EachMessageOfARunHasItsOwnLateAnswerOrIsLost) {
+    open_both();
+    submit_run(stays, true, {{"", "a"}, {"", "b"}, {"", "c"}, {"", "d"}});
+    StreamOutputs outputs;
+    outputs.results = {{1, ResultCode::kOk, {}}, {2, ResultCode::kLater, {}}};
+    set_range(outputs.results.back(), 3);
+    news(kHome, outputs);
+    EXPECT_THAT(results, ElementsAre(9));
+    settle(kHome, 2);
+    settle(kHome, 2);
+    settle(kHome, 3);
+    EXPECT_EQ(details, std::string("\1\0\2\0\3\0", 6));
+    declare_dead(kHome);
+    EXPECT_THAT(lost, ElementsAre(9));
+}
+
+TEST_F(SpreadPrefix, NoAnswerPassesALateOneOfItsConnection) {
+    open_both();
+    submit_run(stays, true, {{"", "a"}, {"", "b"}, {"", "c"}, {"", "d"}});
+    StreamOutputs outputs;
+    outputs.results = {{1, ResultCode::kLater, {}},
+                       {2, ResultCode::kOk, {}},
+                       {3, ResultCode::kLater, {}},
+                       {4, ResultCode::kOk, {}}};
+    news(kHome, outputs);
+    settle(kHome, 3);
+    EXPECT_THAT(results, IsEmpty());
+    settle(kHome, 1);
+    EXPECT_EQ(details, std::string("\1\0\2\0\3\0\4\0", 8));
+}
+
+TEST_F(SpreadPrefix, ACampusThatCeasesToServeForgetsItsPrefixes) {
+    open_both();
+    leap();
+    ASSERT_FALSE(streams.spread().empty());
+    std::vector<ToLoop> told{Elsewhere{"other:1883"}};
+    streams.take(told, now);
+    EXPECT_TRUE(streams.spread().empty());
+}
+
+TEST_F(SpreadPrefix, ASinglePublishIsAnsweredOnlyWhenItIsSettled) {
+    open_both();
+    Publish one = saying("a");
+    one.at_home = one.retain = true;
+    submit(stays, one);
+    perform(kHome, ResultCode::kLater);
+    EXPECT_THAT(results, IsEmpty());
+    settle(kHome, 1);
+    EXPECT_THAT(results, ElementsAre(1));
+    EXPECT_EQ(details, "");
+}
+
+TEST_F(SpreadPrefix, ARunFollowsItsClientWhenTheHomeSplits) {
+    open_both();
+    leap();
+    submit_run(moves_next, true, {{"", "a"}});
+    split(kNext);
+    EXPECT_THAT(seen[kNext].bodies, ElementsAre("a at home"));
+    EXPECT_THAT(perform(kHome), ElementsAre(Kind::kCrossed));
 }
 
 }  // namespace

@@ -691,7 +691,9 @@ TEST_F(StreamsTest, QoS0ThatTakesLongGetsASmallerWindow) {
 
 TEST_F(StreamsTest, ASubscribeThatOtherSetsMustLearnOfIsAnsweredWhenItSettles) {
     open();
-    submit(1);
+    std::string subscribe;
+    encode(CommandHeader{}, Subscribe{}, subscribe);
+    streams->submit("a/b", subscribe, CommandTag{1, 1, 1});
     submit(2);
     streams->flush();
     const auto attached = sent_frame<wire::Commands>(0).attachment;

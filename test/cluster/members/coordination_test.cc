@@ -424,7 +424,7 @@ TEST(Report, HasTheBytesOfEarlierReleases) {
          Index(15),   Index(16),    Index(17),    Index(18),
          true,        {NodeId(19)}, {NodeId(20)}, {{NodeId(21), Index(22), true, false, true, 23}},
          24,          25,           {},           26,
-         27,          28,           29,           true});
+         27,          28,           {29, true}});
     SplitStatus& s = report.groups[0].split;
     s.parent = GroupId(30);
     s.child = GroupId(31);

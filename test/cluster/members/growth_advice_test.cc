@@ -1,6 +1,7 @@
 // What the control group makes of the sets' loads and sizes.
 #include <gmock/gmock.h>
 
+#include "cluster/members/auto_spread.h"
 #include "test/cluster/members/growth_world.h"
 
 namespace causeway::node::growing {
@@ -61,6 +62,71 @@ TEST(Advice, ALargeSetIsNamedWhileItCanStillSplit) {
         EXPECT_EQ(advice_of(cluster).limit, GrowthAdvice::Limit::kDisk);
         EXPECT_EQ(advice_of(cluster).sets, nodes == 5 ? 2U : 0U);
     }
+}
+
+TEST(Advice, ABusyPrefixIsNamedBeforeItsSetIsHot) {
+    for (const std::uint32_t sets : {1U, 2U}) {
+        Cluster cluster(3, sets);
+        cluster.encoded = true;
+        std::vector<PrefixLoad>& prefixes = cluster.groups.at(kFirst).prefixes;
+        prefixes = {{"a/slow", 1'999, 30, 64}, {"a/few", 3'000, 60, 63}};
+        EXPECT_FALSE(advice_of(cluster).set);
+        prefixes = {{"$thing/up", 2'000, 40, 64}};
+        EXPECT_EQ(advice_of(cluster).prefix, "$thing/up");
+        EXPECT_EQ(advice_of(cluster).remedy,
+                  std::string("run `causeway cluster spread '$thing/up'`") +
+                      (sets == 1 ? ", and then `causeway cluster grow --sets 2`" : ""));
+    }
+}
+
+TEST(Advice, NoSplitIsAdvisedWhileOnePrefixHasMostMessages) {
+    Cluster cluster(3);
+    cluster.groups.at(kFirst).load = 900;
+    std::vector<PrefixLoad>& prefixes = cluster.groups.at(kFirst).prefixes;
+    prefixes = {{"a/b", 5'000, 90, 64}};
+    EXPECT_EQ(advise_growth(cluster.model(), cluster.reports()).size(), 1U);
+    EXPECT_EQ(advice_of(cluster).prefix, "a/b");
+    prefixes = {{"a/b", 500, 90, 16}};
+    EXPECT_EQ(advice_of(cluster).prefix, "a/b");
+    EXPECT_EQ(advice_of(cluster).sets, 0U);
+    prefixes = {{"a/b", 5'000, 90, 15}};
+    EXPECT_THAT(advice_of(cluster).remedy, HasSubstr("neither splitting nor spreading helps"));
+    EXPECT_EQ(advice_of(cluster).sets, 0U);
+    prefixes = {{"a/b", 5'000, 50, 64}};
+    EXPECT_EQ(advice_of(cluster).sets, 2U);
+    EXPECT_EQ(advise_growth(cluster.model(), cluster.reports()).back().prefix, "a/b");
+}
+
+TEST(AutomaticGrowth, ItWaitsUntilThePrefixIsSpread) {
+    Cluster cluster(3);
+    grow_by_itself(cluster);
+    cluster.groups.at(kFirst).load = 900;
+    for (const std::uint32_t clients : {64U, 1U}) {
+        cluster.groups.at(kFirst).prefixes = {{"a/b", 5'000, 90, clients}};
+        cluster.run(30);
+        EXPECT_FALSE(cluster.model().growth.last_child);
+    }
+    cluster.groups.at(kFirst).prefixes.clear();
+    cluster.run(60);
+    EXPECT_EQ(cluster.model().sets, 2U);
+}
+
+TEST(AutomaticSpread, OnlyALastingLoadFromManyClientsIsSpread) {
+    Cluster cluster(3, 2);
+    AutoSpread spread(30'000);
+    const auto due = [&](MonoMs now, std::uint32_t per_s) {
+        cluster.groups.at(kSecond).prefixes = {{"a/b", per_s, 20, 64}, {"a/few", 9'000, 80, 63}};
+        return spread.due(cluster.model(), cluster.reports(), now).size();
+    };
+    EXPECT_EQ(due(0, 2'000), 0U);
+    EXPECT_EQ(due(20'000, 1'999), 0U);
+    EXPECT_EQ(due(30'000, 2'000), 0U);
+    EXPECT_EQ(due(60'000, 2'000), 1U);
+    EXPECT_EQ(due(60'500, 2'000), 0U);
+    EXPECT_EQ(due(90'000, 2'000), 1U) << "an order may be lost";
+    spread = AutoSpread(0);
+    EXPECT_EQ(due(100'000, 2'000), 0U);
+    EXPECT_EQ(due(900'000, 2'000), 0U);
 }
 
 TEST(AutomaticGrowth, OnlyALastingLoadSplitsASet) {

@@ -198,7 +198,7 @@ TEST(Growth, AMirrorThatGainsSlowlyIsWaitedForButAStrandedOneIsNot) {
         cluster.round();
     }
     EXPECT_EQ(cluster.progress().stage, GrowthStage::kCatchingUp);
-    cluster.groups.at(kSecond).stranded = true;
+    cluster.groups.at(kSecond).mirror.stranded = true;
     cluster.encoded = true;
     EXPECT_EQ(cluster.progress().stage, GrowthStage::kGivingUp);
 }
@@ -289,7 +289,7 @@ TEST(Growth, ThePlanIsWhatHappensAndProgressCountsDown) {
     }
     cluster.apply(Grow{5, kMiB});
     ASSERT_TRUE(cluster.reach(GrowthStage::kCopying));
-    cluster.groups.at(GroupId(3)).copied_bytes = 55 * kMiB;
+    cluster.groups.at(GroupId(3)).mirror.copied_bytes = 55 * kMiB;
     EXPECT_EQ(cluster.progress().copied_bytes, 55 * kMiB);
     EXPECT_EQ(cluster.progress().left_bytes, plan.bytes - 55 * kMiB);
     cluster.finish();

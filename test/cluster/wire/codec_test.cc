@@ -126,6 +126,11 @@ TEST(Codec, WhatALaterVersionAddedIsIgnored) {
             commands->batched = true;
         } else if (auto* ack = std::get_if<PeerItemsAck>(&frame)) {
             ack->behind = true;
+        } else if (auto* opened = std::get_if<StreamOpened>(&frame)) {
+            opened->layout = "layout";
+            opened->spread = {"a/b"};
+        } else if (auto* news = std::get_if<StreamNews>(&frame)) {
+            news->outputs.spread = "a/b";
         }
         const Encoded whole = encoded(frame);
         const auto longer = SharedBytes::copy(std::string(whole.body.view()) + "new fields");

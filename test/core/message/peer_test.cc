@@ -89,7 +89,7 @@ PeerItem full(PeerItemKind kind) {
     item.publisher_epoch = 1U << 20;
     item.qos = 2;
     item.retain = true;
-    item.retain_only = true;
+    item.served.all = true;
     item.from_event = true;
     item.will = true;
     item.filter = "plant/+/up";
@@ -124,7 +124,7 @@ TEST(PeerItem, ComesBackAndMayGrow) {
         EXPECT_EQ(out.publisher_epoch, message ? item.publisher_epoch : 0);
         EXPECT_EQ(out.qos, message ? 2 : 0);
         EXPECT_EQ(out.retain, message);
-        EXPECT_EQ(out.retain_only, message);
+        EXPECT_EQ(out.served.all, message);
         EXPECT_EQ(out.from_event, message);
         EXPECT_EQ(out.will, message);
         EXPECT_EQ(out.filter, kind >= 3 ? item.filter : "");

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "core/message/spread.h"
 #include "core/state/table/item.h"
 #include "core/state/table/tables.h"
 #include "core/state/table/work.h"
@@ -112,7 +113,88 @@ private:
     std::string text_;
 };
 
+// Whether the hint matches every topic that the filter matches.
+bool stands_for(std::string_view hint, std::string_view filter) {
+    const std::size_t hint_end = hint.find('/');
+    const std::size_t filter_end = filter.find('/');
+    const std::string_view wanted = hint.substr(0, hint_end);
+    const std::string_view level = filter.substr(0, filter_end);
+    if (wanted == "#" || (wanted != level && (wanted != "+" || level == "#"))) {
+        return wanted == "#";
+    }
+    if (filter_end == std::string_view::npos) {
+        return hint_end == std::string_view::npos || hint.substr(hint_end) == "/#";
+    }
+    return hint_end != std::string_view::npos &&
+           stands_for(hint.substr(hint_end + 1), filter.substr(filter_end + 1));
+}
+
+// The ghosts in a half of a split need no hints.
+std::string audit_hint_rows(Kv& kv, const Machine& machine) {
+    const SpreadRow& spread = machine.spread();
+    std::set<std::string> filters;
+    if (!spread.listed.empty()) {
+        scan_table(kv, Table::kSubscription, [&](std::string_view key, std::string_view) {
+            if (spread.listed.covers(key.substr(9))) {
+                filters.emplace(key.substr(9));
+            }
+            return true;
+        });
+    }
+    std::string faults;
+    scan_table(kv, Table::kHinted, [&](std::string_view key, std::string_view hint) {
+        const std::string filter(key.substr(1));
+        if (filters.erase(filter) == 0) {
+            faults += "no subscription has the hinted filter " + filter + "\n";
+        } else if (!stands_for(hint, filter)) {
+            faults += "the hint " + std::string(hint) + " does not match " + filter + "\n";
+        }
+        return true;
+    });
+    for (const std::string& filter : filters) {
+        if (spread.spread.covers(filter) && machine.split().stage != SplitStage::kHalf) {
+            faults += "the filter " + filter + " has no hint\n";
+        }
+    }
+    return faults;
+}
+
+std::string hint_text(std::string_view hint, std::uint64_t of_set) {
+    return "the hint " + std::string(hint) + " of set " + std::to_string(of_set);
+}
+
 }  // namespace
+
+std::string audit_hints(const std::vector<AuditedSet>& sets) {
+    std::string faults;
+    for (const AuditedSet& set : sets) {
+        const std::string name = "set " + std::to_string(set.id.value());
+        if (const std::string own = audit_hint_rows(set.kv, set.machine); !own.empty()) {
+            faults += "in " + name + " " + own;
+        }
+        std::set<std::string> wanted;
+        for (const AuditedSet& other : sets) {
+            scan_table(other.kv, Table::kHinted, [&](std::string_view, std::string_view hint) {
+                if (other.id != set.id) {
+                    wanted.insert(hint_text(hint, other.id.value()));
+                }
+                return true;
+            });
+        }
+        scan_table(set.kv, Table::kInterest, [&](std::string_view key, std::string_view) {
+            if (is_hint(key.substr(9))) {
+                const std::string held =
+                    hint_text(key.substr(10), ByteReader(key.substr(1)).key_u64());
+                faults += wanted.erase(held) == 0 ? name + " keeps " + held + "\n" : "";
+            }
+            return true;
+        });
+        for (const std::string& hint : wanted) {
+            faults += name + " lacks " + hint + "\n";
+        }
+    }
+    return faults;
+}
 
 std::string audit(Kv& kv, const Machine& machine) {
     const QueueTables blocks = audit_queues(kv);
@@ -167,7 +249,7 @@ std::string audit(Kv& kv, const Machine& machine) {
                      found.referenced.size());
         report.equal("bodies are the ones referenced", 0, 1);
     }
-    return blocks.faults + report.text();
+    return blocks.faults + report.text() + audit_hint_rows(kv, machine);
 }
 
 }  // namespace causeway::state

@@ -40,6 +40,7 @@ std::string to_text(const Outputs& outputs) {
     for (const StreamOutputs& stream : outputs.streams) {
         text += "stream " + std::to_string(stream.stream) + " at " + std::to_string(stream.time) +
                 (stream.dead ? " dead\n" : "\n");
+        text += stream.spread.empty() ? "" : "spread " + stream.spread + "\n";
         for (const CommandResult& result : stream.results) {
             text += to_text(result);
         }
@@ -178,7 +179,7 @@ void Rig::apply(const SharedBytes& entry) {
     machine_->commit();
     last_entry_ = entry;
     for (const StreamOutputs& stream : out_.streams) {
-        seqs_[stream.stream] += stream.child ? kSplitLeap : 0;
+        seqs_[stream.stream] += stream.leaps() ? kSplitLeap : 0;
     }
     EXPECT_EQ(audit(kv_, *machine_), "");
     if (mode_ == Mode::kRestarting) {
@@ -191,8 +192,10 @@ void Rig::restart() {
     const SetMs timer = machine_->next_timer();
     const bool work = machine_->has_work();
     const bool quiet_work = machine_->has_quiet_work();
+    const SpreadTurn turn = machine_->spread().turn;
     machine_ = std::make_unique<Machine>(counted_);
     ASSERT_TRUE(machine_->load().has_value());
+    EXPECT_EQ(machine_->spread().turn, turn);
     EXPECT_EQ(to_text(machine_->statistics()), before);
     EXPECT_EQ(machine_->next_timer(), timer);
     EXPECT_EQ(machine_->has_work(), work);

@@ -233,7 +233,7 @@ TEST_P(UnloggedElsewhere, NamesTheSetsThatWantIt) {
     EXPECT_EQ(again.username, "");
     for (const std::uint32_t set : {1U, 3U}) {
         Outputs there;
-        sets.rig(set).machine().publish_unlogged_from_peer(again, frame, there);
+        sets.rig(set).machine().publish_unlogged(again, frame, there, true);
         ASSERT_THAT(there.streams, SizeIs(1));
         EXPECT_THAT(there.streams[0].deliveries, SizeIs(1));
         EXPECT_EQ(there.streams[0].deliveries[0].qos, 0);
@@ -265,7 +265,7 @@ TEST_P(UnloggedElsewhere, NamesASetOnceForAllItsSharedSubscriptions) {
     Publish again;
     ASSERT_TRUE(decode_header(in, header) && decode(in, again));
     Outputs there;
-    sets.rig(3).machine().publish_unlogged_from_peer(again, frame, there);
+    sets.rig(3).machine().publish_unlogged(again, frame, there, true);
     ASSERT_THAT(there.streams, SizeIs(1));
     EXPECT_THAT(there.streams[0].deliveries, SizeIs(kGroups));
     EXPECT_THAT(there.streams[0].messages, SizeIs(1));

@@ -93,7 +93,7 @@ CommandResult Sets::publish(std::string_view client, std::uint64_t epoch, Publis
     command.client_id = client;
     command.epoch = epoch;
     command.body = body;
-    return run(home(command.qos == 2 ? client : command.topic), command);
+    return run(home(command.qos == 2 ? client : command.key()), command);
 }
 
 CommandResult Sets::publish(std::string_view client, std::uint64_t epoch, std::string_view topic,
@@ -263,6 +263,13 @@ std::string Sets::interests_differ() {
             };
             if (key[0] == static_cast<char>(Table::kInterest)) {
                 held[id].emplace(static_cast<std::uint32_t>(number()), key.substr(9));
+            }
+            if (key[0] == static_cast<char>(Table::kHinted)) {
+                for (const auto& [other, unused] : sets_) {
+                    if (other != id) {
+                        wanted[other].emplace(id, kHintMark + value);
+                    }
+                }
             }
             if (key[0] == static_cast<char>(Table::kSubscription)) {
                 const std::string filter = key.substr(9);

@@ -53,7 +53,8 @@ public:
                             std::uint8_t qos = 1);
     CommandResult unsubscribe(std::string_view client, std::uint64_t epoch,
                               std::string_view filter);
-    // A publish as the gateway sends it: QoS 2 to the client's home, else to the topic's set.
+    // A publish as the gateway sends it: to the client's home at QoS 2 or with `at_home`, else to
+    // the topic's set.
     CommandResult publish(std::string_view client, std::uint64_t epoch, Publish command,
                           std::string_view payload);
     CommandResult publish(std::string_view client, std::uint64_t epoch, std::string_view topic,
@@ -80,7 +81,7 @@ public:
     // Until no stream and no set has anything to do.
     void pump();
     // What `to` wants and has from the streams of `from`, as one text a line; empty: they agree
-    // with the subscriptions of `to`.
+    // with the subscriptions and hints of `to`.
     std::string interests_differ();
     [[nodiscard]] std::size_t network() const { return network_.size(); }
     std::uint64_t batch_bytes = 120;  // a few items

@@ -6,6 +6,7 @@
 #include "core/message/body.h"
 #include "core/message/peer.h"
 #include "core/message/run.h"
+#include "core/message/spread.h"
 #include "core/message/steer.h"
 #include "test/core/trace/traced.h"
 
@@ -149,6 +150,7 @@ void Workload::publish(std::string& out) {
     command.retain = random_.chance(1, 4);
     command.outputs_only = command.qos == 0;
     command.outputs = routed;
+    command.at_home = command.epoch != 0 && machine_->spread().spread.covers(command.topic);
     encode(header(connection.stream), command, out);
 }
 
@@ -391,7 +393,7 @@ void Workload::peer_items(std::string& out) {
         item.publisher_epoch = any_connection().epoch;
         item.qos = static_cast<std::uint8_t>(random_.below(3));
         item.retain = random_.chance(1, 3);
-        item.retain_only = random_.chance(1, 6);
+        item.served.all = random_.chance(1, 6);
         item.filter = any(kFilters);
         item.session = 1 + random_.below(30);
         std::string of_queue;
@@ -465,6 +467,21 @@ void Workload::burst(std::string& entry) {
     }
 }
 
+// Only a set that stays alone gets further than to the listing. This comes last in its entry, since
+// the numbers of the streams leap behind it.
+void Workload::spread(std::string& entry) {
+    const bool closes = machine_->spread().turn != SpreadTurn::kNone;
+    if (shared_ || now_ % (closes ? 2 : 16) != 0) {
+        return;
+    }
+    std::string bytes;
+    encode(CommandHeader{},
+           SpreadOrder{closes ? SpreadOrder::Action::kClose : SpreadOrder::Action::kList,
+                       device_key(kTopics[now_ / 16 % kTopics.size()])},
+           bytes);
+    append_frame(bytes, entry);
+}
+
 std::string Workload::entry(Machine& machine) {
     machine_ = &machine;
     now_ += random_.below(random_.chance(1, 8) ? 40'000 : 1500);
@@ -496,6 +513,7 @@ std::string Workload::entry(Machine& machine) {
             append_frame(of_queue, bytes);
         }
     }
+    spread(bytes);
     return bytes;
 }
 
@@ -513,6 +531,7 @@ void Workload::observe(const Outputs& outputs) {
         }
     }
     for (const StreamOutputs& stream : outputs.streams) {
+        seqs_[stream.stream] += stream.leaps() ? kSplitLeap : 0;
         for (const CommandResult& result : stream.results) {
             OpenAnswer answer;
             if (result.detail.size() > 2 && decode(result.detail, answer) &&

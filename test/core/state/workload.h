@@ -73,6 +73,7 @@ private:
     void peer_items(std::string& out);
     void peer_acked(std::string& out);
     void burst(std::string& entry);
+    void spread(std::string& entry);
 
     Random random_;
     QueueDice dice_{random_};

@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
+#include <set>
 
 #include "rules/sink/http_request.h"
 #include "test/core/io/support.h"
@@ -44,6 +45,7 @@ public:
                              : " " + std::string(reason) + " -> " + std::string(dead_letter)));
         loop_.post([this, sink = std::string(sink), n] { owed[sink].erase(n); });
     }
+    void let_overtake(std::string_view sink, std::uint64_t) override { overtaken.emplace(sink); }
     [[nodiscard]] bool can_park() const override { return parks; }
     void on_role(absl::AnyInvocable<void(bool)>) override {}
     void on_ready(absl::AnyInvocable<void(std::string_view)> ready) override {
@@ -53,6 +55,7 @@ public:
     static constexpr SetMs kSetNow = 1'700'000'000'000;
     std::map<std::string, std::map<std::uint64_t, OwedDelivery>> owed;
     std::vector<std::string> ended;
+    std::set<std::string> overtaken;
     bool parks = true;
 
 private:
@@ -136,6 +139,18 @@ struct RunnerTest : testing::Test {
     MemoryOutbox outbox{loop};
     Attempts attempts;
 };
+
+TEST_F(RunnerTest, OtherSetsWaitForTheBacklogOfASinkOnlyWhileARuleFileNamesIt) {
+    Runner runner(loop, outbox, held(), {.set = GroupId(3), .limits = {}, .removed_ms = 1});
+    outbox.add("hook", 1);
+    outbox.add("gone", 1);
+    const std::vector sinks{config("hook")};
+    EXPECT_TRUE(runner.apply(sinks).empty());
+    ASSERT_TRUE(until([&] { return outbox.overtaken.contains("gone"); }));
+    EXPECT_FALSE(outbox.overtaken.contains("hook"));
+    EXPECT_TRUE(runner.apply({}).empty());
+    EXPECT_TRUE(until([&] { return outbox.overtaken.contains("hook"); }));
+}
 
 TEST_F(RunnerTest, DeliversOverHttpAndRetries) {
     int failures = 2;

@@ -4,10 +4,11 @@ set(simulator app.cc checker.cc device.cc device_packets.cc faults.cc gateway.cc
     control_check.cc node_control.cc node_start.cc operator.cc settled.cc world.cc
     node_mail.cc outboxes.cc settings.cc slot_watch.cc split_check.cc split_faults.cc
     campus_check.cc campus_link.cc campuses.cc node_campus.cc cover_faults.cc ordered_sender.cc
-    bounds.cc node_volume.cc slow_ways.cc ../history/delivery_check.cc ../history/register_check.cc)
+    bounds.cc node_volume.cc slow_ways.cc spreads.cc spread_outputs.cc
+    ../history/delivery_check.cc ../history/register_check.cc)
 # One compilation: most of its time goes into headers.
 set_source_files_properties(${simulator} PROPERTIES UNITY_GROUP simulator)
-set(apps floods.cc mistakes.cc one_broker.cc probe.cc rounds.cc queue_apps.cc queue_requests.cc
+set(apps floods.cc mistakes.cc one_broker.cc probe.cc rounds.cc spread_rounds.cc queue_apps.cc queue_requests.cc
     stream_apps.cc stream_consumer.cc stream_producer.cc stream_requests.cc)
 set_source_files_properties(${apps} PROPERTIES UNITY_GROUP apps)
 set(shadow_apps coap_device.cc shadow_apps.cc shadow_device.cc shadow_notes.cc ../history/shadow_check.cc)
@@ -78,6 +79,14 @@ causeway_add_test(cluster_sim_shadows_splits LONG simulation SECONDS 30 COMMAND 
 causeway_add_test(cluster_sim_splits LONG simulation SECONDS 80 COMMAND cluster_sim --splits --seeds 300)
 causeway_add_test(cluster_sim_campus LONG simulation SECONDS 80 COMMAND cluster_sim --campus --seeds 200)
 causeway_add_test(cluster_sim_covers LONG simulation SECONDS 80 COMMAND cluster_sim --covers --seeds 200)
+foreach(part RANGE 2)
+  math(EXPR first "1 + 500 * ${part}")
+  causeway_add_test(cluster_sim_spread_${part} LONG simulation SECONDS 200
+                    COMMAND cluster_sim --spread --first ${first} --seeds 500)
+endforeach()
+causeway_add_test(cluster_sim_spread_light LONG simulation SECONDS 100 COMMAND cluster_sim --spread --light --seeds 2500)
+causeway_add_test(cluster_sim_spread_light_splits LONG simulation SECONDS 100
+                  COMMAND cluster_sim --spread --splits --light --seeds 1000)
 
 # A seed is the whole run: its trace is the same each time.
 causeway_add_test(cluster_sim_replays LONG simulation
@@ -101,6 +110,7 @@ causeway_add_test(cluster_sim_sanitized_shadows SECONDS 5 COMMAND cluster_sim_sa
 causeway_add_test(cluster_sim_sanitized_splits SECONDS 8 COMMAND cluster_sim_sanitized --splits --seeds 3)
 causeway_add_test(cluster_sim_sanitized_campus SECONDS 8 COMMAND cluster_sim_sanitized --campus --seeds 3)
 causeway_add_test(cluster_sim_sanitized_covers SECONDS 8 COMMAND cluster_sim_sanitized --covers --seeds 2)
+causeway_add_test(cluster_sim_sanitized_spread SECONDS 12 COMMAND cluster_sim_sanitized --spread --seeds 3)
 
 # The test of the tests: each bug of core/base/seeded_bug.h that is planted for it must be found, and by
 # the check that is there for it.
@@ -153,4 +163,14 @@ foreach(bug perform_past_cut sends_while_held deposed_leader_in_cut standby_serv
 endforeach()
 foreach(bug serve_before_mark withdrawn_behind_copy partner_takes_qos2 late_unmarked)
   causeway_add_test(cluster_sim_${bug} LONG planted SECONDS 60 COMMAND cluster_sim --covers --bug ${bug} --seeds 1500)
+endforeach()
+foreach(bug suback_before_hint hint_ends_with_first_filter retained_answered_at_home)
+  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --spread --broker --bug ${bug} --seeds 100)
+endforeach()
+foreach(bug owner_serves_groups_again spread_undrained direct_behind_spread home_calls_sink_early)
+  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --spread --full --bug ${bug} --seeds 300)
+endforeach()
+foreach(bug child_lacks_hint split_divides_by_topic)
+  causeway_add_test(cluster_sim_${bug} LONG planted
+                    COMMAND cluster_sim --spread --splits --full --bug ${bug} --seeds 300)
 endforeach()

@@ -11,8 +11,10 @@ struct SimCluster {
     SimCluster(World& world, const NodeSettings& settings, Router& rules, CampusEnd* campus)
         : checker(world, settings.founders, settings.sets, settings.bounds.replica.raft),
           control_check(world, checker),
-          split_check(world, settings.splits != 0 && campus == nullptr ? settings.sets : 0,
-                      control_check.truth()),
+          split_check(
+              world,
+              (settings.splits != 0 || settings.spreads) && campus == nullptr ? settings.sets : 0,
+              control_check.truth()),
           network(world, NetworkOptions{}),
           around{world, network, checker, control_check, split_check, rules, settings, campus},
           faults(around, nodes),

@@ -3,8 +3,9 @@
 // workloads than
 // --full. With --splits the sets split, and with --campus a second campus follows and takes over;
 // the seed then chooses the workload unless one is named. --covers is a full run on five nodes,
-// whose sets lose their majorities. Every failing seed is listed, also one that ends its process;
-// the first is run again, and the last lines of its trace are printed.
+// whose sets lose their majorities. --spread goes with all of these, and alone the seed chooses
+// among them. Every failing seed is listed, also one that ends its process; the first is run again,
+// and the last lines of its trace are printed.
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -45,6 +46,22 @@ constexpr std::array kSplitWorkloads{
 constexpr std::array kCampusWorkloads{Workload::kFull, Workload::kLight,   Workload::kQueues,
                                       Workload::kFull, Workload::kStreams, Workload::kRules,
                                       Workload::kFull};
+// Their number is odd too.
+constexpr std::array<RunOptions, 15> kSpreadRuns{{{.workload = Workload::kLight},
+                                                  {.workload = Workload::kFull},
+                                                  {.workload = Workload::kFull, .splits = true},
+                                                  {.workload = Workload::kBroker},
+                                                  {.workload = Workload::kStreams},
+                                                  {.workload = Workload::kFull, .covers = true},
+                                                  {.workload = Workload::kLight, .splits = true},
+                                                  {.workload = Workload::kQueues},
+                                                  {.workload = Workload::kFull},
+                                                  {.workload = Workload::kFull, .campus = true},
+                                                  {.workload = Workload::kStreams, .splits = true},
+                                                  {.workload = Workload::kRules},
+                                                  {.workload = Workload::kFloods},
+                                                  {.workload = Workload::kShadows},
+                                                  {.workload = Workload::kFull, .splits = true}}};
 
 bool hunting = false;  // a planted bug: it must be found
 
@@ -184,6 +201,17 @@ constexpr struct {
     {"brake_shut_for_dead_target", SeededBug::kBrakeShutForDeadTarget, {"INV-brake"}},
     {"qos0_passes_lost_frame", SeededBug::kQos0PassesLostFrame, {"INV-in-turn"}},
     {"receive_maximum_exceeded", SeededBug::kReceiveMaximumExceeded, {"receive maximum"}},
+    {"suback_before_hint", SeededBug::kSubackBeforeHint, {"INV-hint-covers", "acknowledged"}},
+    {"hint_ends_with_first_filter",
+     SeededBug::kHintEndsWithFirstFilter,
+     {"INV-hint-covers", "acknowledged"}},
+    {"child_lacks_hint", SeededBug::kChildLacksHint, {"INV-hint-covers", "acknowledged"}},
+    {"owner_serves_groups_again", SeededBug::kOwnerServesGroupsAgain, {"shared twice"}},
+    {"retained_answered_at_home", SeededBug::kRetainedAnsweredAtHome, {"retained"}},
+    {"spread_undrained", SeededBug::kSpreadUndrained, {"order", "stream order"}},
+    {"direct_behind_spread", SeededBug::kDirectBehindSpread, {"INV-spread-switch"}},
+    {"split_divides_by_topic", SeededBug::kSplitDividesByTopic, {"INV-one-set-acts"}},
+    {"home_calls_sink_early", SeededBug::kHomeCallsSinkEarly, {"order"}},
 };
 
 bool plant(const std::string& name) {
@@ -229,6 +257,7 @@ struct Arguments {
     bool splits = false;
     bool campus = false;
     bool covers = false;
+    bool spread = false;
     std::optional<Workload> workload;
     std::uint64_t seconds_max = 0;  // of this machine's time; 0: no limit
     std::size_t lines = kTraceLines;
@@ -240,6 +269,10 @@ bool parse(int argc, char** argv, Arguments& out) {
         if (name == "--trace") {
             out.trace = true;
             out.lines = 10'000'000;
+            continue;
+        }
+        if (name == "--spread") {
+            out.spread = true;
             continue;
         }
         if (name == "--splits" || name == "--campus" || name == "--covers") {
@@ -278,7 +311,7 @@ bool parse(int argc, char** argv, Arguments& out) {
             return false;
         }
     }
-    return true;
+    return !(out.spread && out.splits && out.workload == Workload::kRules);
 }
 
 void print_trace(const RunResult& result) {
@@ -300,20 +333,35 @@ struct Progress {
     }
 };
 
+RunOptions options_of(const Arguments& arguments, std::uint64_t seed) {
+    RunOptions options{
+        .splits = arguments.splits, .campus = arguments.campus, .covers = arguments.covers};
+    if (arguments.workload) {
+        options.workload = *arguments.workload;
+    } else if (arguments.splits) {
+        const Workload drawn = kSplitWorkloads.at(seed % kSplitWorkloads.size());
+        // A child would wait for the sinks of those rules until the end, and not get ready.
+        options.workload = arguments.spread && drawn == Workload::kRules ? Workload::kFull : drawn;
+    } else if (arguments.campus) {
+        options.workload = kCampusWorkloads.at(seed % kCampusWorkloads.size());
+    } else if (arguments.spread && !arguments.covers) {
+        options = kSpreadRuns.at(seed % kSpreadRuns.size());
+    }
+    options.seed = seed;
+    options.trace_lines = arguments.trace ? arguments.lines : 0;
+    options.spread = arguments.spread;
+    return options;
+}
+
 // Returns what failed, or nothing.
 std::string run_seed(const Arguments& arguments, Progress& progress) {
-    const Workload workload = arguments.workload.value_or(
-        arguments.splits   ? kSplitWorkloads.at(progress.seed % kSplitWorkloads.size())
-        : arguments.campus ? kCampusWorkloads.at(progress.seed % kCampusWorkloads.size())
-                           : Workload::kFull);
-    const std::string switches = std::string(arguments.splits   ? " --splits"
-                                             : arguments.campus ? " --campus"
-                                             : arguments.covers ? " --covers"
-                                                                : "") +
-                                 kSwitches.at(static_cast<std::size_t>(workload));
-    RunOptions options{progress.seed,    arguments.trace ? arguments.lines : 0,
-                       workload,         arguments.splits,
-                       arguments.campus, arguments.covers};
+    RunOptions options = options_of(arguments, progress.seed);
+    const std::string switches = std::string(options.spread ? " --spread" : "") +
+                                 (options.splits   ? " --splits"
+                                  : options.campus ? " --campus"
+                                  : options.covers ? " --covers"
+                                                   : "") +
+                                 kSwitches.at(static_cast<std::size_t>(options.workload));
     const RunResult result = run_cluster(options);
     progress.totals.add(result.totals);
     print_trace(result);
@@ -406,7 +454,9 @@ int main(int argc, char** argv) {
             "or --floods.\n"
             "With --splits, alone or beside one of them, the sets split.\n"
             "With --campus in its place, a second campus follows and takes over.\n"
-            "With --covers alone, sets lose their majorities and are covered.\n",
+            "With --covers alone, sets lose their majorities and are covered.\n"
+            "With --spread, alone or beside any of these, prefixes are spread. Only --rules with\n"
+            "--splits cannot have it.\n",
             stderr);
         return 2;
     }

@@ -303,7 +303,7 @@ void SimDevice::connect() {
     if (v5 && options_.persistent) {
         packet.properties.session_expiry_interval_s = options_.expiry_s;
     }
-    const std::string will_topic = "w/" + options_.name + "/will";
+    const std::string will_topic = options_.will_stem + options_.name + "/will";
     std::string will_payload;
     if (options_.will) {
         ++totals_.wills;
@@ -422,7 +422,7 @@ void SimDevice::settle_wills() {
         if (will.accepted && !will.normal && !stands && !had_grace) {
             ++totals_.wills_due;
             note(EventKind::kAcknowledged, will.id, options_.will_qos,
-                 "w/" + options_.name + "/will");
+                 options_.will_stem + options_.name + "/will");
         }
     }
 }
@@ -480,7 +480,7 @@ void SimDevice::greet() {
     }
     Outgoing out;
     out.id = fleet_.next_id++;
-    out.topic = "w/" + options_.name + "/here";
+    out.topic = options_.will_stem + options_.name + "/here";
     out.packet_id = free_packet_id();
     if (risen) {
         fleet_.presence[out.id] = {who_, connection_, connected_at_, false};

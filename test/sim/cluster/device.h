@@ -94,6 +94,7 @@ struct DeviceOptions {
     bool of_crew = false;
     bool steady = false;  // it changes its connection far less often
     bool will = false;
+    std::string will_stem = "w/";  // of the topics of its will and its first word
     std::uint8_t will_qos = 1;
     std::uint32_t will_delay_s = 0;  // 5.0 only, as the next
     std::uint32_t expiry_s = ~0U;    // of a persistent session

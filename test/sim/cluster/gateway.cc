@@ -338,7 +338,7 @@ void SimGateway::perform(Connection& connection) {
                         tag);
     }
     if (effects.has_unlogged) {
-        full |= !streams_.submit_unlogged(effects.unlogged.topic, effects.unlogged);
+        full |= !streams_.submit_unlogged(effects.unlogged.key(), effects.unlogged);
     }
     if (connection.socket && !connection.left && !effects.bytes.empty()) {
         std::string bytes;

@@ -40,6 +40,7 @@ struct NodeSettings {
     std::uint32_t sets = 1;    // at the founding
     std::uint32_t splits = 0;  // that the operator wants
     bool covers = false;       // two nodes join at once, and most devices have a standby
+    bool spreads = false;      // the operator spreads prefixes
     MonoMs split_patience_ms = node::ControlOptions{}.split_patience_ms;
     TimeUs fault_pause_max = 2'500 * kMs;
     Bounds bounds;

@@ -259,7 +259,7 @@ void SimNode::answer(const replica::Route& to, const Message& message) {
 void SimNode::on_opened(GroupId group, const replica::Route& to,
                         const replica::OpenedStream& opened) {
     answer(to, wire::StreamOpened{group, to.address.loop, to.attachment, opened.stream,
-                                  opened.index, opened.applied, opened.layout});
+                                  opened.index, opened.applied, opened.layout, opened.spread});
 }
 
 void SimNode::on_welcome(GroupId group, const replica::Route& to, std::uint64_t applied_seq) {

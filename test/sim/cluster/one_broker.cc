@@ -51,7 +51,7 @@ void OneBroker::begin_round() {
 
 Probe& OneBroker::probe() { return add_probe(absl::StrCat("b/c", ++names_)); }
 
-std::string OneBroker::topic() { return absl::StrCat("b/t", ++names_); }
+std::string OneBroker::topic() { return absl::StrCat(stem, "b/t", ++names_); }
 
 void OneBroker::order_round() {
     Probe& watcher = probe();
@@ -154,37 +154,38 @@ void OneBroker::burst_round() {
         .expiry_s = persistent ? kProbeExpiryS : 0,
         .receive_maximum = static_cast<std::uint16_t>(world_.random.chance(1, 2) ? 10 : 1000),
         .read_delay = persistent && qos != 0 ? 0 : 30 * kMs};
-    const std::string stem = absl::StrCat("burst", ++names_, "/");
-    const auto retain = [&writer, stem] {
+    const std::string shelf = absl::StrCat(stem, "burst", ++names_, "/");
+    const auto retain = [&writer, shelf] {
         writer.connect({});
         for (std::size_t i = 0; i < kTopics; ++i) {
-            writer.publish(absl::StrCat(stem, i), absl::StrCat("r", i, std::string(4000, ' ')), 1,
+            writer.publish(absl::StrCat(shelf, i), absl::StrCat("r", i, std::string(4000, ' ')), 1,
                            true);
         }
         writer.write();
     };
-    steps_ = {
-        {"messages are retained", retain},
-        {"a subscriber gets all retained messages",
-         [&reader, login, stem, qos] { reader.connect(login).subscribe(stem + "+", qos).write(); },
-         [&reader] {
-             return reader.got.size() >= kTopics && distinct({&reader}, 'r') == kTopics;
-         }}};
+    steps_ = {{"messages are retained", retain},
+              {"a subscriber gets all retained messages",
+               [&reader, login, shelf, qos] {
+                   reader.connect(login).subscribe(shelf + "+", qos).write();
+               },
+               [&reader] {
+                   return reader.got.size() >= kTopics && distinct({&reader}, 'r') == kTopics;
+               }}};
 }
 
 void OneBroker::crew_round() {
     constexpr std::size_t kJobs = 12;
     Probe& boss = probe();
     const std::vector<Probe*> crew{&probe(), &probe(), &probe(), &probe()};
-    const std::string stem = absl::StrCat("crew", ++names_);
+    const std::string jobs = absl::StrCat(stem, "crew", ++names_);
     const bool one_topic = world_.random.chance(1, 2);
-    const auto send_jobs = [&boss, stem, one_topic](char batch) {
+    const auto send_jobs = [&boss, jobs, one_topic](char batch) {
         for (std::size_t i = 0; i < kJobs; ++i) {
-            boss.publish(absl::StrCat(stem, "/", one_topic ? 0 : i), batch + std::to_string(i), 1);
+            boss.publish(absl::StrCat(jobs, "/", one_topic ? 0 : i), batch + std::to_string(i), 1);
         }
         boss.write();
     };
-    const auto join = [&boss, crew, filter = "$share/g/" + stem + (one_topic ? "/0" : "/+")] {
+    const auto join = [&boss, crew, filter = "$share/g/" + jobs + (one_topic ? "/0" : "/+")] {
         boss.connect({}).write();
         for (Probe* member : crew) {
             member->connect({.expiry_s = kProbeExpiryS}).subscribe(filter, 1).write();

@@ -19,6 +19,8 @@ public:
     // the number `burst_at`, from 1, is a burst; 0: none is.
     void judge(std::uint32_t rounds, std::uint32_t burst_at);
 
+    std::string stem;  // All topics begin with it.
+
 private:
     void begin_round() override;
     Probe& probe();

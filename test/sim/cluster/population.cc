@@ -1,5 +1,6 @@
 #include "test/sim/cluster/population.h"
 
+#include <algorithm>
 #include <string>
 
 namespace causeway::sim {
@@ -94,6 +95,44 @@ std::vector<DeviceOptions> draw_for_streams(Random& random) {
     return devices;
 }
 
+void publish_under(Random& random, const std::vector<std::string>& prefixes, std::size_t i,
+                   DeviceOptions& device) {
+    const auto any = [&] { return prefixes[random.below(prefixes.size())]; };
+    for (std::string& one : device.topics) {
+        if (random.chance(3, 4)) {
+            one.replace(0, one.rfind('/'), any());
+        }
+    }
+    device.topics.push_back(any() + "/" + std::to_string(i) + "/up");
+    device.prefix = any() + "/" + device.name;
+    if (!device.retained.empty()) {
+        device.retained.insert(0, prefixes.front() + "/");
+    }
+}
+
+// A wildcard in the prefix would make every home forward, with or without a hint. The first filter
+// is the form of the next two, which then share its hint, and it is the one that ends most often.
+void subscribe_under(Random& random, const std::vector<std::string>& prefixes,
+                     const std::string& will_stem, DeviceOptions& device) {
+    std::vector<DeviceOptions::Filter> filters;
+    for (const std::string& prefix : prefixes) {
+        for (const char* rest : {"/+/up", "/0/up", "/1/up", "/t0", "/t1"}) {
+            if (random.chance(1, 2)) {
+                filters.push_back({prefix + rest, static_cast<std::uint8_t>(1 + random.below(2))});
+            }
+        }
+        if (random.chance(1, 6)) {
+            filters.push_back({prefix + "/#", static_cast<std::uint8_t>(random.below(3))});
+        }
+    }
+    for (const DeviceOptions::Filter& one : device.filters) {
+        if (one.filter == "w/#") {
+            filters.push_back({will_stem + "#", one.qos});
+        }
+    }
+    device.filters = std::move(filters);
+}
+
 }  // namespace
 
 void vary_as_fleet(Random& random, std::vector<DeviceOptions>& devices) {
@@ -140,6 +179,39 @@ void vary_for_covers(Random& random, std::vector<DeviceOptions>& devices) {
             std::erase(device.qos, 2);  // which would soon take all its packet ids
         }
     }
+}
+
+std::vector<std::string> vary_for_spreading(Random& random, std::vector<DeviceOptions>& devices) {
+    const auto publishes = [](const DeviceOptions& one) { return !one.topics.empty(); };
+    while (std::ranges::count_if(devices, publishes) < 3) {
+        DeviceOptions twin = *std::ranges::find_if(devices, publishes);
+        twin.name += "-" + std::to_string(devices.size());
+        devices.push_back(std::move(twin));
+    }
+    std::vector<std::string> prefixes{"d/p" +
+                                      std::to_string(random.chance(1, 2) ? 0 : random.below(5))};
+    if (random.chance(1, 2)) {
+        prefixes.push_back("d/p" + std::to_string(random.between(5, 10)));
+    }
+    const bool wills = std::ranges::any_of(devices, &DeviceOptions::will) && random.chance(1, 2);
+    const std::string will_stem = wills ? "w/all/" : "w/";
+    const bool by_hints = random.chance(2, 3);
+    std::size_t publishers = 0;
+    for (DeviceOptions& device : devices) {
+        device.name = std::to_string(random.below(1000)) + device.name;
+        device.will_stem = will_stem;
+        if (publishes(device)) {
+            publish_under(random, prefixes, publishers++, device);
+        } else if (device.reader) {
+            device.filters.front().filter.insert(0, prefixes.front() + "/");
+        } else if (by_hints && !device.of_crew) {
+            subscribe_under(random, prefixes, will_stem, device);
+        }
+    }
+    if (wills) {
+        prefixes.emplace_back("w/all");
+    }
+    return prefixes;
 }
 
 void draw_crew(Random& random, std::vector<DeviceOptions>& devices) {

@@ -1,6 +1,7 @@
 // Who takes part in a run: publishers, subscribers and readers of retained messages, drawn.
 #pragma once
 
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -41,5 +42,8 @@ void vary_for_splits(Random& random, std::vector<DeviceOptions>& devices);
 void draw_crew(Random& random, std::vector<DeviceOptions>& devices);
 // Effect: subscribers see the mark of a late message, and many connections outlast an outage.
 void vary_for_covers(Random& random, std::vector<DeviceOptions>& devices);
+// Effect: three publishers or more, whose client ids say nothing of their topics, have most of
+// those under the one to three prefixes that are returned. The first has all retained messages.
+std::vector<std::string> vary_for_spreading(Random& random, std::vector<DeviceOptions>& devices);
 
 }  // namespace causeway::sim

@@ -6,4 +6,4 @@ replays() {
   once=$(trace "$@")
   [ "$(wc -l <<<"$once")" -gt 500 ] && [ "$once" = "$(trace "$@")" ]
 }
-replays 3 && replays 9 && replays 27 && replays 5 --queues && replays 1 --splits
+replays 3 && replays 9 && replays 27 && replays 5 --queues && replays 1 --splits && replays 1 --spread

@@ -122,7 +122,7 @@ std::uint64_t RulesWithMemory::route(const Publish& publish, SetMs now, std::str
         return 1;
     }
     // One of the set that takes the publish, so that its time is known.
-    const std::string key(publish.qos == 2 ? publish.client_id : publish.topic);
+    const std::string key(publish.qos == 2 ? publish.client_id : publish.key());
     const std::uint64_t n = hash64(publish.body) % 100;
     std::string accepted;
     ByteWriter(accepted).varint(now);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <sstream>
+#include <utility>
 
 #include <absl/strings/str_join.h>
 
@@ -22,6 +23,8 @@
 #include "test/sim/cluster/settled.h"
 #include "test/sim/cluster/shadow_apps.h"
 #include "test/sim/cluster/split_faults.h"
+#include "test/sim/cluster/spread_outputs.h"
+#include "test/sim/cluster/spread_rounds.h"
 #include "test/sim/cluster/stream_apps.h"
 #include "test/sim/cluster/upgrade.h"
 #include "test/sim/history/delivery_check.h"
@@ -60,6 +63,11 @@ private:
     [[nodiscard]] bool has_mistakes() const {
         return options_.workload == Workload::kRules && !campuses_;
     }
+    [[nodiscard]] bool has_spread_outputs() const {
+        return options_.spread && !options_.campus &&
+               (options_.workload == Workload::kFull || options_.workload == Workload::kLight ||
+                options_.workload == Workload::kBroker);
+    }
     [[nodiscard]] const SimCluster& serving() const {
         return campuses_ ? campuses_->serving() : founded_;
     }
@@ -71,6 +79,10 @@ private:
     }
     void finish_upgrade();
     void begin();
+    void begin_spreading();
+    void expect_spread();
+    void expect_spread_rounds();
+    void check_spread();
     void expect_campuses();
     void expect_five_nodes();
     void expect_cover();
@@ -107,11 +119,13 @@ private:
     Mistakes mistakes_{world_, with_memory_};
     OverflowRule overflow_rule_;
     WillRule will_rule_;
+    SpreadOutputs spread_outputs_{world_, *this, queue_rule_};
     Router& rules_ = options_.workload == Workload::kFloods  ? static_cast<Router&>(will_rule_)
                      : options_.workload == Workload::kRules ? static_cast<Router&>(mistakes_)
                      : options_.workload == Workload::kShadows
                          ? static_cast<Router&>(overflow_rule_)
-                         : queue_rule_;
+                     : has_spread_outputs() ? static_cast<Router&>(spread_outputs_)
+                                            : queue_rule_;
     std::unique_ptr<Campuses> campuses_ =  // null: there is one cluster
         options_.campus ? std::make_unique<Campuses>(world_, *this, options_.workload) : nullptr;
     SimCluster founded_{world_, settings_, rules_, campuses_ ? &campuses_->end(0) : nullptr};
@@ -131,6 +145,9 @@ private:
     Floods floods_{founded_, *this, settings_};
     DeviceTotals device_totals_;
     RunTotals totals_;
+    std::unique_ptr<Spreads> spreads_;   // null: no prefix is spread
+    std::vector<std::string> prefixes_;  // that the operator has not been given yet
+    std::unique_ptr<SpreadRounds> spread_rounds_;
 };
 
 ClusterRun::ClusterRun(const RunOptions& options)
@@ -153,7 +170,8 @@ ClusterRun::ClusterRun(const RunOptions& options)
 void ClusterRun::make_devices() {
     std::vector<DeviceOptions> drawn = draw_devices(world_.random, options_.workload);
     const bool as_fleet = world_.random.chance(1, 2);
-    if ((options_.splits || as_fleet) && options_.workload == Workload::kFull && !upgrade_) {
+    if ((options_.splits || options_.spread || as_fleet) && options_.workload == Workload::kFull &&
+        !upgrade_) {
         draw_crew(world_.random, drawn);
     }
     if (as_fleet) {
@@ -166,6 +184,9 @@ void ClusterRun::make_devices() {
         vary_for_covers(world_.random, drawn);
         sender_ = std::make_unique<OrderedSender>(world_, *this);
         history.has_covers = true;
+    }
+    if (options_.spread) {
+        prefixes_ = vary_for_spreading(world_.random, drawn);
     }
     for (DeviceOptions& options : drawn) {
         devices_.push_back(std::make_unique<SimDevice>(world_, *this, at_->checker, device_totals_,
@@ -250,6 +271,9 @@ void ClusterRun::heal() {
     at_->split_check.totals.runs_completed_amid_faults =
         at_->split_check.totals.completed != 0 ? 1 : 0;
     at_->people.finish();
+    if (spreads_) {
+        spreads_->hurry();
+    }
     if (upgrade_) {
         upgrade_->stop();
     }
@@ -302,11 +326,22 @@ void ClusterRun::expect_grown() {
     split_faults_.stop();
 }
 
+// Devices and apps go on for a while, so that the last switch has publishes to move too.
+void ClusterRun::expect_spread() {
+    const TimeUs until = world_.now() + 8 * kSecond;
+    while (world_.failure.empty() && !spreads_->unfinished(*at_).empty() && world_.now() < until) {
+        finish_upgrade();
+        world_.run_until(world_.now() + 100 * kMs);
+    }
+    world_.run_until(world_.now() + kSecond);
+}
+
 void ClusterRun::expect_settled() {
     finishing = true;
     expect("INV-settles", kSettledWithin, [this] {
         finish_upgrade();
-        const std::string job = at_->people.unfinished();
+        const std::string spreading = spreads_ ? spreads_->unfinished(*at_) : "";
+        const std::string job = spreading.empty() ? at_->people.unfinished() : spreading;
         return job.empty() ? unsettled(at_->around, at_->nodes) : job;
     });
 }
@@ -325,15 +360,27 @@ void ClusterRun::expect_one_broker() {
                        : "the child does not get its voters";
         });
     }
+    for (std::string& prefix : std::exchange(prefixes_, {})) {
+        spreads_->list(std::move(prefix), world_.random.below(500 * kMs));
+    }
     const auto burst_at = static_cast<std::uint32_t>(options_.splits ? world_.random.below(40) : 0);
     options_.splits ? one_broker_.judge(kRounds / 2, burst_at < 6 ? burst_at : 0)
                     : one_broker_.judge(kRounds, kRounds);
     expect("INV-liveness", 10 * kQuietWithin,
            [this] { return one_broker_.done() ? "" : "the rounds do not end"; });
     totals_.broker_rounds = one_broker_.rounds_passed();
-    if (options_.splits) {
+    if (options_.splits || spreads_) {
         expect_settled();
     }
+}
+
+void ClusterRun::expect_spread_rounds() {
+    spread_rounds_ = std::make_unique<SpreadRounds>(*at_, *this);
+    spread_rounds_->judge(7);
+    spread_rounds_->start();
+    expect("INV-liveness", 10 * kQuietWithin,
+           [this] { return spread_rounds_->done() ? "" : "the rounds do not end"; });
+    totals_.spreads.rounds = spread_rounds_->rounds_passed();
 }
 
 void ClusterRun::expect_floods() {
@@ -488,8 +535,15 @@ void ClusterRun::will_delivered(std::uint64_t id) {
 
 bool ClusterRun::queues_empty() {
     for (const GroupId set : sets()) {
-        for (const auto& queue : voters(set).front()->machine(set).statistics().queues) {
-            if (queue.messages != 0 && !(sender_ && queue.name == sender_->queue())) {
+        const state::Statistics statistics = voters(set).front()->machine(set).statistics();
+        for (const auto& queue : statistics.queues) {
+            if (queue.messages != 0 && !(sender_ && queue.name == sender_->queue()) &&
+                queue.name != spread_outputs_.queue()) {
+                return false;
+            }
+        }
+        for (const auto& outbox : statistics.outboxes) {
+            if (outbox.messages != 0 && outbox.name == SpreadOutputs::kSink) {
                 return false;
             }
         }
@@ -521,6 +575,15 @@ bool ClusterRun::all_detached() {
 }
 
 void ClusterRun::check_retained() {
+    // A home waits 5 s for the owner of a spread prefix, by its own clock, and then answers anyway.
+    constexpr TimeUs kOwnerAwaited = 4 * kSecond;
+    for (Operation& one : history.operations) {
+        if (spreads_ && one.write && one.return_us != Operation::kNever &&
+            one.return_us - one.call_us >= kOwnerAwaited) {
+            one.return_us = Operation::kNever;
+            ++totals_.spreads.retained_late;
+        }
+    }
     // What a partner took is retained only after its PUBACK, and perhaps twice. The rows on a
     // standby in docs/guarantees.md, "Repeated" and "Overtaken", allow that.
     for (std::size_t at = history.operations.size(); at-- != 0;) {
@@ -596,6 +659,15 @@ void ClusterRun::check_rules() {
     }
 }
 
+// The rules with memory have sinks that are first called in check_rules().
+void ClusterRun::check_spread() {
+    if (std::string wrong = spreads_->judge(*at_, options_.workload != Workload::kRules);
+        !wrong.empty()) {
+        world_.fail(std::move(wrong));
+    }
+    spread_outputs_.note_deliveries(totals_.spreads);
+}
+
 void ClusterRun::check_shadow_history() {
     std::string wrong = shadow_apps_->judge([this](const std::string& topic) {
         const MemoryKv& kv = voters(set_of(topic)).front()->kv(set_of(topic));
@@ -638,6 +710,9 @@ void ClusterRun::begin() {
     if (sender_) {
         expect_five_nodes();
     }
+    if (options_.spread) {
+        begin_spreading();
+    }
     for (const auto& device : devices_) {
         device->start();
     }
@@ -660,6 +735,32 @@ void ClusterRun::begin() {
         cover_faults_.start();
     } else {
         options_.splits ? split_faults_.start() : founded_.faults.start();
+    }
+}
+
+void ClusterRun::begin_spreading() {
+    Random& random = world_.random;
+    spreads_ = std::make_unique<Spreads>(founded_, *this, split_faults_, totals_.spreads);
+    if (has_spread_outputs()) {
+        spread_outputs_.start(founded_);
+    }
+    // A second prefix would wait for sinks that are first called in check_rules().
+    if (options_.workload == Workload::kRules) {
+        prefixes_.resize(1);
+    }
+    // A run that splits is short, and must often divide a set that has spread prefixes.
+    const bool at_once = random.chance(1, settings_.splits != 0 ? 2 : 6);
+    for (std::string& prefix : std::exchange(prefixes_, {})) {
+        spreads_->list(std::move(prefix), at_once ? 0 : world_.delay(kSecond, 12 * kSecond));
+    }
+    if (options_.workload == Workload::kBroker) {
+        const std::string prefix{SpreadRounds::kPrefix};
+        one_broker_.stem = prefix + "/";
+        if (!options_.splits && random.chance(1, 2)) {
+            prefixes_ = {prefix};  // The rounds are judged across its switch.
+        } else {
+            spreads_->list(prefix, world_.random.below(8 * kSecond));
+        }
     }
 }
 
@@ -719,6 +820,9 @@ void ClusterRun::judge() {
     if (world_.failure.empty() && options_.workload == Workload::kBroker) {
         expect_one_broker();
     }
+    if (world_.failure.empty() && options_.workload == Workload::kBroker && spreads_) {
+        expect_spread_rounds();
+    }
     if (world_.failure.empty() && queue_apps_) {
         expect_drained();
     }
@@ -739,6 +843,9 @@ void ClusterRun::judge() {
     }
     if (world_.failure.empty()) {
         expect_equal();
+    }
+    if (world_.failure.empty() && spreads_) {
+        check_spread();
     }
     if (world_.failure.empty()) {
         check_rules();
@@ -776,6 +883,9 @@ RunResult ClusterRun::run() {
     }
     if (world_.failure.empty()) {
         expect_leaders();
+        if (spreads_) {
+            expect_spread();
+        }
         if (options_.splits) {
             expect_grown();
         }

@@ -17,6 +17,7 @@ struct RunOptions {
     bool splits = false;
     bool campus = false;  // a second one follows, and takes over
     bool covers = false;
+    bool spread = false;  // prefixes are spread; not with both Workload::kRules and `splits`
 };
 
 struct RunResult {

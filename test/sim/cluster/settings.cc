@@ -52,8 +52,9 @@ std::size_t largest_command_bytes(const RunOptions& options) {
     if (options.workload == Workload::kBroker) {
         return state::kPageBytes + (32U << 10);
     }
-    // The records that have waited for a definition are forwarded as one item.
-    return (options.workload == Workload::kStreams ? 32U << 10 : 4096) +
+    // The records that have waited for a definition are forwarded as one item, and so are the
+    // refusals of an owner that spreads a prefix.
+    return (options.workload == Workload::kStreams || options.spread ? 32U << 10 : 4096) +
            (options.campus ? 8192 : 0);
 }
 
@@ -81,6 +82,15 @@ void draw_floods(Random& random, NodeSettings& settings) {
     settings.bounds.exchange.mark_items = random.between(2, 24);
 }
 
+// With three sets a publisher, the owner and a receiver can each have a set of their own.
+void draw_spreading(Random& random, NodeSettings& settings) {
+    settings.spreads = true;
+    settings.run_growth_max = 8;
+    if (settings.sets == 1 && random.chance(3, 4)) {
+        settings.sets = 3;
+    }
+}
+
 bool begins_at_older_level(const RunOptions& options) {
     return options.seed % (options.splits ? 8 : 4) == 0 && !options.campus && !options.covers;
 }
@@ -101,6 +111,9 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
         options.workload == Workload::kBroker || options.workload == Workload::kFloods;
     const std::uint64_t sets_max = broker ? 4 : 3;
     settings.sets = static_cast<std::uint32_t>(1 + random.below(light ? 2 : sets_max));
+    if (options.spread) {
+        draw_spreading(random, settings);
+    }
     const bool shadows = options.workload == Workload::kShadows;
     settings.bounds =
         draw_bounds(random, light || broker || shadows || options.workload == Workload::kQueues,

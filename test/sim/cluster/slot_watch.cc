@@ -28,12 +28,12 @@ std::vector<SlotWatch::Routed> SlotWatch::new_commands(const state::Machine& mac
             all.push_back({header, open.client_id, open.client_id});
         } else if (Publish one;
                    header.kind == CommandKind::kPublish && decode(in, one) && one.cover == 0) {
-            all.push_back({header, one.client_id, one.qos == 2 ? one.client_id : one.topic,
+            all.push_back({header, one.client_id, one.qos == 2 ? one.client_id : one.key(),
                            one.epoch, one.body, returns_});
         } else if (PublishRun run;
                    header.kind == CommandKind::kRun && decode(in, run) && run.cover == 0) {
             for (RunReader reader(header, run); reader.next();) {
-                all.push_back({reader.header(), run.client_id, reader.publish().topic, run.epoch,
+                all.push_back({reader.header(), run.client_id, reader.publish().key(), run.epoch,
                                reader.publish().body, returns_});
             }
         }

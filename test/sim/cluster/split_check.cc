@@ -124,6 +124,9 @@ void SplitCheck::applying(GroupId set, const raft::Entry& entry) {
     Reference& own = *found->second;
     const SplitStatus before = own.machine.split();
     own.entries.push_back(entry.kind == raft::EntryKind::kCommand ? entry.payload : SharedBytes{});
+    if (on_entry) {
+        on_entry(set, own.machine, own.entries.back().view());
+    }
     if (const std::string wrong = own.watch.apply(own.machine, entry.index, own.entries.back());
         !wrong.empty()) {
         world_.fail(absl::StrCat(wrong, " in set ", set.value(), " at ", entry.index.value()));

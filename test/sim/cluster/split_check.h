@@ -8,12 +8,14 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "cluster/control/model.h"
 #include "core/message/split.h"
 #include "core/raft/types.h"
+#include "core/state/machine.h"
 #include "test/sim/cluster/hashed_kv.h"
 #include "test/sim/cluster/world.h"
 #include "test/sim/history/queue_operation.h"
@@ -65,6 +67,8 @@ public:
 
     // Called inside a node: it must not end a process.
     std::function<void(SplitMoment, GroupId parent, GroupId child)> on_moment;
+    // Likewise, before the set's own machine applies the entry. That machine lasts. May be null.
+    std::function<void(GroupId, const state::Machine&, std::string_view entry)> on_entry;
     SplitTotals totals;
 
 private:

@@ -24,11 +24,12 @@ public:
     [[nodiscard]] bool is_near_a_moment() const { return world_.now() < near_until_; }
     // Effect: no more of them begin.
     void stop() { stopped_ = true; }
+    // Effect: a gateway loop dozes for up to 2 s.
+    void doze();
 
 private:
     void on_moment(SplitMoment moment, GroupId parent, GroupId child);
     void strike(GroupId parent, GroupId child);
-    void doze();
     void slow_ways(GroupId parent, GroupId child);
 
     Surroundings around_;

@@ -67,6 +67,20 @@ void each_cover_count(const CoverTotals& totals, auto take) {
     take("of them late", totals.late_sends, 5);
 }
 
+// A floor of 0 is for what only some workloads have.
+void each_spread_count(const SpreadTotals& totals, auto take) {
+    take("prefixes spread", totals.spread, 100);
+    take("amid faults", totals.spread_amid_faults, 20);
+    take("closings undone", totals.reopened, 1);
+    take("publishes at home", totals.at_home, 1'000);
+    take("forwarded to the owner", totals.forwarded, 200);
+    take("direct ones rerouted", totals.rerouted, 2);
+    take("given to the sink", totals.to_sink, 0);
+    take("to the ordered queue", totals.to_queue, 0);
+    take("retained ones answered late", totals.retained_late, 0);
+    take("rounds of hints and retained messages", totals.rounds, 0);
+}
+
 }  // namespace
 
 void RunTotals::add(const RunTotals& one) { sum_counters(*this, one); }
@@ -151,6 +165,11 @@ std::string RunTotals::text() const {
         each_cover_count(covers, tell);
         out << "\n";
     }
+    if (spreads.runs != 0) {
+        before = "spreads: ";
+        each_spread_count(spreads, tell);
+        out << "\n";
+    }
     return out.str();
 }
 
@@ -162,6 +181,12 @@ std::string RunTotals::too_few(Workload workload) const {
             out << "too few " << what << ": " << is << " of " << runs * wanted / 100 << "\n";
         }
     };
+    if (spreads.runs != 0) {
+        if (runs >= 100 && campuses.runs != runs) {
+            each_spread_count(spreads, at_least);
+        }
+        return out.str();
+    }
     if (splits.runs != 0 || campuses.runs != 0 || covers.runs != 0) {
         if (runs >= 100) {
             splits.runs != 0   ? each_split_count(*this, at_least)

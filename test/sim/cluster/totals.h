@@ -18,6 +18,7 @@
 #include "test/sim/cluster/population.h"
 #include "test/sim/cluster/queue_requests.h"
 #include "test/sim/cluster/shadow_totals.h"
+#include "test/sim/cluster/spreads.h"
 #include "test/sim/cluster/stream_totals.h"
 
 namespace causeway::sim {
@@ -60,6 +61,7 @@ struct RunTotals {
     SplitTotals splits;
     CampusTotals campuses;
     CoverTotals covers;
+    SpreadTotals spreads;
 
     void add(const RunTotals& one);
     // Several lines.

@@ -179,6 +179,10 @@ private:
                 subscribed_since(event.who, event.topic) > message.place) {
                 return;
             }
+            // So does a subscription at QoS 0 whose copy of the first sending was dropped.
+            if (message.times_sent > 1 && event.qos == 0 && message.qos == 1) {
+                return;
+            }
             violate(Rule::kOrder,
                     describe(message, event.id) + " reaches " + text(event.who) + " after " +
                         std::to_string(newest->second.second) + ", which was sent later",

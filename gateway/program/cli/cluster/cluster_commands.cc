@@ -423,6 +423,7 @@ void add_cluster_commands(CLI::App& app, int& exit_code) {
     add_node_command(verbs, "repair",
                      "Give up a dead node's replicas, so that it can join again, empty", repair);
     add_growth_commands(*cluster, exit_code);
+    add_spread_command(*cluster, exit_code);
     add_rebalance_command(*cluster, exit_code);
     add_recover_commands(*cluster, exit_code);
     add_refill_command(*cluster, exit_code);

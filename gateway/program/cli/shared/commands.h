@@ -56,6 +56,7 @@ int grow_into_cluster(const std::string& config);
 void add_recover_commands(CLI::App& cluster, int& exit_code);
 void add_rebalance_command(CLI::App& cluster, int& exit_code);
 void add_refill_command(CLI::App& cluster, int& exit_code);
+void add_spread_command(CLI::App& cluster, int& exit_code);
 void add_upgrade_commands(CLI::App& cluster, int& exit_code);
 // Last: it knows what was added before it is asked, but `app` must outlive it.
 void add_completion_command(CLI::App& app, int& exit_code);

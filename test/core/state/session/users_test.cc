@@ -269,7 +269,7 @@ TEST_P(Users, QosZeroIsPassedOnToASetWithAReader) {
             Publish onward;
             ASSERT_TRUE(decode_header(in, header) && decode(in, onward));
             out = {};
-            sets.rig(to.value()).machine().publish_unlogged_from_peer(onward, frame, out);
+            sets.rig(to.value()).machine().publish_unlogged(onward, frame, out, true);
             note(out);
         }
     }

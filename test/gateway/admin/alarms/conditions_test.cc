@@ -93,6 +93,25 @@ TEST_F(Conditions, SetsNearTheirLimits) {
     EXPECT_EQ(found(), "");
 }
 
+TEST_F(Conditions, ABusyPrefixGetsACommandOnlyIfThatIsExact) {
+    const auto remedy = [&](const std::string& prefix) {
+        facts.growth.advice = {
+            {.limit = node::GrowthAdvice::Limit::kPrefix, .text = "busy", .prefix = prefix}};
+        return remedy_of(findings_of(facts, options).at(0));
+    };
+    facts.growth.progress.wanted = 2;
+    EXPECT_TRUE(remedy("$a/b; c").starts_with("Run `causeway cluster spread '$a/b; c'`"));
+    EXPECT_EQ(remedy("a/b").find("grow"), std::string::npos);
+    EXPECT_EQ(found(), "busy_prefix/a%2Fb");
+    for (const std::string& odd :
+         std::vector<std::string>{"a/\x1b[2J", "a/\"", "a/b ", "*", std::string(129, 'a')}) {
+        EXPECT_EQ(remedy(odd).find("cluster spread"), std::string::npos);
+        EXPECT_EQ(found(), "busy_prefix");
+    }
+    facts.growth.progress.wanted = 1;
+    EXPECT_NE(remedy("a/b").find("`causeway cluster grow --sets 2`"), std::string::npos);
+}
+
 TEST_F(Conditions, GrowthThatGetsNoFurther) {
     MonoMs now = 0;
     const auto later = [&](node::GrowthStage stage, std::uint64_t copied_bytes) {

@@ -288,6 +288,7 @@ void Device::settle() {
         Asked command;
         command.token = submission.token;
         command.topic = std::string(submission.topic);
+        command.set = submission.set;
         command.bytes = effects_.commands.substr(submission.begin, submission.size);
         ByteReader in(command.bytes);
         CW_CHECK(decode_header(in, command.header));
@@ -300,7 +301,8 @@ void Device::settle() {
     if (effects_.has_unlogged) {
         CW_CHECK(!was_over);
         unlogged.push_back({std::string(effects_.unlogged.topic),
-                            std::string(effects_.unlogged.body), effects_.unlogged.retain});
+                            std::string(effects_.unlogged.body), effects_.unlogged.retain,
+                            effects_.unlogged.at_home});
     }
     CW_CHECK(!was_over || (effects_.acknowledged.empty() && effects_.queues.done.empty()));
     std::move(effects_.queues.done.begin(), effects_.queues.done.end(),

@@ -33,6 +33,7 @@ struct Asked {
     std::string bytes;
     CommandHeader header;
     std::string packet_ids{};  // of a run's messages without an answer
+    GroupId set{};             // instead of a key; 0: none
 
     [[nodiscard]] CommandKind kind() const { return header.kind; }
     // The command; its views live as long as this.
@@ -51,6 +52,7 @@ struct Unlogged {
     std::string topic;
     std::string body;
     bool retain = false;
+    bool at_home = false;
 };
 
 class Device {

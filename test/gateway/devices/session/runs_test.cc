@@ -31,9 +31,12 @@ public:
     [[nodiscard]] bool has_room(GroupId) const override { return true; }
     [[nodiscard]] bool available(GroupId) const override { return true; }
     [[nodiscard]] bool all_available() const override { return true; }
+    [[nodiscard]] bool is_braked(GroupId set) const override { return set == braked; }
     void flush() override {}
+    void add_spread(std::string_view prefix) { spread_.add(prefix); }
 
     std::size_t room = kRunMessagesMax;
+    GroupId braked;
 
 private:
     std::vector<GroupId> sets_{GroupId(1), GroupId(2), GroupId(3)};
@@ -183,6 +186,92 @@ TEST_P(InARow, ATracedMessageGoesAlone) {
     device.effects().marker = trace::Marker(&kept, 1);
     send({to("a"), to("a")});
     EXPECT_THAT(commands(), ElementsAre("kind 5", "kind 5"));
+}
+
+TEST_P(InARow, UnderASpreadPrefixTheyGoHomeInRunsOfTheirOwn) {
+    core.add_spread("far/x");
+    send({to("far/x/1"), to("far/x/2"), to("a"), to("far/x/1"), to("far/y")});
+    ASSERT_THAT(commands(), ElementsAre("far/x/1 far/x/2", "a", "far/x/1", "far/y"));
+    for (std::size_t i = 0; i < 4; ++i) {
+        EXPECT_EQ(device.asked[i].as<PublishRun>().at_home, i % 2 == 0) << i;
+        EXPECT_EQ(device.asked[i].set, GroupId(i == 3 ? 2U : 1U)) << i;
+    }
+}
+
+TEST_P(InARow, WhatIsNoRunGoesHomeToo) {
+    core.add_spread("far/x");
+    core.room = 0;
+    send({to("far/x/1"), to("far/x/1", 2), to("far/y"), to("far/x/1", 0), to("far/y", 0)});
+    ASSERT_THAT(commands(), ElementsAre("kind 5", "kind 5", "kind 5"));
+    for (std::size_t i = 0; i < 3; ++i) {
+        EXPECT_EQ(device.asked[i].as<causeway::Publish>().at_home, i < 2) << i;
+        EXPECT_EQ(device.asked[i].topic, i < 2 ? "" : "far/y") << "without a key it goes home";
+    }
+    EXPECT_TRUE(device.unlogged.at(0).at_home);
+    EXPECT_FALSE(device.unlogged.at(1).at_home);
+}
+
+// The client may do everything. It is at home in set 1, and set 2 has spread far/x.
+class InTurnAtHome : public testing::Test {
+protected:
+    InTurnAtHome() {
+        core.add_spread("far/x");
+        device.effects().run.core = &core;
+        device.online(Version::k5);
+    }
+    // As the driver does. False: the packet is kept for later.
+    bool offer(const mqtt::Packet& packet) {
+        const bool goes = device.session.has_its_turn(packet, core, device.effects());
+        if (goes) {
+            device.packet(packet);
+        }
+        return goes;
+    }
+    bool offer_publish(std::uint8_t qos, bool retain = false) {
+        mqtt::Publish packet = to("far/x/1", qos);
+        packet.packet_id = qos == 0 ? std::uint16_t{0} : ++last_id;
+        packet.retain = retain;
+        return offer(packet);
+    }
+
+    ThreeSets core;
+    Device device;
+    std::uint16_t last_id = 0;
+};
+
+TEST_F(InTurnAtHome, EveryQosHasOneRouteAndNeedsNoBarrier) {
+    for (const int qos : {2, 1, 0, 2}) {
+        EXPECT_TRUE(offer_publish(static_cast<std::uint8_t>(qos))) << qos;
+    }
+}
+
+TEST_F(InTurnAtHome, ItIsTheHomeThatBrakes) {
+    core.braked = GroupId(2);
+    EXPECT_TRUE(offer_publish(1));
+    core.braked = GroupId(1);
+    EXPECT_FALSE(offer_publish(1));
+}
+
+TEST_F(InTurnAtHome, APublishWaitsForASubackEvenInsideTheHome) {
+    mqtt::Subscribe subscribe;
+    subscribe.packet_id = 9;
+    subscribe.subscriptions.push_back({.filter = "a"});
+    EXPECT_TRUE(offer(subscribe));
+    EXPECT_FALSE(offer(to("a", 0)));
+    device.answer(ResultCode::kOk, std::string(1, '\0'));
+    EXPECT_TRUE(offer(to("a", 0)));
+}
+
+TEST_F(InTurnAtHome, ASubscribeWaitsForWhatTheHomeHasForwarded) {
+    EXPECT_TRUE(offer_publish(1));
+    device.answer_range(1, ResultCode::kOk);
+    mqtt::Subscribe subscribe;
+    subscribe.packet_id = 9;
+    subscribe.subscriptions.push_back({.filter = "far/x/#"});
+    EXPECT_FALSE(offer(subscribe));
+    ASSERT_EQ(device.effects().submissions.size(), 1U);
+    EXPECT_EQ(ticket_of(device.effects().submissions[0].token), Ticket::kBarrier);
+    EXPECT_EQ(device.effects().submissions[0].set, GroupId(1));
 }
 
 INSTANTIATE_TEST_SUITE_P(Versions, InARow, testing::Values(Version::k311, Version::k5),

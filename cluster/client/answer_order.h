@@ -1,0 +1,50 @@
+// Keeps the answers to one connection's publishes in their order [MQTT-4.6.0-2] while some are
+// late, as those to retained publishes under a spread prefix are. If a later PUBACK passed, the
+// client would send only the earlier message again after a break, and undo the later one.
+//
+// It holds no more than the sessions let their clients have unanswered. Part of Streams. Pure.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <string_view>
+
+#include <absl/container/flat_hash_map.h>
+
+#include "core/message/submitter.h"
+
+namespace causeway::node {
+
+class AnswerOrder {
+public:
+    explicit AnswerOrder(SubmitterEvents& events) : events_(events) {}
+
+    // Effect: SubmitterEvents::on_result(), now or behind the connection's late answers.
+    void answer(const CommandTag& tag, ResultCode code, std::string_view detail) {
+        if (lines_.empty() || !queue(tag, code, detail)) {
+            events_.on_result(tag, code, detail);
+        }
+    }
+    // Effect: the connection's further answers wait for this one. Returns its ticket, never 0.
+    std::uint64_t await(const CommandTag& tag, std::string_view detail);
+    // Effect: the late answer is kOk, or `lost`, and goes out in its turn.
+    void settle(const CommandTag& tag, std::uint64_t ticket, bool lost);
+
+private:
+    struct Answer {
+        CommandTag tag;
+        ResultCode code{};
+        std::string detail;
+        std::uint64_t ticket = 0;  // 0: it is known
+        bool lost = false;
+    };
+    // False: nothing of that connection waits.
+    bool queue(const CommandTag& tag, ResultCode code, std::string_view detail);
+
+    SubmitterEvents& events_;
+    absl::flat_hash_map<std::uint64_t, std::deque<Answer>> lines_;  // by connection; none is empty
+    std::uint64_t tickets_ = 0;
+};
+
+}  // namespace causeway::node

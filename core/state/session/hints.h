@@ -1,0 +1,57 @@
+// The hints of this set (docs/decisions/0070-spread-prefixes.md). A home forwards a publish under a
+// spread prefix to its owner only if a plain subscription may match, so every set must know roughly
+// what all others subscribe to there. Apply thread only.
+//
+// Invariants:
+// - Each plain filter of this set's sessions under a listed prefix has one row, which names its
+//   hint. Only the prefix that Spreading is telling may still lack some.
+// - A hint matches all that its filters match, and lasts as long as one of them.
+// - A set has a bounded number of hints, however many filters it has.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <absl/container/btree_map.h>
+
+#include "core/state/table/context.h"
+#include "core/state/table/interests.h"
+
+namespace causeway::state {
+
+class Hints {
+public:
+    // The form of a filter has `+` for each level behind the prefix that has a digit. So many
+    // filters of one form are their own hints, and the form stands for all further ones.
+    static constexpr std::uint64_t kExactOfFormMax = 64;
+    // With this many hints no filter is its own any more. With twice as many no form is added, and
+    // `prefix/#` stands for the filter.
+    static constexpr std::size_t kNarrowMax = 1'024;
+
+    Hints(Context& context, Interests& interests) : context_(context), interests_(interests) {}
+    void load();
+
+    [[nodiscard]] bool needs_one(std::string_view filter) const {
+        return context_.spread.listed.covers(filter);
+    }
+    // Effect: the filter has a hint, and all other sets are told of it. Returns its name, as
+    // Interests knows it. Precondition: needs_one().
+    std::string add(std::string_view filter, std::uint8_t qos);
+    // Call when the last subscription to the filter has ended.
+    void drop(std::string_view filter);
+
+    [[nodiscard]] std::vector<SpreadView::Hint> view() const;
+
+private:
+    [[nodiscard]] std::string choose(std::string_view filter) const;
+    void count(std::string_view filter, const std::string& hint);
+
+    Context& context_;
+    Interests& interests_;
+    absl::btree_map<std::string, std::uint64_t> filters_;  // how many, by their hint
+    absl::btree_map<std::string, std::uint64_t> exact_;    // how many are their own, by their form
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,86 @@
+#include "core/state/unlogged.h"
+
+#include <optional>
+#include <string>
+
+#include "core/base/seeded_bug.h"
+#include "core/state/table/steps.h"
+
+namespace causeway::state {
+
+// Between sets `at_home` says that the receiver is the owner of a spread prefix, and passes it on.
+void UnloggedPublisher::publish(const Publish& command, bool from_peer) {
+    Outgoing message = qos0_message_of(command, context_.now());
+    steps::note(context_, command.body, steps::Kind::kApplied, {}, "at QoS 0, without the log");
+    if (from_peer && !command.groups.empty()) {
+        share(command, message);
+        return;
+    }
+    if (from_peer && !command.at_home) {
+        fanout_.deliver_unlogged_here(message);
+        return;
+    }
+    // Later ones may have reached the other half of a split already.
+    if (from_peer ? !context_.layout.owns(command.topic) : context_.is_ghost(command.key())) {
+        ++context_.out->unlogged_dropped;
+        return;
+    }
+    message.groups_served = from_peer;
+    const bool at_home = command.at_home && !context_.layout.owns(command.topic);
+    const Fanout::Elsewhere elsewhere = fanout_.deliver_unlogged(message, at_home);
+    if (elsewhere.sets.empty() && elsewhere.groups.empty()) {
+        return;
+    }
+    Publish bare = command;
+    bare.outputs = {};
+    bare.rule_version = 0;
+    bare.username = {};
+    bare.peer_host = {};
+    bare.device = {};
+    bare.at_home = at_home;
+    name(bare, elsewhere.sets);
+    bare.at_home = false;
+    for (const auto& [set, filters] : elsewhere.groups) {
+        bare.groups = filters;
+        name(bare, {set});
+    }
+}
+
+void UnloggedPublisher::share(const Publish& command, const Outgoing& message) {
+    for (ByteReader in(command.groups); !in.at_end();) {
+        std::string_view filter = in.string();
+        std::string passed;
+        if (filter.starts_with('\0')) {
+            passed = filter.substr(1);
+            filter = in.string();
+        }
+        if (const auto next = sharing_.deliver_unlogged_to_group(filter, message, passed)) {
+            std::string groups;
+            ByteWriter(groups).string('\0' + passed);
+            ByteWriter(groups).string(filter);
+            Publish onward = command;
+            onward.groups = groups;
+            name(onward, {*next});
+        }
+    }
+}
+
+// Sets that need no place share one frame.
+void UnloggedPublisher::name(const Publish& bare, const std::vector<GroupId>& sets) {
+    std::vector<UnloggedPeers>& all = context_.out->unlogged_peers;
+    std::optional<std::size_t> unplaced;
+    for (const GroupId set : sets) {
+        steps::forwarded(context_, bare.body, set);
+        CommandHeader place;
+        place.seq = CAUSEWAY_BUG(kCopyPassesStream) ? 0 : peers_.under_way(set, bare.client_id);
+        if (place.seq == 0 && unplaced) {
+            all[*unplaced].sets.push_back(set);
+            continue;
+        }
+        unplaced = place.seq == 0 ? std::optional(all.size()) : unplaced;
+        all.emplace_back().sets.push_back(set);
+        encode(place, bare, all.back().frame);
+    }
+}
+
+}  // namespace causeway::state

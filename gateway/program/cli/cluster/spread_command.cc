@@ -1,0 +1,236 @@
+// `causeway cluster spread`: spreads a prefix of topics over the sets, or lists those that are, by
+// the HTTP API of any node (docs/decisions/0070-spread-prefixes.md).
+#include <unistd.h>
+
+#include <chrono>
+#include <iostream>
+#include <memory>
+#include <optional>
+#include <thread>
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+#include <CLI/CLI.hpp>
+
+#include "core/base/shell_word.h"
+#include "core/message/spread.h"
+#include "gateway/program/cli/shared/api_json.h"
+#include "gateway/program/cli/shared/commands.h"
+#include "gateway/program/cli/shared/display.h"
+
+namespace causeway::root {
+namespace {
+
+using Json = nlohmann::json;
+
+// A spread mostly takes a few round trips. One that takes longer is looked at less often, and the
+// command says what it waits for.
+constexpr auto kSpreadQuickLook = std::chrono::milliseconds(50);
+constexpr auto kSpreadSlowLook = std::chrono::milliseconds(250);
+constexpr auto kSpreadTell = std::chrono::seconds(2);
+constexpr std::size_t kSpreadHintsShown = 3;
+
+constexpr const char* kWhatSpreadingChanges =
+    "  - Order then holds for each client id, and no longer for each topic.\n"
+    "  - It cannot be undone.\n"
+    "  - Retained messages and plain subscriptions still pass one set. Apps that take all of it\n"
+    "    should use $share, rules, queues or streams.\n";
+
+struct SpreadArguments {
+    std::string api = kDefaultApi;
+    std::optional<std::string> prefix{};
+    std::uint32_t wait_s = 120;
+    bool yes = false;
+    bool no_wait = false;
+    bool json = false;
+
+    [[nodiscard]] std::string url() const { return api + "/v1/cluster/spread"; }
+};
+
+// The error is the exit code, and stderr says why.
+tl::expected<Json, int> spread_answer(const HttpAnswer& answer) {
+    if (const auto text = good(answer)) {
+        return Json::parse(*text);
+    }
+    if (answer.status == 404) {
+        std::cerr << "Spreading needs version 1.16 on every node.\n";
+    }
+    return tl::unexpected(answer.status == 409 ? 1 : 2);
+}
+
+// Null: the prefix is not listed.
+Json spread_entry(const Json& list, const std::string& prefix) {
+    for (const Json& entry : list.at("prefixes")) {
+        if (entry.at("prefix") == prefix) {
+            return entry;
+        }
+    }
+    return nullptr;
+}
+
+bool is_spread_entry(const Json& entry) {
+    return !entry.is_null() && entry.at("state") == "spread";
+}
+
+std::string spread_waits_text(const Json& entry) {
+    return absl::StrJoin(entry.at("waits_for").get<std::vector<std::string>>(), "; ");
+}
+
+std::string spread_hints_text(const Json& hints) {
+    std::vector<std::string> shown;
+    for (const Json& hint : hints) {
+        if (shown.size() == kSpreadHintsShown) {
+            shown.emplace_back("…");
+            break;
+        }
+        shown.push_back(absl::StrCat(hint.at("filter").get<std::string>(), " (",
+                                     display::counted(hint.at("filters"), "filter"), ")"));
+    }
+    return shown.empty() ? "-" : absl::StrJoin(shown, ", ");
+}
+
+int show_spread(const SpreadArguments& arguments, const Json& list) {
+    if (arguments.json) {
+        return print_answer(list);
+    }
+    for (const Json& set : list.at("missing_sets")) {
+        std::cerr << "set " << set << " does not answer, so no prefix is known to be spread\n";
+    }
+    if (list.at("prefixes").empty()) {
+        std::cout << (list.at("missing_sets").empty() ? "no prefix is spread\n" : "");
+        return 0;
+    }
+    display::Rows rows{{"PREFIX", "STATE", "OWNER", "WIDEST HINTS"}};
+    std::string waits;
+    for (const Json& entry : list.at("prefixes")) {
+        rows.push_back({entry.at("prefix").get<std::string>(), entry.at("state").get<std::string>(),
+                        "set " + entry.at("owner").dump(), spread_hints_text(entry.at("hints"))});
+        if (waits.empty() && !entry.at("waits_for").empty()) {
+            waits = shell_word(rows.back().front()) + ": " + spread_waits_text(entry) + "\n";
+        }
+    }
+    display::print_rows(rows);
+    std::cout << waits;
+    return 0;
+}
+
+// Effect: says what changes, and asks if a person is there. False: the answer is no.
+bool agrees_to_spread(const SpreadArguments& arguments, const std::string& prefix) {
+    (arguments.json ? std::cerr : std::cout)
+        << "What clients publish under " << shell_word(prefix) << " will be spread over all sets.\n"
+        << kWhatSpreadingChanges << std::flush;
+    if (arguments.yes || ::isatty(STDIN_FILENO) != 1) {
+        return true;
+    }
+    std::cerr << "Go on? [y/N] ";
+    std::string answer;
+    std::getline(std::cin, answer);
+    return answer == "y" || answer == "Y" || answer == "yes";
+}
+
+// Returns the prefix's entry once it is spread. A node that is away for a while is waited for.
+tl::expected<Json, int> follow_spread(const SpreadArguments& arguments, const std::string& prefix) {
+    HttpClient client;
+    const auto begun = std::chrono::steady_clock::now();
+    auto told_at = begun;
+    std::string told;
+    for (;;) {
+        const HttpAnswer answer = client.request("GET", arguments.url());
+        std::string waits = "the API does not answer";
+        if (answer.error.empty() && answer.status < 500) {
+            const auto list = spread_answer(answer);
+            if (!list) {
+                return list;
+            }
+            Json entry = spread_entry(*list, prefix);
+            if (is_spread_entry(entry)) {
+                return entry;
+            }
+            waits =
+                entry.is_null() ? "no set that answers has the prefix" : spread_waits_text(entry);
+        }
+        const auto now = std::chrono::steady_clock::now();
+        if (now > begun + std::chrono::seconds(arguments.wait_s)) {
+            std::cerr << "It is not spread after " << arguments.wait_s << " s"
+                      << (waits.empty() ? "" : ": ") << waits << ".\n";
+            return tl::unexpected(1);
+        }
+        if (!arguments.json && now > told_at + kSpreadTell && !waits.empty() && waits != told) {
+            told = waits;
+            told_at = now;
+            std::cout << told << std::endl;
+        }
+        std::this_thread::sleep_for(now < begun + kSpreadTell ? kSpreadQuickLook : kSpreadSlowLook);
+    }
+}
+
+int spread_prefix(const SpreadArguments& arguments, const std::string& prefix, const Json& list) {
+    if (spread_entry(list, prefix).is_null() && !agrees_to_spread(arguments, prefix)) {
+        std::cerr << "nothing was done\n";
+        return 1;
+    }
+    const auto answer =
+        spread_answer(send_request("POST", arguments.url(), Json{{"prefix", prefix}}.dump()));
+    if (!answer) {
+        return answer.error();
+    }
+    if (!arguments.json) {
+        std::cout << answer->at("done").get<std::string>() << std::endl;
+    }
+    if (arguments.no_wait) {
+        return arguments.json ? print_answer(*answer) : 0;
+    }
+    const auto entry = follow_spread(arguments, prefix);
+    if (!entry) {
+        std::cerr << "The spread goes on by itself: see `causeway cluster spread`.\n";
+        return entry.error();
+    }
+    std::cout << (arguments.json ? entry->dump(2) : shell_word(prefix) + " is spread") << "\n";
+    return 0;
+}
+
+int run_spread(const SpreadArguments& arguments) {
+    if (const std::string why = arguments.prefix ? why_not_a_prefix(*arguments.prefix) : "";
+        !why.empty()) {
+        std::cerr << why << "\n";
+        return 2;
+    }
+    const auto list = spread_answer(send_request("GET", arguments.url()));
+    if (!list) {
+        return list.error();
+    }
+    return arguments.prefix ? spread_prefix(arguments, *arguments.prefix, *list)
+                            : show_spread(arguments, *list);
+}
+
+}  // namespace
+
+void add_spread_command(CLI::App& cluster, int& exit_code) {
+    auto arguments = std::make_shared<SpreadArguments>();
+    CLI::App* command = cluster.add_subcommand(
+        "spread", "Let all sets take what is published under a prefix, or list such prefixes");
+    add_api(command, arguments->api, arguments->json);
+    // CLI11 would read an empty word into an optional as no value.
+    CLI::Option* prefix = command->add_option_function<std::string>(
+        "PREFIX", [arguments](const std::string& given) { arguments->prefix = given; },
+        "The first two levels of the topics, such as acme/dallas");
+    command->add_flag("-y,--yes", arguments->yes, "Do not ask")->needs(prefix);
+    CLI::Option* no_wait =
+        command->add_flag("--no-wait", arguments->no_wait, "Return once it is decided")
+            ->needs(prefix);
+    command->add_option("--wait", arguments->wait_s, "Seconds to wait at most [120]")
+        ->check(CLI::Range(1, 31'536'000))
+        ->needs(prefix)
+        ->excludes(no_wait);
+    command->footer(
+        "Examples:\n"
+        "  causeway cluster spread acme/dallas\n"
+        "  causeway cluster spread '$thing/up' --yes\n"
+        "  causeway cluster spread\n"
+        "Order then holds for each client id, and no longer for each topic. It cannot be undone, "
+        "and only a terminal is asked first. Clients stay connected, and the hub goes on if this "
+        "command is ended.");
+    command->callback([arguments, &exit_code] { exit_code = run_spread(*arguments); });
+}
+
+}  // namespace causeway::root

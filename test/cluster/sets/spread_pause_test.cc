@@ -1,0 +1,142 @@
+// When the owner of a prefix holds the gateways' commands: the rule, and a leader that follows it.
+#include "cluster/sets/spread_pause.h"
+
+#include <gtest/gtest.h>
+
+#include "core/message/body.h"
+#include "core/message/peer.h"
+#include "test/cluster/sets/core_world.h"
+
+namespace causeway::node::spread_pause_test {
+namespace {
+
+constexpr MonoMs kPauseMs = SpreadPause::kPauseMsMax;
+
+// Returns how long after `now` a pause begins, which then is in vain. `now` becomes its end.
+MonoMs pause_in_vain(SpreadPause& pause, MonoMs& now) {
+    MonoMs waited = 0;
+    while (!pause.begins(now + waited) && waited < 100'000) {
+        ++waited;
+    }
+    now += waited + kPauseMs;
+    EXPECT_FALSE(pause.ends(now - 1));
+    EXPECT_TRUE(pause.ends(now));
+    return waited;
+}
+
+TEST(PauseRule, BeginsWhenItIsTheSetsTurnAndEndsWithTheSpreading) {
+    SpreadPause pause;
+    EXPECT_FALSE(pause.begins(1'000));
+    EXPECT_FALSE(pause.ends(1'000));
+    pause.see(SpreadTurn::kDue);
+    EXPECT_TRUE(pause.begins(1'000));
+    pause.see(SpreadTurn::kClosing);
+    EXPECT_FALSE(pause.begins(1'001));
+    EXPECT_FALSE(pause.ends(1'001));
+    EXPECT_TRUE(pause.holds());
+    pause.see(SpreadTurn::kNone);
+    EXPECT_TRUE(pause.ends(1'002));
+    EXPECT_FALSE(pause.holds());
+    EXPECT_FALSE(pause.ends(1'003));
+}
+
+TEST(PauseRule, ANewLeaderGoesOnWithAClosing) {
+    SpreadPause pause;
+    pause.see(SpreadTurn::kClosing);
+    EXPECT_TRUE(pause.begins(1'000));
+}
+
+TEST(PauseRule, WaitsTwiceAsLongAfterEachOneInVainUntilOneSucceeds) {
+    SpreadPause pause;
+    MonoMs now = 1'000;
+    pause.see(SpreadTurn::kDue);
+    for (const MonoMs wait_ms : {0U, 1'000U, 2'000U, 4'000U, 8'000U, 16'000U, 16'000U}) {
+        EXPECT_EQ(pause_in_vain(pause, now), wait_ms);
+    }
+    EXPECT_TRUE(pause.begins(now += SpreadPause::kRetryMsMax));
+    pause.see(SpreadTurn::kNone);
+    EXPECT_TRUE(pause.ends(now));
+    pause.see(SpreadTurn::kDue);
+    EXPECT_EQ(pause_in_vain(pause, now), 0U);
+    EXPECT_EQ(pause_in_vain(pause, now), SpreadPause::kRetryMsMin);
+}
+
+// The test plays the other set. It has just become ready, so the pause is less than 100 ms old.
+class PausingLeader : public CoreTest {
+protected:
+    void SetUp() override {
+        lead_beside_another();
+        attach();
+        while (options_.slots.set_of(prefix_) != kSet) {
+            prefix_ += "t";
+        }
+        submit(SpreadOrder{SpreadOrder::Action::kList, prefix_});
+        go_on(1'000);
+        acknowledge_all();
+        std::string notice;
+        encode(SpreadNotice{SpreadNotice::Kind::kReady, 0}, notice);
+        PeerItem item;
+        item.kind = PeerItemKind::kSpread;
+        item.body = notice;
+        std::string bytes;
+        encode(item, bytes);
+        std::string items;
+        append_peer_item(1, bytes, items);
+        wire::Frame frame = wire::PeerItems{kOther, kSet, 1, items, Term(5)};
+        core->on_frame(NodeId(2), frame);
+        go_on(100);
+        ASSERT_EQ(row().turn, SpreadTurn::kClosing);
+    }
+    // The other set keeps its leader.
+    void go_on(MonoMs ms) {
+        for (; ms != 0; ms -= 100) {
+            ping(2, 0, {{kOther, Term(5), Index(10)}});
+            run(100);
+        }
+    }
+    template <typename Command>
+    void submit(const Command& command) {
+        std::string frames;
+        add(command, frames);
+        send(frames);
+    }
+    void publish() { submit(Publish{.topic = prefix_, .body = make_body({}, "x")}); }
+    void acknowledge_all() {
+        wire::Frame frame = wire::PeerItemsAck{kSet, kOther, state_->machine().peer(kOther).made};
+        core->on_frame(NodeId(2), frame);
+        go_on(100);
+    }
+    const state::SpreadRow& row() { return state_->machine().spread(); }
+    std::uint64_t publishes() { return state_->machine().statistics().counters.publishes; }
+
+    std::string prefix_ = "p/t";
+};
+
+TEST_F(PausingLeader, WhatItHasHeldIsBehindTheLeap) {
+    publish();
+    go_on(100);
+    acknowledge_all();
+    EXPECT_EQ(row().done, 1U);
+    EXPECT_EQ(publishes(), 0U);
+    seq_ += kSplitLeap - 1;
+    publish();
+    run(10);
+    EXPECT_EQ(publishes(), 1U) << "the pause has ended with the spreading";
+}
+
+TEST_F(PausingLeader, LetsGoAfterHalfASecondAndTriesAgain) {
+    publish();
+    go_on(300);
+    EXPECT_EQ(publishes(), 0U);
+    go_on(300);
+    EXPECT_EQ(publishes(), 1U);
+    acknowledge_all();
+    EXPECT_EQ(row().turn, SpreadTurn::kDue);
+    go_on(SpreadPause::kRetryMsMin);
+    EXPECT_EQ(row().turn, SpreadTurn::kClosing);
+    acknowledge_all();
+    EXPECT_EQ(row().done, 1U);
+}
+
+}  // namespace
+}  // namespace causeway::node::spread_pause_test
