@@ -75,6 +75,8 @@ inline constexpr std::uint32_t kLevelOfFreeWakeUps = 16;
 inline constexpr std::uint32_t kLevelOfBatching = 16;
 // From this level on a prefix of topics can be spread over the sets.
 inline constexpr std::uint32_t kLevelOfSpreading = 16;
+// From this level on steps end the connections of a fleet that disconnects at once.
+inline constexpr std::uint32_t kLevelOfGoodbyes = 16;
 // The highest level that this program knows. It also applies entries at every lower level.
 inline constexpr std::uint32_t kLevel = 16;
 

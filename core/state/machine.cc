@@ -92,6 +92,7 @@ void Machine::Parts::apply(const SharedBytes& entry, Outputs& out) {
         while (next_frame(in, command)) {
             apply_command(command);
         }
+        sessions.goodbyes.end_entry();
         do {
             queue_service.end_entry();
             keys.end_entry();
@@ -455,6 +456,9 @@ std::uint32_t Machine::Parts::work_slice(WorkItem item, std::uint32_t budget) {
     switch (item.kind) {
         case WorkItem::Kind::kDetach:
             done = sessions.life.detach_slice(item, budget, more);
+            break;
+        case WorkItem::Kind::kLeave:
+            done = sessions.life.leave_slice(item, budget, more);
             break;
         case WorkItem::Kind::kPump:
             done = sessions.inboxes.pump_slice(item, budget, more);

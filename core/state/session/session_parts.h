@@ -55,8 +55,9 @@ struct SessionParts {
           subscriptions(context, {table, uses.work, uses.peers, uses.interests, events, store,
                                   notices, index, sharing, hints}),
           late_answers(context, {table, uses.streams, uses.peers, uses.interests, subscriptions}),
+          goodbyes(context, uses.work),
           life(context, {table, uses.streams, former_owners, events, wills, store, inboxes, sharing,
-                         subscriptions, users}) {}
+                         subscriptions, users, goodbyes}) {}
     SessionParts(const SessionParts&) = delete;
     SessionParts& operator=(const SessionParts&) = delete;
 
@@ -68,6 +69,7 @@ struct SessionParts {
         }
         index.load_interests();
         hints.load();
+        goodbyes.load();
         for (const auto& [id, session] : table.all()) {
             wills.arm(*session);
             life.arm(*session);
@@ -100,6 +102,7 @@ struct SessionParts {
     Hints hints;
     Subscriptions subscriptions;
     LateAnswers late_answers;
+    Goodbyes goodbyes;
     Sessions life;
 };
 

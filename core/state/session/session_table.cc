@@ -116,6 +116,11 @@ Session* SessionTable::owner(std::uint64_t epoch, StreamId stream) {
                                                                        : nullptr;
 }
 
+Session* SessionTable::of_epoch(std::uint64_t epoch) {
+    const auto found = by_epoch_.find(epoch);
+    return found == by_epoch_.end() ? nullptr : unless_ghost(found->second);
+}
+
 std::size_t SessionTable::sessions_bytes() const {
     return by_id_.size() * sizeof(Session) + client_id_bytes_;
 }

@@ -48,6 +48,8 @@ public:
     [[nodiscard]] Session* of_client(std::string_view client_id);
     // The session owned under `epoch` on this command channel. Null: the command is stale.
     [[nodiscard]] Session* owner(std::uint64_t epoch, StreamId stream);
+    // The same on any command channel.
+    [[nodiscard]] Session* of_epoch(std::uint64_t epoch);
     using ById = absl::btree_map<std::uint64_t, std::unique_ptr<Session>>;
     [[nodiscard]] const ById& all() { return by_id_; }
     [[nodiscard]] const SessionLists& lists() const { return lists_; }

@@ -72,6 +72,10 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
         return ResultCode::kMoved;
     }
     Session* session = table_.of_client(command.client_id);
+    if (session != nullptr && session->connection.attached && goodbyes_.has(session->epoch)) {
+        detach(*session, CloseReason::kNormal, context_.now(), "normal");
+        session = table_.of_client(command.client_id);
+    }
     const bool again = session != nullptr && session->connection.attached &&
                        session->stream == stream && session->nonce == command.nonce;
     if (!again) {
@@ -147,6 +151,10 @@ void Sessions::attach(Session& session, const Open& command, StreamId stream) {
 
 void Sessions::detach(Session& session, CloseReason reason, SetMs at, std::string_view why) {
     context_.spend(kSliceCost / 1'024);  // So gateways get their beats while a fleet leaves.
+    if (goodbyes_.has(session.epoch)) {
+        reason = CloseReason::kNormal;
+        why = "normal";
+    }
     events_.detached(session, why);
     table_.detach(session);
     wills_.detached(session, reason, at);
@@ -242,6 +250,11 @@ ResultCode Sessions::close(const Close& command, StreamId stream) {
         on_last_word(former_owners_.session_of(command.epoch, stream));
         return ResultCode::kStale;
     }
+    // A member of a shared subscription must get nothing more.
+    if (command.reason == CloseReason::kNormal && !command.session_expiry_interval_s &&
+        !is_in_a_group(*session) && goodbyes_.defers(command.epoch)) {
+        return ResultCode::kOk;
+    }
     if (command.session_expiry_interval_s && session->expiry_s != 0) {
         session->expiry_s =
             std::min(*command.session_expiry_interval_s, context_.meta.limits.session_expiry_max_s);
@@ -250,6 +263,21 @@ ResultCode Sessions::close(const Close& command, StreamId stream) {
     detach(*session, command.reason, context_.now(),
            kWhy[static_cast<std::size_t>(command.reason)]);
     return ResultCode::kOk;
+}
+
+std::uint32_t Sessions::leave_slice(WorkItem& item, std::uint32_t budget, bool& more) {
+    ByteReader in(item.text);
+    std::uint32_t done = 0;
+    for (; done < budget && !in.at_end() && !in.failed(); ++done) {
+        const std::uint64_t epoch = in.varint();
+        if (Session* session = table_.of_epoch(epoch)) {
+            detach(*session, CloseReason::kNormal, context_.now(), "normal");
+        }
+        goodbyes_.forget(epoch);
+    }
+    more = !in.at_end() && !in.failed();
+    item.text = std::string(in.rest());
+    return done;
 }
 
 void Sessions::on_last_word(std::uint64_t session_id) {

@@ -20,6 +20,7 @@
 
 #include "core/state/session/events.h"
 #include "core/state/session/former_owners.h"
+#include "core/state/session/goodbyes.h"
 #include "core/state/session/inbox.h"
 #include "core/state/session/inbox_store.h"
 #include "core/state/session/session_table.h"
@@ -46,6 +47,7 @@ public:
         Sharing& sharing;
         Subscriptions& subscriptions;
         Users& users;
+        Goodbyes& goodbyes;
     };
     Sessions(Context& context, const Uses& uses)
         : context_(context),
@@ -58,7 +60,8 @@ public:
           inboxes_(uses.inboxes),
           sharing_(uses.sharing),
           subscriptions_(uses.subscriptions),
-          users_(uses.users) {}
+          users_(uses.users),
+ goodbyes_(uses.goodbyes) {}
 
     // Effect: sets the timer of a session that will expire; also for one that was loaded.
     void arm(const Session& session);
@@ -77,6 +80,8 @@ public:
 
     // A slice of detaching the sessions of dead streams; returns the units done and sets `more`.
     std::uint32_t detach_slice(WorkItem& item, std::uint32_t budget, bool& more);
+    // The same for ending connections whose DISCONNECT has waited.
+    std::uint32_t leave_slice(WorkItem& item, std::uint32_t budget, bool& more);
     // A session's timer is due: its will, its end, or neither any more.
     void on_timer(std::uint64_t session_id);
     // Effect: the session waits no more for its former owner: the new one is sent what is left.
@@ -109,6 +114,7 @@ private:
     Sharing& sharing_;
     Subscriptions& subscriptions_;
     Users& users_;
+    Goodbyes& goodbyes_;
 };
 
 }  // namespace causeway::state

@@ -18,11 +18,6 @@ namespace {
 constexpr std::size_t kWakeMax = 64;
 constexpr std::string_view kHandedOver = "handed to another member of the shared subscription";
 
-bool in_group(const Session& session) {
-    return std::any_of(session.subscriptions.begin(), session.subscriptions.end(),
-                       [](const Subscription& held) { return is_shared_filter(held.filter); });
-}
-
 // A set that has told nothing may be.
 bool is_connected(const Member& member) {
     return member.session != nullptr ? member.session->connection.attached
@@ -38,6 +33,11 @@ std::size_t times_passed(std::string_view passed, GroupId set) {
 }
 
 }  // namespace
+
+bool is_in_a_group(const Session& session) {
+    return std::any_of(session.subscriptions.begin(), session.subscriptions.end(),
+                       [](const Subscription& held) { return is_shared_filter(held.filter); });
+}
 
 // 3: takes it at once. 2: when its window opens. 1: when it comes back. 0: not at all.
 Sharing::Standing Sharing::standing(const Member& member, const GroupChoice& choice) const {
@@ -316,7 +316,7 @@ void Sharing::regroup(const Session& session) {
 }
 
 void Sharing::detached(const Session& session) {
-    if (in_group(session)) {
+    if (is_in_a_group(session)) {
         presences_.touch(session);
         regroup(session);
         if (context_.since(kLevelOfOneBroker) &&

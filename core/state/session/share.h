@@ -35,6 +35,8 @@
 
 namespace causeway::state {
 
+[[nodiscard]] bool is_in_a_group(const Session& session);
+
 class Sharing {
 public:
     struct Uses {

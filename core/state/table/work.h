@@ -31,6 +31,7 @@ struct WorkItem {
                    // set: while it is parked, the one that has no room for them; after_text:
                    // from level 6 on a varint, the n to end at
         kRetell,   // set: it missed who is present in groups; after_text: the last group told
+        kLeave,    // text: varints, the epochs of connections that have sent DISCONNECT
     };
     enum PeerReplay : std::uint8_t { kAll, kPage, kResumedPage };
     // The options of a purge that only erases, since the rows are the other half's.
@@ -59,6 +60,7 @@ public:
     // The oldest, quiet or not.
     [[nodiscard]] const WorkItem& front() const;
     [[nodiscard]] const WorkItem& front_quiet() const { return quiet_.front(); }
+    [[nodiscard]] const std::deque<WorkItem>& quiet() const { return quiet_; }
     [[nodiscard]] const std::deque<WorkItem>& sending() const { return sending_; }
     // Effect: a front is taken out.
     void pop(const WorkItem& item);

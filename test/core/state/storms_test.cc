@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/message/level.h"
+#include "core/state/session/goodbyes.h"
 #include "core/state/table/tables.h"
 #include "test/core/state/rig.h"
 
@@ -38,6 +39,21 @@ protected:
             rig.entry(opens);
         }
         return streams;
+    }
+    // In one entry, so many clients with a will come, and in the next they send DISCONNECT.
+    void come_and_leave(std::uint64_t count) {
+        std::vector<std::string> commands;
+        for (std::uint64_t i = 0; i < count; ++i) {
+            commands.push_back(rig.numbered(s, with_will("leaves" + std::to_string(i))));
+        }
+        rig.entry(commands);
+        commands.clear();
+        for (const CommandResult& result : rig.outputs(s).results) {
+            OpenAnswer answer;
+            ASSERT_TRUE(decode(result.detail, answer));
+            commands.push_back(rig.numbered(s, Close{answer.epoch, CloseReason::kNormal, {}}));
+        }
+        rig.entry(commands);
     }
     int steps_until_done() {
         int steps = 0;
@@ -128,6 +144,36 @@ TEST_P(Storms, AStreamThatDiesBehindTheWalkGetsAnother) {
         rig.settle();
         EXPECT_EQ(rig.statistics().sessions, began_at == kLevelOfStorms ? 400U : 200U);
     }
+}
+
+TEST_P(Storms, StepsEndTheConnectionsOfAFleetThatDisconnectsAtOnce) {
+    set_level(kLevelOfGoodbyes - 1);
+    come_and_leave(1'000);
+    EXPECT_EQ(rig.statistics().sessions, 0U);
+    set_level(kLevelOfGoodbyes);
+    come_and_leave(Goodbyes::kAtOnceMax);
+    EXPECT_EQ(rig.statistics().sessions, 0U);
+    come_and_leave(1'000);
+    EXPECT_THAT(rig.outputs(s).results, SizeIs(1'000));
+    EXPECT_EQ(rig.statistics().sessions, 1'000 - Goodbyes::kAtOnceMax);
+    EXPECT_EQ(steps_until_done(), 4);
+    EXPECT_EQ(rig.statistics().sessions, 0U);
+    EXPECT_EQ(rig.counters().self_made, 0U);
+}
+
+TEST_P(Storms, ADisconnectThatWaitsCancelsTheWillThoughItsClientReturnsOrItsGatewayDies) {
+    set_level(kLevelOfGoodbyes);
+    const StreamId other = rig.hello(2);
+    rig.gateway_down(rig.hello(3));  // So the walk for dead streams comes first.
+    come_and_leave(600);
+    Open again = with_will("leaves599");
+    again.clean_start = true;
+    rig.open(other, again);
+    rig.gateway_down(s);
+    rig.settle();
+    EXPECT_EQ(rig.statistics().attached, 1U);
+    EXPECT_EQ(rig.statistics().retained_messages, 0U);
+    EXPECT_EQ(rig.counters().self_made, 0U);
 }
 
 }  // namespace causeway::state::storms_test

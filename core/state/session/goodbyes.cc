@@ -1,0 +1,38 @@
+#include "core/state/session/goodbyes.h"
+
+#include <utility>
+
+namespace causeway::state {
+
+void Goodbyes::load() {
+    for (const WorkItem& item : work_.quiet()) {
+        if (item.kind == WorkItem::Kind::kLeave) {
+            for (ByteReader in(item.text); !in.at_end() && !in.failed();) {
+                epochs_.insert(in.varint());
+            }
+        }
+    }
+}
+
+bool Goodbyes::defers(std::uint64_t epoch) {
+    if (!context_.since(kLevelOfGoodbyes) || (epochs_.empty() && ++in_entry_ <= kAtOnceMax)) {
+        return false;
+    }
+    epochs_.insert(epoch);
+    ByteWriter(noted_).varint(epoch);
+    return true;
+}
+
+void Goodbyes::end_entry() {
+    in_entry_ = 0;
+    if (!noted_.empty()) {
+        WorkItem leave;
+        leave.kind = WorkItem::Kind::kLeave;
+        leave.text = std::exchange(noted_, {});
+        work_.add(std::move(leave));
+    } else if (epochs_.empty() && epochs_.capacity() != 0) {
+        epochs_ = {};
+    }
+}
+
+}  // namespace causeway::state
