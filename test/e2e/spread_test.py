@@ -200,7 +200,11 @@ def test_the_work_goes_to_the_homes_and_stays_there():
             status, answer = hub.post(PATH, {"prefix": prefix})
             assert status == 400 and words in answer["error"], (prefix, status, answer)
         cli(hub, "cluster", "spread", f"{PREFIX}/#", "--yes", code=2, says=f"use {PREFIX}")
+        for slip in ("acme", "acme/", "acme/*", f"{PREFIX} ", f'"{PREFIX}"'):
+            cli(hub, "cluster", "spread", slip, "--yes", code=2, says="--exact")
         assert list(listed(hub)) == [PREFIX]
+        cli(hub, "cluster", "spread", "my topic ", "--yes", "--exact", says="is spread")
+        cli(hub, "cluster", "spread", says="'my topic '")
 
 
 def test_a_switch_under_load_keeps_each_devices_order():

@@ -41,6 +41,7 @@ struct SpreadArguments {
     std::optional<std::string> prefix{};
     std::uint32_t wait_s = 120;
     bool yes = false;
+    bool exact = false;
     bool no_wait = false;
     bool json = false;
 
@@ -103,10 +104,11 @@ int show_spread(const SpreadArguments& arguments, const Json& list) {
     display::Rows rows{{"PREFIX", "STATE", "OWNER", "WIDEST HINTS"}};
     std::string waits;
     for (const Json& entry : list.at("prefixes")) {
-        rows.push_back({entry.at("prefix").get<std::string>(), entry.at("state").get<std::string>(),
-                        "set " + entry.at("owner").dump(), spread_hints_text(entry.at("hints"))});
+        rows.push_back({shell_word(entry.at("prefix").get<std::string>()),
+                        entry.at("state").get<std::string>(), "set " + entry.at("owner").dump(),
+                        spread_hints_text(entry.at("hints"))});
         if (waits.empty() && !entry.at("waits_for").empty()) {
-            waits = shell_word(rows.back().front()) + ": " + spread_waits_text(entry) + "\n";
+            waits = rows.back().front() + ": " + spread_waits_text(entry) + "\n";
         }
     }
     display::print_rows(rows);
@@ -164,7 +166,27 @@ tl::expected<Json, int> follow_spread(const SpreadArguments& arguments, const st
     }
 }
 
+// Such topics exist, but a slip is more likely, and it could not be undone. Empty: no doubt.
+std::string doubt_about_prefix(std::string_view prefix) {
+    if (prefix.find('/') == std::string_view::npos || prefix.ends_with('/')) {
+        return "covers no topic with a second level behind it: name both, such as acme/dallas";
+    }
+    if (prefix.ends_with("/*")) {
+        return "has a *, which is no wildcard here: spread each second level by itself";
+    }
+    constexpr std::string_view kStray = " \t\r\n\"'";
+    const bool stray = kStray.find(prefix.front()) != std::string_view::npos ||
+                       kStray.find(prefix.back()) != std::string_view::npos;
+    return stray ? "begins or ends with a space or a quote" : "";
+}
+
 int spread_prefix(const SpreadArguments& arguments, const std::string& prefix, const Json& list) {
+    if (const std::string doubt = doubt_about_prefix(prefix);
+        !doubt.empty() && !arguments.exact && spread_entry(list, prefix).is_null()) {
+        std::cerr << shell_word(prefix) << " " << doubt
+                  << ". If the topics are really named so, add --exact.\n";
+        return 2;
+    }
     if (spread_entry(list, prefix).is_null() && !agrees_to_spread(arguments, prefix)) {
         std::cerr << "nothing was done\n";
         return 1;
@@ -215,6 +237,8 @@ void add_spread_command(CLI::App& cluster, int& exit_code) {
         "PREFIX", [arguments](const std::string& given) { arguments->prefix = given; },
         "The first two levels of the topics, such as acme/dallas");
     command->add_flag("-y,--yes", arguments->yes, "Do not ask")->needs(prefix);
+    command->add_flag("--exact", arguments->exact, "Take a prefix that looks like a slip")
+        ->needs(prefix);
     CLI::Option* no_wait =
         command->add_flag("--no-wait", arguments->no_wait, "Return once it is decided")
             ->needs(prefix);
