@@ -7,7 +7,12 @@
 
 namespace causeway::node {
 
+// The set refuses only what was sent before the loop knew of a refusal. So the session must learn
+// of it at once, or it would go on publishing behind it (INV-refusal-order).
 bool AnswerOrder::queue(const CommandTag& tag, ResultCode code, std::string_view detail) {
+    if (code != ResultCode::kOk && code != ResultCode::kNoSubscribers) {
+        return false;
+    }
     const auto line = lines_.find(Crossing::connection_of(tag));
     if (line != lines_.end()) {
         line->second.push_back({tag, code, std::string(detail)});

@@ -80,11 +80,12 @@ struct Terms {
 
 // The connection's commands to the core.
 struct Commands {
-    std::uint32_t due = 0;     // commands without a result yet
-    bool crowded = false;      // Too many commands lack a result.
-    bool behind_will = false;  // OPEN was answered kLater, and not again yet.
-    bool stale = false;        // The core has detached the session already, so no CLOSE is due.
-    bool readable_changed = false;  // The core is yet to be told what the client may read.
+    std::uint32_t due = 0;         // commands without a result yet
+    bool crowded : 1 = false;      // Too many commands lack a result.
+    bool behind_will : 1 = false;  // OPEN was answered kLater, and not again yet.
+    bool refused : 1 = false;      // a 3.1.1 client is closed when its publishes have their results
+    bool stale : 1 = false;        // The core has detached the session already, so no CLOSE is due.
+    bool readable_changed : 1 = false;  // The core is yet to be told what the client may read.
 };
 
 struct PendingFilters {
@@ -147,7 +148,7 @@ struct Context {
     }
     [[nodiscard]] bool takes_packets() const {
         return half_open() || (online() && inbound.held_until() == 0 && !commands.crowded &&
-                               !commands.behind_will && !turn.waits());
+                               !commands.behind_will && !commands.refused && !turn.waits());
     }
     [[nodiscard]] std::string_view client_id_for(std::string_view connect_client_id) const {
         return admission && !admission->client_id.empty() ? admission->client_id

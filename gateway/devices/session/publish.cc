@@ -270,24 +270,26 @@ void Inbound::published(Context& c, std::uint64_t what, ResultCode code, Effects
                                                     : ReasonCode::kUnspecifiedError;
     }
     if (!ok && c.terms.version != Version::k5) {
-        // 3.1.1 cannot say no, and silence would stall the client: it sends again after connecting.
-        c.fail(reason, "a publish was refused: quota exceeded", out, Cause::kNotStored);
-        return;
-    }
-    if (!qos2) {
+        c.commands.refused = true;
+    } else if (!qos2) {
         --receiving_;  // [MQTT-4.3.2-5]
         // [MQTT-3.3.4-1] [MQTT-4.3.2-4] [MQTT-2.2.1-5]
         c.send(mqtt::Puback{packet_id, reason, {}}, out);
-        return;
-    }
-    if (Receiving* item = find_receiving(c, packet_id)) {
-        if (ok) {
+    } else {
+        if (Receiving* item = find_receiving(c, packet_id); item != nullptr && ok) {
             item->stage = Stage::kReceived;
-        } else {
+        } else if (item != nullptr) {
             erase_receiving(c, packet_id);  // [MQTT-4.3.3-9]
         }
+        c.send(mqtt::Pubrec{packet_id, reason, {}}, out);  // [MQTT-4.3.3-8]
     }
-    c.send(mqtt::Pubrec{packet_id, reason, {}}, out);  // [MQTT-4.3.3-8]
+    // 3.1.1 cannot say no, and silence would stall the client: it sends again after connecting.
+    // Under a spread prefix earlier answers may still be due, and without them it would never get on.
+    if (c.commands.refused &&
+        (unanswered_ == 0 || out.run.core == nullptr || out.run.core->spread().empty())) {
+        c.fail(ok ? ReasonCode::kQuotaExceeded : reason, "a publish was refused: quota exceeded", out,
+               Cause::kNotStored);
+    }
 }
 
 void Inbound::on_pubrel(Context& c, const mqtt::Pubrel& packet, Effects& out) {

@@ -73,7 +73,7 @@ void Inbound::run_published(Context& c, std::string_view packet_ids, ResultCode 
     const std::size_t first = out.bytes.size();
     do {
         published(c, in.u16(), code, out);
-    } while (!ok && c.online() && !in.at_end());
+    } while ((!ok || c.commands.refused) && c.online() && !in.at_end());
     const std::size_t count = in.rest().size() / 2;
     if (!c.online() || count == 0) {
         return;

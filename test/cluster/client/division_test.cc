@@ -631,6 +631,15 @@ TEST_F(SpreadPrefix, NoAnswerPassesALateOneOfItsConnection) {
     EXPECT_EQ(details, std::string("\1\0\2\0\3\0\4\0", 8));
 }
 
+TEST_F(SpreadPrefix, ARefusalDoesNotWaitBehindALateAnswer) {
+    open_both();
+    submit_run(stays, true, {{"", "a"}, {"", "b"}});
+    StreamOutputs outputs;
+    outputs.results = {{1, ResultCode::kLater, {}}, {2, ResultCode::kQuotaExceeded, {}}};
+    news(kHome, outputs);
+    EXPECT_EQ(details, std::string("\2\0", 2));
+}
+
 TEST_F(SpreadPrefix, ACampusThatCeasesToServeForgetsItsPrefixes) {
     open_both();
     leap();

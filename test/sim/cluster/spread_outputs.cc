@@ -56,7 +56,9 @@ void SpreadOutputs::act() {
     for (const GroupId set : fleet_.sets()) {
         Caller& caller = callers_[set];
         SimNode* leader = cluster_->faults.leader(set);
-        if (leader != nullptr && (fleet_.finishing || world_.now() >= caller.rests_until)) {
+        const bool serves =
+            leader != nullptr && leader->machine(set).split().stage != SplitStage::kMirror;
+        if (serves && (fleet_.finishing || world_.now() >= caller.rests_until)) {
             call_sink(*leader, set, caller);
         }
     }

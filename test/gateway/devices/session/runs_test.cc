@@ -239,6 +239,27 @@ protected:
     std::uint16_t last_id = 0;
 };
 
+TEST(RefusedAtHome, AnOldClientTakesNothingMoreAndIsClosedBehindItsEarlierAnswers) {
+    ThreeSets core;
+    core.add_spread("far/x");
+    Device device;
+    device.effects().run.core = &core;
+    device.online(Version::k311);
+    for (const std::uint16_t id : {std::uint16_t{1}, std::uint16_t{2}}) {
+        mqtt::Publish packet = to("far/x/1");
+        packet.packet_id = id;
+        device.packet(packet);
+    }
+    const std::uint64_t token = make_token(Ticket::kPublish, 0);
+    Effects& out = device.effects();
+    device.session.on_result(token, ResultCode::kQuotaExceeded, {"\2\0", 2}, out);
+    EXPECT_FALSE(device.session.takes_packets());
+    EXPECT_EQ(out.end, End::kNone);
+    device.session.on_result(token, ResultCode::kOk, {"\1\0", 2}, out);
+    EXPECT_EQ(out.bytes, std::string("\x40\2\0\1", 4));
+    EXPECT_EQ(out.end, End::kFlush);
+}
+
 TEST_F(InTurnAtHome, EveryQosHasOneRouteAndNeedsNoBarrier) {
     for (const int qos : {2, 1, 0, 2}) {
         EXPECT_TRUE(offer_publish(static_cast<std::uint8_t>(qos))) << qos;
