@@ -100,7 +100,8 @@ std::vector<SpreadView::Hint> Hints::view() const {
         all.push_back({hint.substr(1), filters});
     }
     // Those with a wildcard make the owner work most.
-    std::ranges::stable_partition(all, [](const auto& one) { return has_wildcard(one.filter); });
+    std::stable_partition(all.begin(), all.end(),
+                          [](const auto& one) { return has_wildcard(one.filter); });
     all.resize(std::min(all.size(), kSpreadViewHintsMax));
     return all;
 }
