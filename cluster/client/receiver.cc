@@ -7,6 +7,18 @@
 #include "core/message/run.h"
 
 namespace causeway::node {
+namespace {
+
+// Each message of a run is settled under its own number.
+void await_range(LoopStream& stream, std::uint64_t seq, LoopStream::Later later,
+                 std::string_view packet_ids, AnswerOrder& order) {
+    for (; !packet_ids.empty(); packet_ids.remove_prefix(2), ++seq) {
+        later.ticket = order.await(later.tag, packet_ids.substr(0, 2));
+        stream.later[seq] = later;
+    }
+}
+
+}  // namespace
 
 LoopStream* Receiver::find(GroupId set, wire::Attachment attachment) {
     const auto found = loop_.streams_.find(set);
@@ -139,12 +151,10 @@ bool Receiver::answer(LoopStream& stream, const CommandResult& result) {
     if (stream.commands.waiting().front().packet_id != 0) {
         packet_ids_.clear();
         stream.commands.pop_range(range_of(result), packet_ids_);
-        if (code != ResultCode::kLater) {
+        if (code == ResultCode::kLater) {
+            await_range(stream, result.seq, {tag, loop_.now_}, packet_ids_, publishes_);
+        } else {
             publishes_.answer(tag, code, packet_ids_);
-        }
-        for (std::size_t i = 0; code == ResultCode::kLater && 2 * i < packet_ids_.size(); ++i) {
-            stream.later[result.seq + i] = {tag, loop_.now_, kNoSlot,
-                                            publishes_.await(tag, packet_ids_.substr(2 * i, 2))};
         }
         return true;
     }

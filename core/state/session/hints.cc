@@ -69,7 +69,7 @@ std::string Hints::add(std::string_view filter, std::uint8_t qos) {
     std::string hint = known ? hint_of(row) : choose(filter);
     const bool alone = !filters_.contains(hint);
     if (!known) {
-        context_.kv.put(key, std::string_view(hint).substr(1));
+        context_.kv.put(key, std::string_view{hint}.substr(1));
         count(filter, hint);
     }
     if (context_.layout.shared()) {

@@ -29,6 +29,11 @@ UnderWay::Sets sets_of(std::string_view filter, const Submitter& core, GroupId h
     return set == home ? 0 : UnderWay::bit_of(set);
 }
 
+GroupId set_that_logs(const Context& c, const mqtt::Publish& publish, const Submitter& core) {
+    const std::string_view topic = c.inbound.topic_of(c, publish);
+    return core.home(publish.qos == 2 || core.spread().covers(topic) ? c.client_id : topic);
+}
+
 }  // namespace
 
 bool Turn::has_its_turn(Context& c, const mqtt::Packet& packet, const Submitter& core,
@@ -41,9 +46,7 @@ bool Turn::has_its_turn(Context& c, const mqtt::Packet& packet, const Submitter&
         return true;
     }
     if (publish != nullptr) {
-        const std::string_view topic = c.inbound.topic_of(c, *publish);
-        const bool at_home = core.spread().covers(topic);
-        const GroupId set = core.home(publish->qos == 2 || at_home ? c.client_id : topic);
+        const GroupId set = set_that_logs(c, *publish, core);
         braked_by_ = core.is_braked(standby_ ? core.taker_of(set) : set) ? set : GroupId();
         if (braked_by_) {
             return false;

@@ -140,7 +140,7 @@ tl::expected<Json, int> follow_spread(const SpreadArguments& arguments, const st
         const HttpAnswer answer = client.request("GET", arguments.url());
         std::string waits = "the API does not answer";
         if (answer.error.empty() && answer.status < 500) {
-            const auto list = spread_answer(answer);
+            auto list = spread_answer(answer);
             if (!list) {
                 return list;
             }
