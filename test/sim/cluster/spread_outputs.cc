@@ -84,7 +84,7 @@ void SpreadOutputs::prepare() {
     routes_ = std::ranges::all_of(fleet_.sets(), [this](GroupId set) { return knows_queue(set); });
     if (routes_) {
         for (const auto& [who, filter] :
-             {std::pair(kSink, kForSink), std::pair(std::string_view(queue_), kForQueue)}) {
+             {std::pair(kSink, kForSink), std::pair(std::string_view{queue_}, kForQueue)}) {
             fleet_.history.events.push_back({.kind = EventKind::kSubscribed,
                                              .qos = 1,
                                              .persistent = true,
