@@ -212,6 +212,7 @@ void Covers::use(LoopStream& stream, GroupId partner, CoverNumber number) {
         },
         false);
     uses_.events.on_home_covered(stream.set);
+    uses_.answer_retained(stream);  // The partner's answers would wait behind them.
     lost.tell_lost(uses_.events);
     uses_.events.on_room();
 }

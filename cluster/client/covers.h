@@ -36,6 +36,8 @@ public:
         absl::AnyInvocable<void(LoopStream&)> note_work;
         // Effect: reads are given up, and commands will be sent again as they then are.
         absl::AnyInvocable<void(LoopStream&)> attach_anew;
+        // Effect: retained publishes that wait for their topic's set are answered.
+        absl::AnyInvocable<void(LoopStream&)> answer_retained;
     };
     explicit Covers(Uses uses) : uses_(std::move(uses)) {}
 

@@ -191,6 +191,17 @@ void Receiver::settle(LoopStream& stream, const Settled& settled) {
     }
 }
 
+void Receiver::answer_retained(LoopStream& stream) {
+    for (auto at = stream.later.begin(); at != stream.later.end();) {
+        const auto [seq, later] = *at;
+        if (later.ticket != 0) {
+            stream.later.erase(at);
+            publishes_.settle(later.tag, later.ticket, false);
+        }
+        at = stream.later.upper_bound(seq);
+    }
+}
+
 void Receiver::give_up(const LoopStream::Later& later) {
     if (later.ticket != 0) {
         publishes_.settle(later.tag, later.ticket, true);

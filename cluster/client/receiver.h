@@ -24,6 +24,9 @@ public:
     void take(wire::RecordsRead& answer);
     // Effect: a command that waited for other sets will never be settled.
     void give_up(const LoopStream::Later& later);
+    // Effect: answers the retained publishes that the set has logged and their topic's set has not
+    // confirmed.
+    void answer_retained(LoopStream& stream);
 
 private:
     LoopStream* find(GroupId set, wire::Attachment attachment);

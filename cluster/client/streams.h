@@ -179,7 +179,8 @@ private:
                     [this](Stream& stream) {
                         reads_.give_up(stream.set);
                         reach(stream);
-                    }}};
+                    },
+                    [this](Stream& stream) { receiver_.answer_retained(stream); }}};
     std::optional<std::string> elsewhere_;
     wire::Attachment last_attachment_;
     MonoMs acks_since_ = 0;  // 0: no acknowledgement waits

@@ -184,6 +184,15 @@ TEST_F(LoopCovers, TheStreamIsKeptWhileThePartnerConfirms) {
     EXPECT_THAT(sent(kAway), ElementsAre("return@40"));
 }
 
+TEST_F(LoopCovers, ThePartnersAnswersDoNotWaitForARetainedPublishOfTheSetThatIsAway) {
+    publish("a");
+    answer(kAway, ResultCode::kLater);
+    cover();
+    publish("b");
+    answer(kPartner, ResultCode::kOk);
+    EXPECT_THAT(heard(), ElementsAre("covered", "ok 1", "ok 2"));
+}
+
 TEST_F(LoopCovers, WhatComesBehindTheMarkGoesBackInItsOrder) {
     cover();
     for (const char* body : {"a", "b", "c"}) {
