@@ -20,6 +20,7 @@ struct MessageFacts {
     bool refused = false;
     std::uint64_t times_sent = 0;
     std::uint64_t place = 0;  // Of the event that first sent it.
+    std::uint64_t last_sent_place = 0;
     std::uint64_t acknowledged_place = 0;
 };
 
@@ -105,6 +106,7 @@ private:
             violate(Rule::kInvented, "the run itself sent id " + std::to_string(event.id) +
                                          " as two different messages");
         }
+        message.last_sent_place = place_;
     }
 
     // A repeated subscription keeps what the older one is owed.
@@ -179,8 +181,11 @@ private:
                 subscribed_since(event.who, event.topic) > message.place) {
                 return;
             }
-            // So does a subscription at QoS 0 whose copy of the first sending was dropped.
-            if (message.times_sent > 1 && event.qos == 0 && message.qos == 1) {
+            // So does a subscription at QoS 0 whose copy of the first sending was dropped, if the
+            // later message was not acknowledged when the publisher repeated the earlier one.
+            const MessageFacts& later = messages_.at(newest->second.second);
+            if (message.times_sent > 1 && event.qos == 0 && message.qos == 1 &&
+                (!later.acknowledged || later.acknowledged_place > message.last_sent_place)) {
                 return;
             }
             violate(Rule::kOrder,

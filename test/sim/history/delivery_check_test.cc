@@ -283,6 +283,22 @@ TEST(DeliveryCheck, UnknownMayAppearOrNot) {
     EXPECT_EQ(check_deliveries(s.history).totals.unknown, 2U);
 }
 
+TEST(DeliveryCheck, AtQos0ARepeatMayFollowOnlyWhatWasNotAcknowledgedBeforeIt) {
+    for (const bool acknowledged_before : {false, true}) {
+        Story s;
+        s.subscribed("app", "a", 0);
+        s.sent("dev", "a", 1);
+        s.sent("dev", "a", 2);
+        s.delivered("app", "a", 2, 0);
+        if (acknowledged_before) {
+            s.acknowledged("dev", 2);
+        }
+        s.published("dev", "a", 1);
+        s.delivered("app", "a", 1, 0);
+        EXPECT_EQ(check_deliveries(s.history).count(Rule::kOrder), acknowledged_before ? 1U : 0U);
+    }
+}
+
 TEST(DeliveryCheck, NothingIsOwedToThoseWhoDidNotAsk) {
     Story s;
     s.subscribed("transient", "a", 1, false);
