@@ -110,6 +110,16 @@ Index applied_by_all(const Reports& reports, GroupId group, const raft::Configur
     return *std::min_element(applied.begin(), applied.end());
 }
 
+namespace {
+
+// A set takes no command while its leader waits for a transfer, so none is tried in vain.
+bool declines_transfer(const Reports& reports, NodeId id, GroupId group) {
+    const GroupReport* own = replica_of(reports, id, group);
+    return own != nullptr && own->declines_transfer;
+}
+
+}  // namespace
+
 std::vector<placement::GroupStatus> statuses_of(const control::Model& model,
                                                 const Reports& reports) {
     std::vector<placement::GroupStatus> out;
@@ -129,7 +139,8 @@ std::vector<placement::GroupStatus> statuses_of(const control::Model& model,
             if (known == nullptr || known->heard) {
                 status.alive.push_back(id);
             }
-            if (known != nullptr && known->caught_up && known->heard) {
+            const bool is_voter = placement::contains(report->voters, id);
+            if (is_fit(*report, id) && !(is_voter && declines_transfer(reports, id, group))) {
                 status.caught_up.push_back(id);
             }
         }
@@ -272,6 +283,7 @@ std::optional<Order> best_transfer(const control::Model& model, const Reports& r
         const std::uint64_t margin = std::max(kIdleSet / 2, load[set->leader] / 4);
         for (const NodeId to : set->voters) {
             if (!placement::may_hold(model, to) || !may_lead(reports, to) ||
+                declines_transfer(reports, to, set->group) ||
                 led[set->leader] <= led[to] + moved + margin) {
                 continue;
             }
@@ -309,7 +321,7 @@ std::vector<Order> off_unfit_leaders(const control::Model& model, const Reports&
             ++able;
             const auto node = model.nodes.find(id);
             const bool stays = node != model.nodes.end() && !node->second.draining;
-            if (stays && is_fit(*report, id) && (!best || led[id] < led[best])) {
+            if (stays && is_fit(*report, id) && !declines_transfer(reports, id, report->group) && (!best || led[id] < led[best])) {
                 best = id;
             }
         }

@@ -54,6 +54,7 @@ void fields(auto& a, flat::Is<GroupReport> auto& v) {
     a.field(18, "lane", v.lane);
     a.field(19, "stranded", v.mirror.stranded);
     a.field(20, "copied bytes", v.mirror.copied_bytes);
+    a.unless_zero(22, "declines transfer", v.declines_transfer);
     a.repeated(10, "voters", v.voters, raft::kMembersMax);
     a.repeated(11, "learners", v.learners, raft::kMembersMax);
     a.repeated(12, "members", v.members, raft::kMembersMax + 1);

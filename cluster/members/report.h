@@ -54,6 +54,7 @@ struct GroupReport {
         bool operator==(const Mirror&) const = default;
     } mirror{};
     std::vector<PrefixLoad> prefixes{};  // on the leader only: PrefixSampler::found()
+    bool declines_transfer = false;      // replica::Replica::declines_transfer()
     bool operator==(const GroupReport&) const = default;
 };
 
@@ -116,6 +117,7 @@ GroupReport report_of(GroupId group, const replica::Replica& replica, Hears hear
     report.applied = raft.applied;
     report.last = raft.last;
     report.stuck_ms = replica.stuck_ticks() * kTickMs;
+    report.declines_transfer = replica.declines_transfer();
     report.configuration_at = replica.raft().configuration_index();
     report.settled = replica.raft().configuration_settled();
     report.voters.assign(raft.configuration.voters.begin(), raft.configuration.voters.end());

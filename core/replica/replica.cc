@@ -16,9 +16,9 @@ namespace {
 
 // Who has more entries to apply does not stand for election.
 constexpr std::uint64_t kStandBehindMax = 128;
-// Who lags by more declines a transfer. It would serve nobody until it has caught up, and gateways
-// close the clients of a set that is silent (INV-dead-gateway).
 constexpr unsigned kTakeOverLagTicksMax = 100;
+
+LogEnd end_of(const raft::Raft& raft) { return {raft.log().last_term(), raft.log().last()}; }
 
 // Planted bugs only: whether a message leaves before the disk is done.
 bool leaves_early(const raft::Message& message, NodeId self) {
@@ -39,7 +39,7 @@ Replica::Replica(const ReplicaOptions& options, const raft::Start& start,
       applied_(start.applied) {}
 
 void Replica::campaign() {
-    if (!held_back_ && !lacks_owed()) {
+    if (!held_back_ && end_of(raft_) >= owed_) {
         raft_.campaign();
     }
 }
@@ -51,21 +51,20 @@ void Replica::tick() {
     const bool has_work = leader() && raft_.log().applied() < raft_.log().last() && !installing_;
     apply_watch_.tick(raft_.log().commit(), applied_, has_work);
     const bool behind = raft_.log().commit().value() > applied_.value() + kStandBehindMax;
-    raft_.hold_elections(held_back_ || behind || log_stalls() || lacks_owed());
+    raft_.hold_elections(held_back_ || behind || log_stalls() || end_of(raft_) < owed_);
     raft_.tick();
 }
 
-bool Replica::lacks_owed() const {
-    return LogEnd{raft_.log().last_term(), raft_.log().last()} < owed_;
+bool Replica::declines_transfer() const {
+    return end_of(raft_) < owed_ || apply_watch_.lag_ticks() > kTakeOverLagTicksMax;
 }
 
 void Replica::step(raft::Message message) {
     const auto* vote = std::get_if<raft::VoteRequest>(&message.body);
-    if (vote != nullptr && lacks_owed() && LogEnd{vote->last_term, vote->last_index} < owed_) {
+    if (vote != nullptr && end_of(raft_) < owed_ && LogEnd{vote->last_term, vote->last_index} < owed_) {
         return;
     }
-    if (std::holds_alternative<raft::TimeoutNow>(message.body) &&
-        (lacks_owed() || apply_watch_.lag_ticks() > kTakeOverLagTicksMax)) {
+    if (std::holds_alternative<raft::TimeoutNow>(message.body) && declines_transfer()) {
         return;
     }
     // Whoever may be elected holds every committed entry, so this costs no rightful election.

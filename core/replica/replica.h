@@ -155,6 +155,9 @@ public:
     // For so long it has had a leader and entries to commit or apply, and has applied none.
     [[nodiscard]] unsigned stuck_ticks() const { return apply_watch_.stuck_ticks(); }
     [[nodiscard]] GroupId group() const { return options_.group; }
+    // Whether it lacks entries or applies them over a second late. As a leader it would serve
+    // nobody for a while, and gateways close the clients of a silent set (INV-dead-gateway).
+    [[nodiscard]] bool declines_transfer() const;
     bool transfer_leadership(NodeId to) { return raft_.transfer_leadership(to); }
     // Effect: hands leadership to the voter that has most of the log; false: it does not lead, or
     // there is nobody to hand it to.
@@ -202,7 +205,6 @@ private:
         mutable bool wished = false;
     };
     void append(std::uint64_t seq, wal::Batch batch);
-    [[nodiscard]] bool lacks_owed() const;
     void propose_waiting();
     void perform_ready();
     void release_messages();

@@ -68,6 +68,12 @@ struct Cluster {
         model.groups[GroupId(group)] = {Index(10), report.voters, {}};
         return reports[NodeId(leader)].groups.emplace_back(report);
     }
+    // The node's replica of the group applies its entries late.
+    void lags(std::uint32_t group, std::uint64_t id) {
+        GroupReport& own = reports[NodeId(id)].groups.emplace_back();
+        own.group = GroupId(group);
+        own.declines_transfer = true;
+    }
     void dead(std::uint64_t id) {
         reports.erase(NodeId(id));
         for (auto& [node, report] : reports) {
@@ -169,6 +175,29 @@ TEST(Coordinator, NothingHappensToAGroupWithoutALeaderThatReports) {
     for (const Order& order : steps(cluster.model, cluster.reports)) {
         EXPECT_NE(order.step.group, GroupId(1));
     }
+}
+
+TEST(Coordinator, ALeaderIsNotAskedToHandOverToAReplicaThatWouldDecline) {
+    Cluster cluster(4, 1);
+    cluster.model.nodes.at(NodeId(4)).draining = true;
+    cluster.reports[NodeId(4)].disk_low = true;
+    cluster.led(1, 4, {1, 2, 3, 4});
+    const auto successors = [&cluster] {
+        std::vector<NodeId> out;
+        for (const auto& orders : {steps(cluster.model, cluster.reports),
+                                   off_unfit_leaders(cluster.model, cluster.reports)}) {
+            for (const Order& order : orders) {
+                EXPECT_EQ(order.step.kind, StepKind::kTransfer);
+                out.push_back(order.step.node);
+            }
+        }
+        return out;
+    };
+    cluster.lags(1, 1);
+    cluster.lags(1, 2);
+    EXPECT_EQ(successors(), ids({3, 3}));
+    cluster.lags(1, 3);
+    EXPECT_THAT(successors(), IsEmpty());
 }
 
 TEST(Coordinator, AnOrderSurvivesItsBytes) {
@@ -333,6 +362,18 @@ TEST(Balance, GivesNothingToANodeWithoutRoom) {
     EXPECT_EQ(cluster.at(1'020).value().step.node, NodeId(3));
 }
 
+TEST(Balance, GivesNothingToAReplicaThatWouldDecline) {
+    Cluster cluster(3, 3);
+    for (std::uint32_t set = 1; set <= 3; ++set) {
+        cluster.led(set, 1, {1, 2, 3});
+        cluster.lags(set, 2);
+    }
+    Balance balance(1'000);
+    EXPECT_FALSE(balance.next(cluster.model, cluster.reports, 1));
+    EXPECT_FALSE(balance.next(cluster.model, cluster.reports, 2));
+    EXPECT_EQ(balance.next(cluster.model, cluster.reports, 2'000).value().step.node, NodeId(3));
+}
+
 TEST(FullDisks, TheirGroupsAreSpreadOverTheVotersWithRoom) {
     Balanced cluster;
     EXPECT_THAT(off_unfit_leaders(cluster.model, cluster.reports), IsEmpty());
@@ -457,6 +498,7 @@ TEST(Report, SurvivesItsBytes) {
     report.groups.front().members.back().refilled = true;
     report.groups.front().members.back().behind_ms = 12'000;
     report.groups.front().stuck_ms = 11'000;
+    report.groups.front().declines_transfer = true;
     const std::string bytes = encode(report);
     const auto back = decode_report(bytes);
     ASSERT_TRUE(back.has_value());
