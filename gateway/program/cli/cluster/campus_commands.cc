@@ -42,15 +42,8 @@ struct CampusArguments {
     }
 };
 
-// The error is the exit code, and stderr says why.
 tl::expected<Json, int> campus_answer(const HttpAnswer& answer) {
-    if (const auto text = good(answer)) {
-        return Json::parse(*text);
-    }
-    if (answer.status == 404) {
-        std::cerr << "A second campus needs version 1.9 on every node.\n";
-    }
-    return tl::unexpected(answer.status == 409 ? 1 : 2);
+    return json_or_exit_code(answer, "A second campus needs version 1.9 on every node.");
 }
 
 std::string seconds_text(const Json& ms) {

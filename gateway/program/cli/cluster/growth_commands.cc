@@ -43,15 +43,8 @@ struct GrowthArguments {
     [[nodiscard]] std::string url() const { return api + "/v1/cluster/grow"; }
 };
 
-// The error is the exit code, and stderr says why.
 tl::expected<Json, int> growth_answer(const HttpAnswer& answer) {
-    if (const auto text = good(answer)) {
-        return Json::parse(*text);
-    }
-    if (answer.status == 404) {
-        std::cerr << "Growing needs version 1.8 on every node.\n";
-    }
-    return tl::unexpected(answer.status == 409 ? 1 : 2);
+    return json_or_exit_code(answer, "Growing needs version 1.8 on every node.");
 }
 
 std::string growth_plan_text(const Json& plan) {

@@ -48,15 +48,8 @@ struct SpreadArguments {
     [[nodiscard]] std::string url() const { return api + "/v1/cluster/spread"; }
 };
 
-// The error is the exit code, and stderr says why.
 tl::expected<Json, int> spread_answer(const HttpAnswer& answer) {
-    if (const auto text = good(answer)) {
-        return Json::parse(*text);
-    }
-    if (answer.status == 404) {
-        std::cerr << "Spreading needs version 1.16 on every node.\n";
-    }
-    return tl::unexpected(answer.status == 409 ? 1 : 2);
+    return json_or_exit_code(answer, "Spreading needs version 1.16 on every node.");
 }
 
 // Null: the prefix is not listed.

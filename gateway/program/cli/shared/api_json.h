@@ -6,6 +6,7 @@
 #include <string>
 
 #include <nlohmann/json.hpp>
+#include <tl/expected.hpp>
 
 #include "gateway/program/cli/shared/http_client.h"
 
@@ -16,6 +17,11 @@ class App;
 namespace causeway::root {
 
 inline constexpr const char* kDefaultApi = "http://127.0.0.1:8080";
+
+// At an error stderr says why, and adds `if_unknown` if the hub lacks the route. The exit code is 1
+// for a conflict, and else 2.
+tl::expected<nlohmann::json, int> json_or_exit_code(const HttpAnswer& answer,
+                                                    const char* if_unknown);
 
 // Null when it failed, and stderr says why.
 inline nlohmann::json ask_api(const std::string& method, const std::string& url,
