@@ -1,3 +1,3 @@
-causeway_library(rules_convert COLD
+causeway_library(rules_convert
   DEPS core_base
   PRIVATE_DEPS rules_engine absl::strings PkgConfig::re2 PkgConfig::yaml)

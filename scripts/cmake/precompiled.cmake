@@ -16,6 +16,10 @@ if(CAUSEWAY_SANITIZE)
 elseif(NOT CMAKE_BUILD_TYPE STREQUAL Debug)
   # Clang inlines as much at -O1 as at -O2, and then spends most of its time on the copies.
   set(causeway_options_cold -O1 "$<$<CXX_COMPILER_ID:Clang>:SHELL:-mllvm -inline-threshold=15>")
+  # The quick instruction selector saves about 4 % more, and its code is about as long.
+  if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+    list(APPEND causeway_options_cold "$<$<CXX_COMPILER_ID:Clang>:SHELL:-mllvm -fast-isel>")
+  endif()
 endif()
 set(causeway_options_test -O0)
 

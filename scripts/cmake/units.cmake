@@ -29,8 +29,10 @@ causeway_unit(unit_clients hot ${protocol} gateway_translation gateway_device_ht
               gateway_transport gateway_server)
 causeway_unit(unit_language cold rules_sql rules_kinds)
 causeway_unit(unit_routing hot rules_sink rules_destination rules_runner gateway_router)
+causeway_unit(unit_destinations hot rules_destination_kafka rules_destination_sql rules_destination_web gateway_bridge)
+causeway_unit(unit_migration cold rules_convert gateway_migrate)
 causeway_unit(unit_apps warm gateway_calls gateway_aws gateway_queues_client gateway_push gateway_sqs gateway_callout)
-causeway_unit(unit_streams warm gateway_streams_client gateway_kafka gateway_jobs)
+causeway_unit(unit_streams warm gateway_streams_client gateway_kafka gateway_jobs gateway_listener)
 causeway_unit(unit_http warm gateway_tokens gateway_http gateway_queues_api gateway_streams_api gateway_shadows gateway_apps)
 causeway_unit(unit_admin cold gateway_audit gateway_registry gateway_backup gateway_api
               gateway_rulewatch gateway_sessions gateway_tracing gateway_alarms gateway_live gateway_console
