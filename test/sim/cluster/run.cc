@@ -100,7 +100,9 @@ private:
     void expect_shadows();
     void expect_quiet();
     [[nodiscard]] bool queues_empty();
-    [[nodiscard]] bool nothing_owed();
+    [[nodiscard]] bool nothing_owed() { return nothing_held() && converged(); }
+    // No set's first voter has a message in an inbox or on a way.
+    [[nodiscard]] bool nothing_held();
     [[nodiscard]] bool all_detached();
     void expect_equal();
     void check_history();
@@ -455,9 +457,11 @@ void ClusterRun::expect_quiet() {
         world_.run_until(world_.now() + kStep);
         const bool quiet = std::all_of(devices_.begin(), devices_.end(),
                                        [](const auto& device) { return device->quiet(); });
+        // Consumers go on polling their queue, so the replicas agree only now and then.
+        const bool handed_back = !options_.covers || (calm == 0 ? nothing_owed() : nothing_held());
         calm = quiet && queues_empty() && !control::is_growing(at_->truth()) &&
                        (light() ? nothing_owed() : !by_sessions || all_detached()) &&
-                       (!options_.covers || nothing_owed()) && seen == history.events.size()
+                       handed_back && seen == history.events.size()
                    ? calm + 1
                    : 0;
         seen = history.events.size();
@@ -551,7 +555,7 @@ bool ClusterRun::queues_empty() {
     return true;
 }
 
-bool ClusterRun::nothing_owed() {
+bool ClusterRun::nothing_held() {
     for (const GroupId set : sets()) {
         const auto statistics = voters(set).front()->machine(set).statistics();
         if (statistics.inbox_messages != 0 ||
@@ -560,7 +564,7 @@ bool ClusterRun::nothing_owed() {
             return false;
         }
     }
-    return converged();
+    return true;
 }
 
 bool ClusterRun::all_detached() {
