@@ -155,7 +155,11 @@ void Machine::Parts::apply_command(std::string_view command) {
         note_outcome(header, admitted == ResultCode::kOk, result.code, result.detail);
     }
     result.seq = header.seq;
-    context.out->stream(header.stream).results.push_back(std::move(result));
+    std::vector<CommandResult>& results = context.out->stream(header.stream).results;
+    if (results.size() == results.capacity()) {
+        results.reserve(4 * results.size());  // An entry has mostly one command, or many.
+    }
+    results.push_back(std::move(result));
 }
 
 CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& in) {
@@ -256,6 +260,9 @@ ResultCode Machine::Parts::set_limits(const StateLimits& limits) {
 
 // With the command that ended the connection: whoever is told of its end comes behind the will.
 void Machine::Parts::publish_wills() {
+    if (!sessions.wills.has_fired()) {
+        return;
+    }
     for (std::string& will : sessions.wills.take_fired()) {
         publisher.publish_will(std::move(will));
     }

@@ -240,6 +240,9 @@ bool Fanout::is_wanted(std::string_view topic) {
 }
 
 void Fanout::deliver_collected(const Outgoing& message, bool attached_only) {
+    if (recipients_.empty()) {
+        return;
+    }
     for (Recipient& to : recipients_) {
         to.qos = attached_only ? 0 : std::min(to.qos, message.qos);  // [MQTT-3.8.4-8]
         to.retain = to.retain && message.retain;                     // [MQTT-3.3.1-12]

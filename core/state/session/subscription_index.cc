@@ -41,7 +41,8 @@ void SubscriptionIndex::load_interests() {
 
 void SubscriptionIndex::look_up(std::string_view topic, bool also_denied) {
     matched_denied_ = also_denied;
-    matched_topic_ = topic;
+    matched_topic_.clear();
+    matched_topic_ += topic;  // Assigning is slower, since it allows for overlap.
     matched_.clear();
     trie_.match(topic, [this](const Target& target) { matched_.push_back(target); });
     narrowed_.match(topic, also_denied, matched_);

@@ -40,6 +40,7 @@ public:
     // The wills that fired since the last call, each as an encoded Item.
     // There are none at level 0, where a will is published after the rules have seen it.
     [[nodiscard]] std::vector<std::string> take_fired() { return std::exchange(fired_, {}); }
+    [[nodiscard]] bool has_fired() const { return !fired_.empty(); }
 
 private:
     void disarm(Session& session);
