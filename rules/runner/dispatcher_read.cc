@@ -78,7 +78,8 @@ void Dispatcher::taken(std::uint64_t id, std::vector<OwedDelivery> owed, SetMs s
     }
     reconcile(owed, now);
     if (owed.empty()) {
-        read_.cursor = read_.high;
+        // An outbox that awaits another set looks empty. What it had must then be read again first.
+        read_.high = read_.cursor;
         read_.more = read_.ready_again;
         return;
     }

@@ -398,6 +398,18 @@ TEST_F(SweepTest, ASweepFindsWhatAnotherLeaderLeftAndForgetsWhatItEnded) {
     EXPECT_EQ(started(end(5, kDelivered)), (Numbers{4}));
 }
 
+TEST_F(SweepTest, WhatAnOutboxHidWhileItAwaitedAnotherSetGoesFirst) {
+    policy.max_in_flight = 1;
+    DispatchActions actions = answer(begin({owed(5), owed(6)}), {});
+    answer(wake(actions), {});
+    EXPECT_TRUE(end(5, kDelivered).started.empty());
+    dispatcher.ready();
+    actions = dispatcher.poll(now);
+    ASSERT_TRUE(actions.read);
+    EXPECT_LT(actions.read->after, 6U);
+    EXPECT_EQ(started(answer(actions, {owed(6), owed(7)})), (Numbers{6}));
+}
+
 TEST_F(DispatcherTest, AFollowerForgetsAndANewLeaderBeginsFromTheFront) {
     policy.max_in_flight = 1;
     DispatchActions actions = begin({owed(1), owed(2), owed(3)});
