@@ -115,7 +115,7 @@ namespace {
 // A set takes no command while its leader waits for a transfer, so none is tried in vain.
 bool declines_transfer(const Reports& reports, NodeId id, GroupId group) {
     const GroupReport* own = replica_of(reports, id, group);
-    return own != nullptr && own->declines_transfer;
+    return own != nullptr && own->delay.declines_transfer;
 }
 
 }  // namespace

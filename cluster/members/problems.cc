@@ -15,14 +15,15 @@ std::string seconds_text(MonoMs ms) { return std::to_string(ms / 1000) + " s"; }
 // For how long a node's replica of the group has been stuck, by its own word.
 MonoMs stuck_ms_of(const ClusterView& view, NodeId id, GroupId group) {
     const GroupReport* own = replica_of(view.reports, id, group);
-    return own == nullptr || own->applied >= own->commit ? 0 : own->stuck_ms;
+    return own == nullptr || own->applied >= own->commit ? 0 : own->delay.stuck_ms;
 }
 
 void add_group_problems(const ClusterView& view, const GroupReport& leader, Problems& lines) {
     const std::string group = group_text(leader.group);
-    const bool stuck = leader.stuck_ms >= kTroubleMs;
+    const bool stuck = leader.delay.stuck_ms >= kTroubleMs;
     if (stuck) {
-        lines.push_back(group + " has completed nothing for " + seconds_text(leader.stuck_ms) +
+        lines.push_back(group + " has completed nothing for " +
+                        seconds_text(leader.delay.stuck_ms) +
                         " although entries wait: look at the disks of its nodes");
     }
     for (const MemberReport& member : leader.members) {

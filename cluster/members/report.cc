@@ -47,14 +47,14 @@ void fields(auto& a, flat::Is<GroupReport> auto& v) {
     a.field(8, "configuration at", v.configuration_at);
     a.field(9, "settled", v.settled);
     a.field(13, "level", v.level);
-    a.field(14, "stuck ms", v.stuck_ms);
+    a.field(14, "stuck ms", v.delay.stuck_ms);
     a.field(15, "split", v.split);
     a.field(16, "load", v.load);
     a.field(17, "bytes", v.bytes);
     a.field(18, "lane", v.lane);
     a.field(19, "stranded", v.mirror.stranded);
     a.field(20, "copied bytes", v.mirror.copied_bytes);
-    a.unless_zero(22, "declines transfer", v.declines_transfer);
+    a.unless_zero(22, "declines transfer", v.delay.declines_transfer);
     a.repeated(10, "voters", v.voters, raft::kMembersMax);
     a.repeated(11, "learners", v.learners, raft::kMembersMax);
     a.repeated(12, "members", v.members, raft::kMembersMax + 1);

@@ -42,7 +42,11 @@ struct GroupReport {
     std::vector<NodeId> learners;
     std::vector<MemberReport> members;  // on the leader only
     std::uint32_t level = 0;            // at which this replica performs entries
-    MonoMs stuck_ms = 0;                // replica::Replica::stuck_ticks()
+    struct Delay {
+        MonoMs stuck_ms = 0;             // replica::Replica::stuck_ticks()
+        bool declines_transfer = false;  // replica::Replica::declines_transfer()
+        bool operator==(const Delay&) const = default;
+    } delay{};
     SplitStatus split{};                // as this replica has applied it
     // Thousandths of the last seconds that the busier thread of its lane spent on this replica.
     std::uint32_t load = 0;
@@ -54,7 +58,6 @@ struct GroupReport {
         bool operator==(const Mirror&) const = default;
     } mirror{};
     std::vector<PrefixLoad> prefixes{};  // on the leader only: PrefixSampler::found()
-    bool declines_transfer = false;      // replica::Replica::declines_transfer()
     bool operator==(const GroupReport&) const = default;
 };
 
@@ -116,8 +119,8 @@ GroupReport report_of(GroupId group, const replica::Replica& replica, Hears hear
     report.commit = raft.commit;
     report.applied = raft.applied;
     report.last = raft.last;
-    report.stuck_ms = replica.stuck_ticks() * kTickMs;
-    report.declines_transfer = replica.declines_transfer();
+    report.delay.stuck_ms = replica.stuck_ticks() * kTickMs;
+    report.delay.declines_transfer = replica.declines_transfer();
     report.configuration_at = replica.raft().configuration_index();
     report.settled = replica.raft().configuration_settled();
     report.voters.assign(raft.configuration.voters.begin(), raft.configuration.voters.end());

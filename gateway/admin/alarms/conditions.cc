@@ -376,7 +376,7 @@ struct Examination {
     void stuck() {
         std::vector<std::uint64_t> groups;
         for (const node::GroupReport& replica : facts.vitals.replicas) {
-            if (replica.leads && replica.stuck_ms >= node::kTroubleMs) {
+            if (replica.leads && replica.delay.stuck_ms >= node::kTroubleMs) {
                 groups.push_back(replica.group.value());
             }
         }
@@ -398,7 +398,7 @@ struct Examination {
                 const Grade how = std::max(grade(behind, options.lag_entries), lasting);
                 worst[id] = std::max(worst[id], std::tuple(how, behind, replica.group));
             };
-            note(facts.vitals.self, replica.applied, replica.stuck_ms);
+            note(facts.vitals.self, replica.applied, replica.delay.stuck_ms);
             for (const node::MemberReport& member : replica.members) {
                 if (std::count(replica.voters.begin(), replica.voters.end(), member.id) != 0 ||
                     node::stays_behind(replica, member)) {

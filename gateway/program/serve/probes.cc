@@ -183,7 +183,7 @@ bool is_as_good_as_any(const node::ClusterView& view, const std::vector<node::Se
         const node::GroupReport* leader = node::leading(view.reports, set.set);
         if (set.leader && !set.stuck) {
             ++served;
-        } else if (leader != nullptr && leader->stuck_ms < node::kTroubleMs) {
+        } else if (leader != nullptr && leader->delay.stuck_ms < node::kTroubleMs) {
             return false;
         }
     }

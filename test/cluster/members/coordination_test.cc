@@ -72,7 +72,7 @@ struct Cluster {
     void lags(std::uint32_t group, std::uint64_t id) {
         GroupReport& own = reports[NodeId(id)].groups.emplace_back();
         own.group = GroupId(group);
-        own.declines_transfer = true;
+        own.delay.declines_transfer = true;
     }
     void dead(std::uint64_t id) {
         reports.erase(NodeId(id));
@@ -422,7 +422,7 @@ TEST(Problems, ASetThatCompletesNothingNamesWhoDoesNotConfirm) {
     Cluster cluster(3, 1);
     GroupReport& set = cluster.led(1, 1, {1, 2, 3});
     set.last = set.members[0].match = Index(101);
-    set.stuck_ms = kTroubleMs;
+    set.delay.stuck_ms = kTroubleMs;
     EXPECT_THAT(problems(cluster),
                 ElementsAre(HasSubstr("set 1 has completed nothing for 10 s"),
                             HasSubstr("n2 confirms none"), HasSubstr("n3 confirms none")));
@@ -433,7 +433,7 @@ TEST(Problems, AFollowerThatAppliesNothingIsOne) {
     GroupReport own = cluster.led(1, 1, {1, 2, 3});
     own.leads = false;
     own.applied = Index(99);
-    own.stuck_ms = kTroubleMs;
+    own.delay.stuck_ms = kTroubleMs;
     cluster.reports[NodeId(3)].groups.push_back(own);
     EXPECT_THAT(problems(cluster), ElementsAre(HasSubstr("n3 has applied nothing for 10 s")));
 }
@@ -464,7 +464,7 @@ TEST(Report, HasTheBytesOfEarlierReleases) {
         {GroupId(12), true,         NodeId(13),   Term(14),
          Index(15),   Index(16),    Index(17),    Index(18),
          true,        {NodeId(19)}, {NodeId(20)}, {{NodeId(21), Index(22), true, false, true, 23}},
-         24,          25,           {},           26,
+         24,          {25},         {},           26,
          27,          28,           {29, true}});
     SplitStatus& s = report.groups[0].split;
     s.parent = GroupId(30);
@@ -497,8 +497,8 @@ TEST(Report, SurvivesItsBytes) {
     add_learner(report.groups.front(), 4, false);
     report.groups.front().members.back().refilled = true;
     report.groups.front().members.back().behind_ms = 12'000;
-    report.groups.front().stuck_ms = 11'000;
-    report.groups.front().declines_transfer = true;
+    report.groups.front().delay.stuck_ms = 11'000;
+    report.groups.front().delay.declines_transfer = true;
     const std::string bytes = encode(report);
     const auto back = decode_report(bytes);
     ASSERT_TRUE(back.has_value());

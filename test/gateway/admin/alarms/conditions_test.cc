@@ -268,16 +268,16 @@ TEST_F(Conditions, OneEntryIsLagIfItStaysMissing) {
     EXPECT_EQ(cause(), "n2 is 1 entries behind in the control group.");
     set.members.clear();
     set.applied = Index(99);
-    EXPECT_EQ(with(set.stuck_ms, 10'000), "lag/n1");
+    EXPECT_EQ(with(set.delay.stuck_ms, 10'000), "lag/n1");
 }
 
 TEST_F(Conditions, ALeaderSaysThatItsSetIsStuck) {
     node::GroupReport& set = vitals.replicas.emplace_back();
     set.group = GroupId(2);
-    EXPECT_EQ(with(set.stuck_ms, 10'000), "");
+    EXPECT_EQ(with(set.delay.stuck_ms, 10'000), "");
     set.leads = true;
     EXPECT_EQ(found(), "set_stuck!");
-    EXPECT_EQ(with(set.stuck_ms, 9'999), "");
+    EXPECT_EQ(with(set.delay.stuck_ms, 9'999), "");
 }
 
 TEST_F(Conditions, LagIsOfVotersThatAreHeard) {

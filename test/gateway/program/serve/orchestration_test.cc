@@ -89,7 +89,7 @@ TEST(Orchestration, ANodeThatLacksASetIsAsGoodAsAnyUnlessAnotherCanBeBetter) {
     led.group = GroupId(2);
     led.leads = true;
     EXPECT_FALSE(is_as_good_as_any(view, sets)) << "only this node lacks set 2";
-    led.stuck_ms = node::kTroubleMs;
+    led.delay.stuck_ms = node::kTroubleMs;
     EXPECT_TRUE(is_as_good_as_any(view, sets));
     sets[0].leader = {};
     EXPECT_FALSE(is_as_good_as_any(view, sets)) << "it serves nobody";
