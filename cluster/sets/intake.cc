@@ -222,7 +222,7 @@ void Intake::go_on_spreading(std::optional<SpreadTurn> turn) {
         pause_.see(*turn);
     }
     const MonoMs now_ms = view_.clock.mono_ms();
-    if (pause_.ends(now_ms)) {
+    if (pause_.holds() && pause_.ends(now_ms, set_.ways().is_any_away())) {
         for (auto& [from, commands] : std::exchange(paused_, {})) {
             perform(from, commands);
         }

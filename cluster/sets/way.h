@@ -41,6 +41,8 @@ public:
     [[nodiscard]] bool is_long(MonoMs now) const;
     // Whether the receiver has said that these items add to long peer channels of its own.
     [[nodiscard]] bool feeds_long_way(MonoMs now) const { return now < behind_until_; }
+    // Whether the receiver has left a frame unanswered for ExchangeLimits::away_ms.
+    [[nodiscard]] bool is_away(MonoMs now) const;
     [[nodiscard]] MonoMs acked_at() const { return acked_at_; }
 
 private:
@@ -52,7 +54,6 @@ private:
     [[nodiscard]] std::uint64_t length() const { return items_after(acked_); }
     [[nodiscard]] std::uint64_t item_bytes() const;
     [[nodiscard]] std::uint64_t lowest_mark() const;
-    [[nodiscard]] bool is_away(MonoMs now) const;
 
     GroupId to_;
     const ExchangeLimits& limits_;

@@ -107,6 +107,11 @@ bool Ways::has_backlog() const {
     return std::ranges::any_of(ways_, [](const auto& way) { return way.second.has_backlog(); });
 }
 
+bool Ways::is_any_away() const {
+    const MonoMs now = view_.clock.mono_ms();
+    return std::ranges::any_of(ways_, [now](const auto& way) { return way.second.is_away(now); });
+}
+
 // A set says that it is behind only because of its own ways, so no circle of sets can hold itself.
 void Ways::adjust_brake() {
     if (!has_backpressure()) {

@@ -48,6 +48,8 @@ public:
     [[nodiscard]] bool braked() const { return braked_; }
     // Whether some peer channel is longer than the lowest mark, be its receiver alive or not.
     [[nodiscard]] bool has_backlog() const;
+    // Whether the receiver of some peer channel has stopped answering.
+    [[nodiscard]] bool is_any_away() const;
 
 private:
     [[nodiscard]] bool has_backpressure() const { return limits_.level >= kLevelOfBackpressure; }

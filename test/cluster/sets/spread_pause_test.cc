@@ -10,34 +10,34 @@
 namespace causeway::node::spread_pause_test {
 namespace {
 
-constexpr MonoMs kPauseMs = SpreadPause::kPauseMsMax;
+using WaitAndPause = std::pair<MonoMs, MonoMs>;
 
-// Returns how long after `now` a pause begins, which then is in vain. `now` becomes its end.
-MonoMs pause_in_vain(SpreadPause& pause, MonoMs& now) {
-    MonoMs waited = 0;
-    while (!pause.begins(now + waited) && waited < 100'000) {
-        ++waited;
+// How long after `now` a pause begins, and how long it lasts in vain. `now` becomes its end.
+WaitAndPause pause_in_vain(SpreadPause& pause, MonoMs& now, bool is_stuck = false) {
+    WaitAndPause lengths;
+    for (; !pause.begins(now) && lengths.first < 100'000; ++now) {
+        ++lengths.first;
     }
-    now += waited + kPauseMs;
-    EXPECT_FALSE(pause.ends(now - 1));
-    EXPECT_TRUE(pause.ends(now));
-    return waited;
+    for (; !pause.ends(now, is_stuck) && lengths.second < 100'000; ++now) {
+        ++lengths.second;
+    }
+    return lengths;
 }
 
 TEST(PauseRule, BeginsWhenItIsTheSetsTurnAndEndsWithTheSpreading) {
     SpreadPause pause;
     EXPECT_FALSE(pause.begins(1'000));
-    EXPECT_FALSE(pause.ends(1'000));
+    EXPECT_FALSE(pause.ends(1'000, false));
     pause.see(SpreadTurn::kDue);
     EXPECT_TRUE(pause.begins(1'000));
     pause.see(SpreadTurn::kClosing);
     EXPECT_FALSE(pause.begins(1'001));
-    EXPECT_FALSE(pause.ends(1'001));
+    EXPECT_FALSE(pause.ends(1'001, false));
     EXPECT_TRUE(pause.holds());
     pause.see(SpreadTurn::kNone);
-    EXPECT_TRUE(pause.ends(1'002));
+    EXPECT_TRUE(pause.ends(1'002, false));
     EXPECT_FALSE(pause.holds());
-    EXPECT_FALSE(pause.ends(1'003));
+    EXPECT_FALSE(pause.ends(1'003, false));
 }
 
 TEST(PauseRule, ANewLeaderGoesOnWithAClosing) {
@@ -46,19 +46,23 @@ TEST(PauseRule, ANewLeaderGoesOnWithAClosing) {
     EXPECT_TRUE(pause.begins(1'000));
 }
 
-TEST(PauseRule, WaitsTwiceAsLongAfterEachOneInVainUntilOneSucceeds) {
+TEST(PauseRule, PausesAndWaitsTwiceAsLongAfterEachOneInVainUntilOneSucceeds) {
     SpreadPause pause;
     MonoMs now = 1'000;
     pause.see(SpreadTurn::kDue);
-    for (const MonoMs wait_ms : {0U, 1'000U, 2'000U, 4'000U, 8'000U, 16'000U, 16'000U}) {
-        EXPECT_EQ(pause_in_vain(pause, now), wait_ms);
+    EXPECT_EQ(pause_in_vain(pause, now), WaitAndPause(0, 500));
+    for (const MonoMs ms : {1'000U, 2'000U, 4'000U, 8'000U}) {
+        EXPECT_EQ(pause_in_vain(pause, now), WaitAndPause(ms, ms));
     }
+    EXPECT_EQ(pause_in_vain(pause, now), WaitAndPause(16'000, 8'000));
+    EXPECT_EQ(pause_in_vain(pause, now), WaitAndPause(16'000, 8'000));
+    EXPECT_EQ(pause_in_vain(pause, now, true), WaitAndPause(16'000, 500));
     EXPECT_TRUE(pause.begins(now += SpreadPause::kRetryMsMax));
     pause.see(SpreadTurn::kNone);
-    EXPECT_TRUE(pause.ends(now));
+    EXPECT_TRUE(pause.ends(now, false));
     pause.see(SpreadTurn::kDue);
-    EXPECT_EQ(pause_in_vain(pause, now), 0U);
-    EXPECT_EQ(pause_in_vain(pause, now), SpreadPause::kRetryMsMin);
+    EXPECT_EQ(pause_in_vain(pause, now), WaitAndPause(0, 500));
+    EXPECT_EQ(pause_in_vain(pause, now), WaitAndPause(1'000, 1'000));
 }
 
 // The test plays the other set. It has just become ready, so the pause is less than 100 ms old.
@@ -136,6 +140,27 @@ TEST_F(PausingLeader, LetsGoAfterHalfASecondAndTriesAgain) {
     EXPECT_EQ(row().turn, SpreadTurn::kClosing);
     acknowledge_all();
     EXPECT_EQ(row().done, 1U);
+}
+
+TEST_F(PausingLeader, SucceedsThoughTheOtherSetAlwaysTakesOverHalfASecond) {
+    go_on(600);
+    publish();
+    acknowledge_all();
+    go_on(SpreadPause::kRetryMsMin - 100);
+    ASSERT_EQ(row().turn, SpreadTurn::kClosing);
+    publish();
+    go_on(600);
+    acknowledge_all();
+    EXPECT_EQ(row().done, 1U);
+}
+
+TEST_F(PausingLeader, KeepsItsPausesShortWhileTheOtherSetTakesNothing) {
+    for (std::uint64_t sent = 1; sent <= 40; ++sent) {
+        publish();
+        go_on(700);
+        EXPECT_EQ(publishes(), sent);
+    }
+    EXPECT_EQ(row().done, 0U);
 }
 
 }  // namespace
