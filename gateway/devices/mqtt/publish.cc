@@ -96,9 +96,8 @@ void write_head(Writer& out, Version version, const PublishHead& head) {
     }
     const unsigned flags = static_cast<unsigned>(head.qos) << kQosShift |
                            (head.retain ? kRetainBit : 0U) | (head.duplicate ? kDuplicateBit : 0U);
-    out.u8(first_byte(PacketType::kPublish, static_cast<std::uint8_t>(flags)));
-    out.varint(static_cast<std::uint32_t>(sizes.remaining));
-    out.binary(head.topic);
+    out.header_and_binary(first_byte(PacketType::kPublish, static_cast<std::uint8_t>(flags)),
+                          static_cast<std::uint32_t>(sizes.remaining), head.topic);
     if (head.qos > 0) {
         out.u16(head.packet_id);
     }

@@ -51,6 +51,20 @@ public:
         raw(bytes);
     }
 
+    // The same as u8(first), varint(remaining) and binary(bytes), in half as many appends.
+    void header_and_binary(std::uint8_t first, std::uint32_t remaining, std::string_view bytes) {
+        if (bytes.size() > kStringBytesMax) {
+            failed_ = true;
+            return;
+        }
+        char head[7] = {static_cast<char>(first)};
+        std::size_t size = 1 + put_varint(remaining, head + 1);
+        head[size++] = static_cast<char>(bytes.size() >> 8);
+        head[size++] = static_cast<char>(bytes.size());
+        out_.append(head, size);
+        raw(bytes);
+    }
+
     // What is written between open_length and close_length(the mark) gets its length put in front.
     [[nodiscard]] std::size_t open_length() const { return out_.size(); }
     void close_length(std::size_t mark) {
@@ -73,7 +87,8 @@ public:
     }
 
 private:
-    static std::size_t put_varint(std::uint32_t value, char (&raw)[4]) {
+    // `raw` has room for four bytes.
+    static std::size_t put_varint(std::uint32_t value, char* raw) {
         if (value > kVarintMax) {
             value = kVarintMax;  // Only subscription identifiers of our own making could be.
         }
