@@ -205,9 +205,9 @@ void Subscriptions::ask_retained(const Session& session, const SubscriptionReque
 }
 
 void Subscriptions::unsubscribe_one(Session& session, SubscriptionSet::iterator at) {
-    const std::string filter = at->filter;
-    index_.unlink(session, filter);
-    session.subscriptions.erase(at);  // the inbox is left alone [MQTT-3.10.4-3]
+    index_.unlink(session, at->filter);
+    const auto ended = session.subscriptions.extract(at);  // the inbox stays [MQTT-3.10.4-3]
+    const std::string& filter = ended.value().filter;
     context_.kv.erase(key_of(Table::kSubscription, session.id, filter));
     work_.forget_replay(session.id, filter);
     if (is_shared_filter(filter) && !context_.is_ghost(session.client_id)) {
