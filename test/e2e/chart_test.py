@@ -420,9 +420,11 @@ class Campuses(Release):
 
     def west_is_upgraded(self):
         before = self.pods_of_west()
-        self.terminal.type(self.in_west(blocks_under("A second campus")[-2]))
+        commands = blocks_under("A second campus")[-2]
+        tag = re.search(r"image\.tag=(\S+)", commands)[1]
+        self.terminal.type(self.in_west(commands))
         wait_until("four new pods", lambda: [pod.spec["image"].partition(":")[2] for pod in self.pods_of_west()
-                                             if pod.runs()] == ["1.16.1"] * 4, PATIENCE_S, 0.5)
+                                             if pod.runs()] == [tag] * 4, PATIENCE_S, 0.5)
         assert all(pod.process.wait(PATIENCE_S) == 0 for pod in before)
         self.west_stands_by()
 
