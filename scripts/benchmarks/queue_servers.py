@@ -41,7 +41,7 @@ class Launch:
     """The nodes of one system, which end with `stack`."""
 
     def __init__(self, stack: contextlib.ExitStack, program: str, nodes: int, folder: Path, mqtt: bool = False) -> None:
-        """With `mqtt`, NATS is reached by that protocol."""
+        """With `mqtt`, NATS and RabbitMQ are reached by that protocol."""
         self.mqtt = mqtt
         self.stack, self.program, self.nodes, self.folder = stack, program, nodes, folder
         *ports, self.spare_port = free_ports(3 * nodes + 1)
@@ -114,8 +114,12 @@ class Launch:
             home = self.home(index)
             (home / ".erlang.cookie").touch(0o600)
             (home / ".erlang.cookie").write_text(cookie)
+            # A subscriber may have as many messages in flight as Causeway allows it.
+            mqtt = (f"mqtt.listeners.tcp.1 = {HOST}:{self.mqtt_ports[index]}\nmqtt.durable_queue_type = quorum\n"
+                    "mqtt.prefetch = 1024\n") if self.mqtt else ""
+            (home / "plugins").write_text("[rabbitmq_mqtt]." if self.mqtt else "[].")
             (home / "rabbitmq.conf").write_text(
-                f"listeners.tcp.1 = {HOST}:{port}\ndistribution.listener.interface = {HOST}\n"
+                f"{mqtt}listeners.tcp.1 = {HOST}:{port}\ndistribution.listener.interface = {HOST}\n"
                 "cluster_formation.peer_discovery_backend = classic_config\n"
                 + "".join(f"cluster_formation.classic_config.nodes.{n} = n{n}@localhost\n" for n in range(index + 1)))
             settings = {

@@ -2,6 +2,7 @@
 
   scripts/bench telemetry --rates 1000,5000,0 --sets 4,16 --against /usr/bin/causeway
   scripts/bench telemetry --loads app --devices 300 --rates 0 --against nats --nats-server ~/go/bin/nats-server
+  scripts/bench telemetry --loads app --devices 300 --rates 0 --against rabbitmq --rabbitmq-server PATH
 
   fleet    --devices send 200 bytes to a shared subscription of 8 persistent sessions
   app      they send to one persistent session with a wildcard
@@ -50,6 +51,7 @@ FIGURES = {"per_s": ("messages a second", ",.0f"), "cpu_us": ("CPU µs a message
            "puback_p99_ms": ("the same, p99", ".1f"), "app_p50_ms": ("ms from device to app, p50", ".1f"),
            "app_p99_ms": ("the same, p99", ".1f")}
 RULE = {"id": "copy", "sql": "SELECT VALUE raw_payload() FROM 'bench/#'", "actions": [{"queue": {"name": "copy"}}]}
+PEERS = ("nats", "rabbitmq")
 TLS_PORT = 8883
 WARMUP_S = 1
 PATIENCE_S = 120  # for which a subscriber may be behind when the last publish is answered
@@ -61,8 +63,9 @@ def numbers(text: str) -> list[int]:
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     arguments.add_program(parser)
-    parser.add_argument("--against", help="B: a program, a commit to be built, or nats")
+    parser.add_argument("--against", help="B: a program, a commit to be built, nats or rabbitmq")
     parser.add_argument("--nats-server", type=arguments.program, default="nats-server", help="2.10 or later")
+    parser.add_argument("--rabbitmq-server", default="rabbitmq-server", help="3.12 or later, with epmd on the PATH")
     parser.add_argument("--loads", type=arguments.some_of(*LOADS), default="fleet", help="see above")
     parser.add_argument("--rates", type=numbers, default="1000,5000,0", help="messages a second in all")
     parser.add_argument("--sets", type=numbers, default="4", help="a cluster for each number")
@@ -96,10 +99,12 @@ def hubs(program: str, sets: int, options: argparse.Namespace, folder: Path) -> 
 
 @contextlib.contextmanager
 def started(side: str, sets: int, options: argparse.Namespace, folder: Path) -> Iterator[Servers]:
-    """`side` is "nats" or a program. After a failure the folder stays."""
+    """`side` is one of PEERS, or a program. After a failure the folder stays."""
     with contextlib.ExitStack() as stack:
         if side == "nats":
             yield Launch(stack, options.nats_server, options.nodes, folder, mqtt=True).nats()
+        elif side == "rabbitmq":
+            yield Launch(stack, options.rabbitmq_server, options.nodes, folder, mqtt=True).rabbitmq()
         else:
             yield stack.enter_context(hubs(side, sets, options, folder))
     shutil.rmtree(folder)
@@ -144,11 +149,14 @@ def measure(servers: Servers, shape: Shape, rate: int, options: argparse.Namespa
 def run(options: argparse.Namespace, folder: Path) -> None:
     if machine.file_system(folder) == "tmpfs":
         raise arguments.WrongUsage("--work-dir is on tmpfs, where an fsync costs nothing: name a folder on a disk")
-    if options.against == "nats" and (options.tls or options.rule):
+    if options.against in PEERS and (options.tls or options.rule):
         raise arguments.WrongUsage("--tls and --rule are only for builds of Causeway")
+    if options.against == "rabbitmq" and list(options.loads) != ["app"]:
+        raise arguments.WrongUsage("RabbitMQ keeps only persistent sessions in quorum queues, and has no shared "
+                                   "subscriptions: add --loads app")
     sides = [options.program]
     if options.against:
-        sides.append(options.against if options.against == "nats" else commits.program_of(options.against))
+        sides.append(options.against if options.against in PEERS else commits.program_of(options.against))
     facts = machine.surroundings(folder) | dict(zip("AB", sides))
     machine.show(facts)
     rows, results = [], {}
