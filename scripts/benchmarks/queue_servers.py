@@ -127,11 +127,12 @@ class Launch:
                 "CONFIG_FILE": home / "rabbitmq.conf", "CONF_ENV_FILE": home / "none", "MNESIA_BASE": home / "data",
                 "ADVANCED_CONFIG_FILE": home / "none.config", "ENABLED_PLUGINS_FILE": home / "plugins",
                 "SCHEDULER_BIND_TYPE": "u",  # it does not have the cores to itself
+                "SERVER_ADDITIONAL_ERL_ARGS": "-noinput",  # not for all: its node for peer discovery reads stdin
                 "ALLOW_INPUT": "yes"}  # the script then becomes the server, instead of being its parent
             # ERL_FLAGS also reaches the short-lived node by which RabbitMQ looks for epmd.
             self.spawn(home, "Server startup complete", "env", f"HOME={home}", f"ERL_EPMD_PORT={self.spare_port}",
                        f"ERL_EPMD_ADDRESS={HOST}",
-                       "ERL_FLAGS=-noinput -start_epmd false -kernel inet_dist_use_interface {127,0,0,1}",
+                       "ERL_FLAGS=-start_epmd false -kernel inet_dist_use_interface {127,0,0,1}",
                        *(f"RABBITMQ_{name}={value}" for name, value in settings.items()), self.program)
             if index:  # One that cannot join starts alone, and the queue would have fewer replicas.
                 wait_until(f"RabbitMQ's node {index} joins",
