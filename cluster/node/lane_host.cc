@@ -266,6 +266,7 @@ void LaneHost::note_covers(const replica::Applied& applied) {
 
 void LaneHost::on_tick() {
     applied_.drain();
+    apply_.wake_for_queued();
     lane_.on_tick();
     if (meter_.on_tick()) {
         tables_.shrink(lane_);
@@ -286,6 +287,18 @@ void LaneHost::append(GroupId group, std::uint64_t seq, wal::Batch batch) {
     }
     // The end of the turn wakes the writer, so that the appends of all sets share an fsync.
     share_.data.append(std::move(batch), std::move(synced), !has_threads_);
+}
+
+// A follower's outputs reach nobody, so its entries wait for other work or for the next tick.
+void LaneHost::apply(GroupId group, replica::Work work) {
+    const Lane::Sets& held = std::as_const(lane_).sets();
+    const auto set = held.find(group);
+    if (std::holds_alternative<replica::ApplyEntries>(work) && set != held.end() &&
+        !set->second->replica().raft().leads()) {
+        apply_.push_quietly(group, std::move(work));
+    } else {
+        apply_.push(group, std::move(work));
+    }
 }
 
 void LaneHost::send(NodeId to, const wire::Frame& frame) {

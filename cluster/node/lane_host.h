@@ -87,7 +87,7 @@ public:
     void tell_loops(const ToLoop& message) override { share_.loops.tell_all(message); }
     void queues_ready(std::vector<std::string> queues) override;
     SnapshotStore& snapshots() override { return tables_; }
-    void apply(GroupId group, replica::Work work) override { apply_.push(group, std::move(work)); }
+    void apply(GroupId group, replica::Work work) override;
     void list_streams(GroupId group) override;
     void install_snapshot(GroupId group, const raft::SnapshotMeta& meta) override;
     void open_parent_snapshot(GroupId child, GroupId parent) override {

@@ -56,10 +56,9 @@ bool LaneMeter::on_tick() {
         gauges_.change(set, [share](SetGauge& gauge) { blend_share(gauge.lane_permille, share); });
     }
     in_frames_.clear();
-    apply_.run_apart([this, sets] {
+    apply_.measure([this, sets](replica::ApplyThread::Spent spent) {
         const auto at = Steady::now();
         const Nanoseconds passed = at - std::exchange(apply_measured_at_, at);
-        auto spent = apply_.take_spent();
         for (const GroupId set : sets) {
             const double share = part_of_whole(spent[set], passed);
             gauges_.change(set,

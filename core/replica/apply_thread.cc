@@ -10,6 +10,7 @@ namespace {
 
 constexpr auto kFinishAfter = std::chrono::milliseconds(20);
 constexpr auto kFollowAtOnce = std::chrono::milliseconds(20);
+constexpr std::size_t kQuietItemsMax = 16;
 
 }  // namespace
 
@@ -41,14 +42,26 @@ void ApplyThread::stop() {
     }
 }
 
-void ApplyThread::push(Item item) {
+void ApplyThread::push(Item item, bool quietly) {
     bool first = false;
     {
         const std::lock_guard lock(mutex_);
-        first = queue_.empty();
         queue_.push_back(std::move(item));
+        first = (!quietly || queue_.size() >= kQuietItemsMax) && !std::exchange(woken_, true);
     }
     if (first) {
+        wake_.notify_one();
+    }
+}
+
+void ApplyThread::push_quietly(GroupId group, Work work) {
+    push(Item{group, std::move(work)}, true);
+}
+
+void ApplyThread::wake_for_queued() {
+    std::unique_lock lock(mutex_);
+    if (!queue_.empty() && !std::exchange(woken_, true)) {
+        lock.unlock();
         wake_.notify_one();
     }
 }
@@ -63,7 +76,7 @@ void ApplyThread::adopt(GroupId group, std::unique_ptr<SetState> state) {
 
 void ApplyThread::lend(GroupId group, Borrow borrow) { push(Item{group, std::move(borrow)}); }
 
-ApplyThread::Spent ApplyThread::take_spent() { return std::exchange(spent_, {}); }
+void ApplyThread::measure(Measure told) { push(Item{GroupId{}, std::move(told)}); }
 
 void ApplyThread::wake() {
     {
@@ -150,7 +163,21 @@ void ApplyThread::store() {
     }
 }
 
+void ApplyThread::store_idle() {
+    for (auto& [group, state] : states_) {
+        if (!had_entries_.contains(group)) {
+            state->store();
+        }
+    }
+    had_entries_.clear();
+}
+
 void ApplyThread::take(Item& item) {
+    if (auto* told = std::get_if<Measure>(&item.what)) {
+        store_idle();
+        (*told)(std::exchange(spent_, {}));
+        return;
+    }
     if (auto* task = std::get_if<Task>(&item.what)) {
         if (!item.apart) {
             wait_for_parked();
@@ -206,6 +233,9 @@ bool ApplyThread::perform(Item& item) {
     }
     SetState& state = *found->second;
     auto* work = std::get_if<Work>(&item.what);
+    if (std::get_if<ApplyEntries>(work) != nullptr) {
+        had_entries_.insert(item.group);
+    }
     if (auto* borrow = std::get_if<Borrow>(&item.what)) {
         state.finish();
         state.store();

@@ -23,6 +23,7 @@
 #include <vector>
 
 #include <absl/container/flat_hash_map.h>
+#include <absl/container/flat_hash_set.h>
 #include <absl/functional/any_invocable.h>
 
 #include "core/base/latency.h"
@@ -46,6 +47,10 @@ public:
 
     // Thread-safe; items of one thread stay in order.
     void push(GroupId group, Work work);
+    // The same for work that nobody waits for. It does not wake the thread, unless much of it has
+    // gathered, so call wake_for_queued() now and then.
+    void push_quietly(GroupId group, Work work);
+    void wake_for_queued();
     // Runs `query` between batches, after what was queued before it. That may not be stored yet.
     using Query = absl::AnyInvocable<void(SetState& state)>;
     void ask(GroupId group, Query query);
@@ -70,14 +75,17 @@ public:
     std::uint64_t pulse();
     // How long a set took for the entries that it was given at once. Thread-safe.
     [[nodiscard]] LatencyCounts latency();
-    // How long each set has had the thread since the call before. On the thread.
+    // Effect: `told` gets, on the thread, how long each set has had it since the call before. The
+    // sets that have applied nothing since then are stored, since no entry will do that for them.
+    // Thread-safe.
     using Spent = absl::flat_hash_map<GroupId, std::chrono::nanoseconds>;
-    [[nodiscard]] Spent take_spent();
+    using Measure = absl::AnyInvocable<void(Spent spent)>;
+    void measure(Measure told);
 
 private:
     struct Item {
         GroupId group;
-        std::variant<Work, Query, Task, Borrow, std::unique_ptr<SetState>> what;
+        std::variant<Work, Query, Task, Measure, Borrow, std::unique_ptr<SetState>> what;
         bool apart = false;
 
         // A beat says how far a set has come, which is true at any time. Gateways give the set up
@@ -87,7 +95,7 @@ private:
         }
     };
 
-    void push(Item item);
+    void push(Item item, bool quietly = false);
     void run();
     void take(Item& item);
     void take_for_set(Item& item);
@@ -100,10 +108,12 @@ private:
     // True: some set has more to do at once.
     bool finish();
     void store();
+    void store_idle();
 
     absl::flat_hash_map<GroupId, std::unique_ptr<SetState>> states_;
     std::map<GroupId, std::deque<Item>> parked_;
     std::map<GroupId, std::vector<Item>> lent_;  // what has come for sets that are not here
+    absl::flat_hash_set<GroupId> had_entries_;  // since the last measure()
     Spent spent_;
     Spent followed_;        // since the last finish()
     bool yielded_ = false;  // A set was parked since then only to let the others go on.
@@ -111,7 +121,7 @@ private:
     std::mutex mutex_;      // Guards queue_, woken_, stopping_ and latency_.
     std::condition_variable wake_;
     std::vector<Item> queue_;
-    bool woken_ = false;
+    bool woken_ = false;  // The thread is to take the queue, even if that is empty.
     bool stopping_ = false;
     LatencyCounts latency_;
     std::atomic<std::uint64_t> steps_ = 0;  // Items, and times that the thread was woken.

@@ -57,7 +57,9 @@ protected:
         }
         return set == kSlow && slow->applied().value() >= allowed;
     }
-    void on_applied(Applied&) override {}
+    void on_applied(Applied& applied) override {
+        reported = applied.group == kSlow ? applied.index.value() : reported.load();
+    }
     void on_opened(GroupId, const Route&, const OpenedStream&) override {}
     void on_welcome(GroupId, const Route&, std::uint64_t) override {}
     void on_refused(GroupId, const Route&, AttachRefusal) override {}
@@ -67,6 +69,7 @@ protected:
     void on_records(GroupId, const Route&, std::uint64_t, RecordsFound) override {}
 
     std::atomic<std::uint64_t> allowed = 2;
+    std::atomic<std::uint64_t> reported = 0;  // by the slow set
     int news = 0;
     bool long_turns = false;
     mutable int turns = 0;
@@ -163,6 +166,42 @@ TEST_F(ParkedSet, IsStoredBeforeATaskAsFarAsItHasCome) {
     std::promise<std::pair<Index, Index>> stored;
     thread.run_apart([&] { stored.set_value({slow_kv.applied(), other_kv.applied()}); });
     EXPECT_EQ(stored.get_future().get(), std::pair(Index(2), Index(5)));
+}
+
+// A busy set keeps rows that come and go in memory. Measuring must not write them.
+TEST_F(ParkedSet, IsStoredByAMeasurementOnlyWhenItHadNoEntriesSinceTheLast) {
+    const auto stored = [this] {
+        std::promise<Index> seen;
+        thread.measure([&](const ApplyThread::Spent&) { seen.set_value(other_kv.applied()); });
+        return seen.get_future().get();
+    };
+    EXPECT_EQ(stored(), Index{});
+    EXPECT_EQ(stored(), Index(5));
+}
+
+TEST_F(ParkedSet, QuietWorkKeepsItsPlaceAndIsDoneWhenAskedForOrWhenMuchHasGathered) {
+    allow(5);
+    std::uint64_t last = 5;
+    const auto push = [&](int entries) {
+        for (int i = 0; i < entries; ++i) {
+            ApplyEntries work;
+            work.entries.emplace_back().index = Index(++last);
+            thread.push_quietly(kSlow, std::move(work));
+        }
+    };
+    const auto await = [this](std::uint64_t index) {
+        while (reported < index) {
+            std::this_thread::yield();
+        }
+    };
+    allowed = 100;
+    push(1);
+    EXPECT_EQ(ask(kSlow).get(), Index(6));
+    push(1);
+    thread.wake_for_queued();
+    await(7);
+    push(16);
+    await(8);
 }
 
 }  // namespace
