@@ -128,11 +128,11 @@ void SetReplica::tick(MonoMs now_ms) {
         replica_.hand_over();
     }
     counters_.braked_ms += ways_.tick(now_ms);
-    snapshots_.tick(now_ms, is_mirror() ? view_.follow.copy_bytes_per_s : 0);
+    snapshots_.tick(now_ms, is_mirror() ? std::optional(view_.follow.copy_bytes_per_s) : std::nullopt);
     if (serving_ && step_at_ != 0 && step_at_ <= now()) {
         propose_step();
     }
-    if (work_since_ != 0 && (quiet_work_ || !sending_waits())) {
+    if (work_since_ != 0 && (quiet_work_ || !sending_waits()) && !step_pace_.rests(now_ms)) {
         propose_step();
     }
     if (serving_) {
@@ -199,16 +199,19 @@ std::uint64_t SetReplica::await(Done done) {
 }
 
 void SetReplica::propose_step() {
-    if (!serving_ || step_under_way_) {
+    if (!serving_ || step_pace_.in_flight()) {
         return;
     }
     declarations_.notice_new_rules();
     const bool quiet = sending_waits();
-    step_under_way_ = true;
+    step_pace_.proposed(view_.clock.mono_ms());
     step_at_ = 0;
     work_since_ = quiet ? work_since_ : 0;
     scratch_.clear();
-    encode_step(await([this](const CommandResult&) { step_under_way_ = false; }), scratch_, quiet);
+    const auto answered = [this](const CommandResult& result) {
+        step_pace_.answered(!result.detail.empty(), view_.clock.mono_ms());
+    };
+    encode_step(await(answered), scratch_, quiet);
     propose(scratch_);
 }
 
@@ -357,7 +360,7 @@ void SetReplica::on_role(GroupId group, bool leads) {
     order_.reset();
     arrivals_.reset();
     in_order_.clear();  // who leads next reads the items anew, and is sent the commands
-    step_under_way_ = false;
+    step_pace_ = {};
     step_at_ = 0;
     work_since_ = 0;
     // Numbers no other leader uses: what it proposed may still come to be applied here.
@@ -434,7 +437,7 @@ void SetReplica::on_applied(replica::Applied& applied) {
     }
     work_since_ = work_since_ == 0 ? view_.clock.mono_ms() : work_since_;
     quiet_work_ = applied.has_quiet_work;
-    if (quiet_work_ || !sending_waits()) {
+    if ((quiet_work_ || !sending_waits()) && !step_pace_.rests(view_.clock.mono_ms())) {
         propose_step();
     }
 }

@@ -28,6 +28,7 @@
 #include "cluster/sets/peer_arrivals.h"
 #include "cluster/sets/proposal_delay.h"
 #include "cluster/sets/snapshot_exchange.h"
+#include "cluster/sets/step_pace.h"
 #include "cluster/sets/unlogged_order.h"
 #include "cluster/sets/ways.h"
 #include "core/message/router.h"
@@ -193,7 +194,7 @@ private:
     MonoMs handed_over_at_ = 0;         // because the log stalls or there is no time
     MonoMs had_time_at_ = 0;            // see Replica::lacks_time()
     MonoMs started_at_ = 0;
-    bool step_under_way_ = false;
+    StepPace step_pace_;
     SetMs step_at_ = 0;        // 0: no timer
     MonoMs work_since_ = 0;    // long work waits for the links; 0: none does
     bool quiet_work_ = false;  // some of it sends gateways nothing

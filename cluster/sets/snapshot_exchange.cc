@@ -26,8 +26,16 @@ void SnapshotExchange::send(raft::Message install) {
         to, replica::SnapshotSender(replica_.options().snapshots, transfer, std::move(install)));
 }
 
-void SnapshotExchange::tick(MonoMs now, std::uint64_t bytes_per_s) {
-    pace_.refill(now, bytes_per_s);
+// A copy that repairs the set is in a hurry. One for a learner beside healthy voters is not.
+bool SnapshotExchange::only_moves() const {
+    const auto& voters = replica_.raft().configuration().voters;
+    return !senders_.empty() && std::ranges::all_of(voters, [this](NodeId voter) {
+        return !senders_.contains(voter) && can_read_(voter);
+    });
+}
+
+void SnapshotExchange::tick(MonoMs now, std::optional<std::uint64_t> bytes_per_s) {
+    pace_.refill(now, bytes_per_s.value_or(only_moves() ? kMoveBytesPerS : 0));
     founding_.tick();
     if (!stepped_) {  // else the replica is about to install what a tick might give up
         replica::SnapshotReceiver::Actions actions;

@@ -29,8 +29,10 @@ public:
     SnapshotExchange(replica::Replica& replica, SnapshotStore& store, NodePorts& network,
                      CanRead can_read);
 
-    // `bytes_per_s`: the limit on all reads of the table together; 0: no limit.
-    void tick(MonoMs now, std::uint64_t bytes_per_s = 0);
+    // `bytes_per_s`: the limit on all reads of the table together; 0: no limit. Without it, only
+    // the copy for a replica that is moved has one, which is kMoveBytesPerS.
+    void tick(MonoMs now, std::optional<std::uint64_t> bytes_per_s = std::nullopt);
+    static constexpr std::uint64_t kMoveBytesPerS = 50U << 20U;
     // See MirrorFounding::begin(): the snapshot comes from this node's table of another set.
     [[nodiscard]] bool begin_founding(Index prepared) {
         return !receives() && founding_.begin(prepared);
@@ -81,6 +83,7 @@ private:
         Index applied;
         MonoMs used_at = 0;
     };
+    [[nodiscard]] bool only_moves() const;
     void settle_offer(MonoMs now);
     void close_offer();
     void read_next(replica::SnapshotSender& sender);

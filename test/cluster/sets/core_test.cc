@@ -296,6 +296,43 @@ TEST_F(CoreTest, WorkThatSendsGatewaysNothingWaitsForNoLink) {
     EXPECT_EQ(quiet_steps_, 1);
 }
 
+// Each step that ends the sessions of a fleet holds up the publishes of all others.
+TEST_F(CoreTest, AfterASlowStepTheSessionsOfAFleetThatHasLeftWait) {
+    lead_the_set();
+    ping(2, 0);
+    run(2 * kSecondMs);
+    attach();
+    constexpr std::uint64_t kFleet = 1'000;
+    std::string frames;
+    for (std::uint64_t device = 0; device < kFleet; ++device) {
+        const std::string id = "d" + std::to_string(device);
+        Open open;
+        open.client_id = id;
+        add(open, frames);
+    }
+    send(std::exchange(frames, {}));
+    run(100);
+    const auto sessions = [this] { return state_->machine().statistics().sessions; };
+    ASSERT_EQ(sessions(), kFleet);
+    for (std::uint64_t epoch = 1; epoch <= kFleet; ++epoch) {
+        add(Close{epoch, CloseReason::kNormal, std::nullopt}, frames);
+    }
+    send(frames);
+    // The entry with the DISCONNECTs is applied, and the first step takes 100 ms.
+    end_turn();
+    for (const std::uint64_t seq : std::exchange(appended_, {})) {
+        lane->on_appended(kSet, seq);
+    }
+    log_hangs_ = true;
+    run(100);
+    const std::uint64_t noted = sessions();
+    log_hangs_ = false;
+    run(200);
+    EXPECT_EQ(sessions(), noted - 256);
+    run(200);
+    EXPECT_EQ(sessions(), 0U) << "quick steps follow each other at once";
+}
+
 // What a client retains at QoS 0 before it leaves must not undo its will.
 TEST_F(CoreTest, WhatQoS0LeavesInTheLogHasItsPlaceAmongTheCommands) {
     lead_the_set();

@@ -70,6 +70,44 @@ TEST_F(Mirror, CopiesKeepToTheLimit) {
     EXPECT_TRUE(mirrors_exactly(3));
 }
 
+// Node 3 leaves the parent, and returns without its state.
+class MovedReplica : public Mirror {
+protected:
+    static constexpr std::uint64_t kTableBytes = 12U << 20U;
+
+    // How much was copied after 100 ms.
+    std::uint64_t copied_to_learner(bool voter_is_away) {
+        raft::Configuration next{{NodeId(1), NodeId(2)}, {}};
+        EXPECT_TRUE(parent().replica().propose_configuration(next));
+        run(500);
+        put(static_cast<int>(kTableBytes >> 15U), 32U << 10U);
+        host(1).held[kParent].state->store();
+        parent().replica().compact(parent().replica().applied());
+        next.learners.push_back(NodeId(3));
+        EXPECT_TRUE(parent().replica().propose_configuration(next));
+        settle();
+        if (voter_is_away) {
+            host(1).lane->view().levels.erase(NodeId(2));
+        }
+        for (int ticks = 0; ticks < 100 && parent().snapshots().copied_bytes() == 0; ++ticks) {
+            run(10);
+        }
+        run(90);
+        return parent().snapshots().copied_bytes();
+    }
+};
+
+TEST_F(MovedReplica, IsCopiedAtALimitedRate) {
+    EXPECT_NEAR(static_cast<double>(copied_to_learner(false)),
+                SnapshotExchange::kMoveBytesPerS / 10.0, 1U << 20U);
+    run(1'000);
+    EXPECT_EQ(host(3).table(kParent), host(1).table(kParent));
+}
+
+TEST_F(MovedReplica, IsCopiedAtOnceWhileAVoterIsAway) {
+    EXPECT_GE(copied_to_learner(true), kTableBytes);
+}
+
 TEST_F(Mirror, EveryReplicaKeepsWhatTheChildLacks) {
     mirror();
     lose_entries();
