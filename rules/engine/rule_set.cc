@@ -153,8 +153,8 @@ private:
         return (has("id") || has("sql")) && !has("sink") && !has("queue");
     }
 
-    // The kinds that there are to read. None if there are too many rules: that is reported before
-    // any is compiled.
+    // The kinds that there are to read. None if there are too many rules, or too many values that
+    // are no objects: that is reported before any rule is compiled.
     std::set<std::string_view> survey() {
         std::set<std::string_view> kinds;
         std::size_t rules = 0;
@@ -162,9 +162,13 @@ private:
             kinds.insert(Definitions::kind_of(outline));
             if (is_rule(outline) && ++rules > kRulesMax) {
                 file.report(outline.offset, "more than " + std::to_string(kRulesMax) + " rules");
+            }
+            (void)file.want(outline, JsonNode::Kind::kObject, "a rule, sink or queue");
+            const bool goes_on = rules <= kRulesMax && !diagnostics_.full();
+            if (!goes_on) {
                 kinds.clear();
             }
-            return rules <= kRulesMax;
+            return goes_on;
         });
         return kinds;
     }
@@ -182,8 +186,7 @@ private:
     void read_objects(std::string_view kind) {
         each_object([&](const FileReader& file, const JsonNode& outline) {
             const bool wanted =
-                Definitions::kind_of(outline) == kind &&
-                file.want(outline, JsonNode::Kind::kObject, "a rule, sink or queue");
+                outline.is(JsonNode::Kind::kObject) && Definitions::kind_of(outline) == kind;
             const auto object = wanted ? unfold(file, outline, kind) : std::nullopt;
             if (object && kind.empty()) {
                 read_object(file, *object);
