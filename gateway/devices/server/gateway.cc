@@ -67,6 +67,7 @@ Result<std::unique_ptr<Gateway>> Gateway::open(const GatewayOptions& options,
     ShardOptions shard_options = options.shard;
     shard_options.auth.known_logins =
         std::make_shared<identity::KnownLogins>(identity::Authenticator::random_text());
+    shard_options.limits.rates = &gateway->rates_;
     shard_options.connections_max = std::max(1U, options.shard.connections_max / options.loops);
     AdmissionOptions& admission = shard_options.admission;
     admission.half_open_max = std::max(1U, admission.half_open_max / options.loops);

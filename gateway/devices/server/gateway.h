@@ -13,6 +13,7 @@
 
 #include <absl/functional/any_invocable.h>
 
+#include "gateway/devices/server/device_rates.h"
 #include "gateway/devices/server/options.h"
 #include "gateway/devices/server/shard.h"
 #include "gateway/devices/server/shedding.h"
@@ -64,6 +65,7 @@ private:
 
     identity::ProductCounts counts_;
     identity::PskChoices choices_;
+    DeviceRates rates_;
     std::shared_ptr<std::atomic<std::size_t>> queue_consumers_ =
         std::make_shared<std::atomic<std::size_t>>(0);
     std::vector<std::unique_ptr<Shard>> shards_;

@@ -236,6 +236,7 @@ void opened(Context& c, ResultCode code, std::string_view detail, Effects& out) 
     }
     c.phase = Phase::kOnline;  // [MQTT-3.1.4-5] [MQTT-3.2.0-1]
     ++c.counters->connects_ok;
+    c.inbound.pay(c, 0, 0, out);
     tell_readable(c, out);
     open_queues(c, c.terms.asked_expiry_s != 0 || answer.session_present, detail, out);
     if (c.rare) {

@@ -20,6 +20,7 @@
 #include "gateway/devices/session/offers.h"
 #include "gateway/devices/session/outbound.h"
 #include "gateway/devices/session/queue_flight.h"
+#include "gateway/devices/session/rate_book.h"
 #include "gateway/devices/session/timers.h"
 #include "gateway/devices/session/turn.h"
 
@@ -134,9 +135,7 @@ struct Extras {
     std::unique_ptr<AuthExchange> exchange;
     std::vector<Traced> traced;
     std::uint8_t auth_steps = 0;
-    // When the publishes so far will be paid for at the rate limit, in microseconds.
-    std::uint64_t paid_messages_us = 0;
-    std::uint64_t paid_bytes_us = 0;
+    RateTimes paid;  // of a client that has no account in the RateBook
 
     [[nodiscard]] bool idle() const;
 };

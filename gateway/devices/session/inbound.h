@@ -42,9 +42,11 @@ public:
     // Effect: forgets the unanswered publishes, and returns their number.
     std::uint32_t end() { return std::exchange(unanswered_, 0); }
 
+    // Charges publishes against the client's rate limits. With none, it only holds a client that is
+    // above them by what its device has sent on other connections.
+    void pay(Context& c, std::uint64_t publishes, std::uint64_t bytes, Effects& out);
+
 private:
-    // Charges a publish against the client's rate limit.
-    void pay(Context& c, const mqtt::Publish& packet, Effects& out);
     bool resolve_alias(Context& c, const mqtt::Publish& packet, std::string_view& topic,
                        Effects& out);
     // Answers a publish that is not permitted, or closes the connection.

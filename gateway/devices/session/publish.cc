@@ -1,6 +1,7 @@
 // What the client publishes: PUBLISH at QoS 0, 1 and 2, and PUBREL (MQTT 5.0 §4.3).
 #include <algorithm>
 
+#include "core/base/hash.h"
 #include "core/base/seeded_bug.h"
 #include "core/message/body.h"
 #include "core/message/topic.h"
@@ -15,6 +16,17 @@ namespace {
 
 constexpr std::uint64_t kQos2Bit = 1U << 16;  // in the token of a publish, beside the packet id
 static_assert(kQos2Bit >> kPublishTokenBits == 0);
+
+// 0: the connection has rates of its own. Where many share one login, each client id has its own.
+std::uint64_t rate_account_of(const Context& c) {
+    const auth::Access* access = c.access();
+    if (c.limits->rates == nullptr || access == nullptr || access->device_key().empty()) {
+        return 0;
+    }
+    const std::uint64_t device = hash64(access->device_key());
+    const bool alone = c.admission->own_id || c.admission->ends_with_connection;
+    return (alone ? device : hash64(c.client_id, device)) | 1U;
+}
 
 }  // namespace
 
@@ -67,7 +79,7 @@ bool Inbound::resolve_alias(Context& c, const mqtt::Publish& packet, std::string
 void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) {
     ++c.counters->publishes_received[packet.qos];
     ++c.tally.messages_in;
-    pay(c, packet, out);
+    pay(c, 1, packet.topic.size() + packet.payload.size(), out);
     std::string_view topic;
     if (!resolve_alias(c, packet, topic, out)) {
         ++c.counters->publishes_refused;
@@ -134,7 +146,7 @@ void Inbound::deny_publish(Context& c, const mqtt::Publish& packet, Effects& out
 
 // Each publish moves the time by which all of them are paid for at the allowed rate; a client more
 // than a second ahead of its payments is not read until it is back.
-void Inbound::pay(Context& c, const mqtt::Publish& packet, Effects& out) {
+void Inbound::pay(Context& c, std::uint64_t publishes, std::uint64_t bytes, Effects& out) {
     constexpr std::uint64_t kSecondUs = 1'000'000;
     const auto lower = [](std::uint32_t a, std::uint32_t b) {
         return a == 0 || b == 0 ? std::max(a, b) : std::min(a, b);
@@ -147,15 +159,15 @@ void Inbound::pay(Context& c, const mqtt::Publish& packet, Effects& out) {
         return;
     }
     const std::uint64_t now_us = c.timers.last_packet_at() * 1000;
+    const RateTimes cost{rate == 0 ? 0 : publishes * kSecondUs / rate,
+                         bytes_rate == 0 ? 0 : bytes * kSecondUs / bytes_rate};
     std::uint64_t ahead_us = 0;
-    const auto add = [&](std::uint64_t& paid_us, std::uint64_t units, std::uint32_t per_s) {
-        if (per_s != 0) {
-            paid_us = std::max(paid_us, now_us) + units * kSecondUs / per_s;
-            ahead_us = std::max(ahead_us, paid_us - now_us);
-        }
-    };
-    add(c.extras().paid_messages_us, 1, rate);
-    add(c.extras().paid_bytes_us, packet.topic.size() + packet.payload.size(), bytes_rate);
+    if (const std::uint64_t account = rate_account_of(c); account != 0) {
+        ahead_us = c.limits->rates->pay(account, cost, now_us) - now_us;
+    } else if (publishes != 0) {
+        c.extras().paid.pay(cost, now_us);
+        ahead_us = c.extras().paid.latest_us() - now_us;
+    }
     if (ahead_us > kSecondUs) {
         ++c.counters->limits.publish_rate;
         held_until_ = c.timers.last_packet_at() + (ahead_us - kSecondUs + 999) / 1000;
