@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/io/clock.h"
 #include "core/io/http_check.h"
 
 namespace causeway::io {
@@ -17,6 +18,7 @@ namespace {
 constexpr std::size_t kPipelinedBytesMax = std::size_t{64} * 1024;
 // Answers a client has not read; then its next request waits.
 constexpr std::size_t kUnsentBytesMax = std::size_t{256} * 1024;
+constexpr MonoMs kObjectionEveryMs = 1'000;
 
 // The peer has shown a certificate that has ended by then.
 bool peer_ended(const TlsSession& tls, std::int64_t now_s) {
@@ -29,7 +31,7 @@ bool peer_ended(const TlsSession& tls, std::int64_t now_s) {
 }  // namespace
 
 HttpConnection::HttpConnection(HttpHost& host, std::uint32_t slot, StreamPtr stream)
-    : host_(host), stream_(std::move(stream)), slot_(slot) {}
+    : host_(host), stream_(std::move(stream)), idle_since_(boot_ms()), slot_(slot) {}
 
 HttpConnection::~HttpConnection() {
     release();
@@ -217,7 +219,11 @@ void HttpConnection::answer(HttpResponse response) {
         end_stream();
         return;
     }
+    if (exchange_->objection) {
+        response = exchange_->objection().value_or(std::move(response));
+    }
     exchange_.reset();
+    idle_since_ = boot_ms();
     release();
     const bool keep_alive = keep_alive_ && !response.close && !ending_;
     send(std::move(response), keep_alive, !head_only_);
@@ -259,8 +265,9 @@ void HttpConnection::set_timer() {
     host_.timers().cancel(timer_);
     timer_ = {};
     timing_request_ = request_coming;
-    if (exchange_ != nullptr) {
-        return;  // A long poll takes as long as its handler wants.
+    if (exchange_ != nullptr) {  // A long poll takes as long as its handler wants.
+        timer_ = exchange_->objection ? host_.timers().arm_after(kObjectionEveryMs, slot_) : timer_;
+        return;
     }
     timer_ = host_.timers().arm_after(
         request_coming ? host_.options().request_timeout_ms : host_.options().idle_timeout_ms,
@@ -272,12 +279,34 @@ void HttpConnection::on_timeout() {
     if (stream_ == nullptr) {
         return;
     }
-    if (timing_request_ && (stream_->tls() == nullptr || stream_->tls()->can_write())) {
+    if (exchange_ != nullptr && exchange_->objection) {
+        ask_objection();
+    } else if (timing_request_ && (stream_->tls() == nullptr || stream_->tls()->can_write())) {
         refuse(http_error(408, "the request took too long"));
     } else {
         stream_.reset();
         done();
     }
+}
+
+void HttpConnection::ask_objection() {
+    const std::shared_ptr<HttpExchange> exchange = exchange_;
+    std::optional<HttpResponse> instead = exchange->objection();
+    if (!instead) {
+        set_timer();
+        return;
+    }
+    exchange->objection = nullptr;
+    exchange->connection = nullptr;
+    if (Task callback = std::exchange(exchange->on_gone, nullptr)) {
+        callback();
+    }
+    answer(std::move(*instead));
+}
+
+std::optional<MonoMs> HttpConnection::idle_since() const {
+    const bool idle = stream_ != nullptr && exchange_ == nullptr && leaving_ == nullptr;
+    return idle ? std::optional(idle_since_) : std::nullopt;
 }
 
 void HttpConnection::on_writable(Stream&) { process(); }

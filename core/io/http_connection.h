@@ -20,6 +20,7 @@ struct HttpExchange {
     bool client_gone = false;
     Task on_gone;
     HttpResponder::Filter filter;
+    HttpResponder::Objection objection;
     absl::AnyInvocable<void(HttpResponse)> local;  // In the place of a connection.
     LatencyCounts* latency = nullptr;              // Null: it is not timed.
     std::uint64_t began_us = 0;
@@ -68,6 +69,10 @@ public:
     void unpack(HttpParcel& parcel);
     // Effect: what it waited for did not come in time.
     void on_timeout();
+    // Effect: arms the timer for what it waits for now.
+    void set_timer();
+    // Since when it has waited for a whole request. Nullopt: it has one, or is closed.
+    [[nodiscard]] std::optional<MonoMs> idle_since() const;
     // Effect: takes no request after the one in progress; closes now if there is none. Not from
     // within a handler.
     void end();
@@ -93,7 +98,7 @@ private:
     void hand_out(HttpRequest request);
     void send(HttpResponse response, bool keep_alive, bool with_body);
     void refuse(HttpResponse response);
-    void set_timer();
+    void ask_objection();
     void client_gone();
     void end_stream();
     void done();
@@ -106,6 +111,7 @@ private:
     std::shared_ptr<HttpExchange> exchange_;  // Only while a request is being answered.
     std::unique_ptr<HttpParcel> leaving_;     // Only while a request waits for pack().
     std::size_t held_bytes_ = 0;              // Of the request coming in or being answered.
+    MonoMs idle_since_;
     TimerWheel::Id timer_;
     std::uint32_t slot_;
     bool keep_alive_ = true;

@@ -1,6 +1,7 @@
 // An HTTP/1.1 server on a loop; see the header.
 #include "core/io/http_server.h"
 
+#include <algorithm>
 #include <atomic>
 #include <map>
 #include <utility>
@@ -95,11 +96,19 @@ void HttpResponder::on_gone(Task callback) {
     }
 }
 
+void HttpResponder::unless(Objection objection) {
+    if (exchange_ != nullptr && exchange_->connection != nullptr) {
+        exchange_->objection = std::move(objection);
+        exchange_->connection->set_timer();
+    }
+}
+
 struct HttpServer::State final : HttpHost {
     // Of all servers beside each other, with what is on its way between them.
     struct Totals {
         std::atomic<std::size_t> connections{0};
         std::atomic<std::size_t> requests_bytes{0};
+        std::vector<State*> beside;  // All but the one that listens. Fixed before the loops run.
     };
 
     State(Loop& own, HttpServerOptions wanted, Handler wanted_handler)
@@ -111,7 +120,14 @@ struct HttpServer::State final : HttpHost {
           wake(loop, [] {}) {}
 
     void handle(HttpRequest request, HttpResponder responder, std::string_view peer) override {
-        handler(std::move(request), std::move(responder), peer);
+        if (!std::exchange(turns_away, false)) {
+            handler(std::move(request), std::move(responder), peer);
+            return;
+        }
+        HttpResponse busy = http_error(503, "too many connections are open");
+        busy.headers.emplace_back("Retry-After", "1");
+        busy.close = true;
+        responder.respond(std::move(busy));
     }
     bool passes_on(const HttpRequest& request, std::uint32_t slot) override {
         const HttpServer* other = choose ? choose(request) : nullptr;
@@ -144,6 +160,12 @@ struct HttpServer::State final : HttpHost {
         return static_cast<std::int64_t>(ms / 1000);
     }
     void accept(StreamPtr stream);
+    [[nodiscard]] std::size_t excess() const {
+        const std::size_t open = totals->connections;
+        return open - std::min(open, server_options.connections_max);
+    }
+    void make_room();
+    std::size_t close_idle(std::size_t count, MonoMs idle_ms);
     HttpConnection& add(StreamPtr stream);
     void end_turn();
     void take_in(HttpParcel& parcel, const ssl_ctx_st* tls);
@@ -159,17 +181,53 @@ struct HttpServer::State final : HttpHost {
     Timer wake;
     std::map<std::uint32_t, State*> leaving;  // by slot
     bool newly_leaving = false;
+    bool turns_away = false;  // the request that is being taken in
+    MonoMs room_sought_at = 0;
+    std::atomic<bool> asked_for_room{false};
     std::vector<std::unique_ptr<HttpConnection>> slots;
     std::vector<std::uint32_t> free_slots;
     std::vector<std::unique_ptr<HttpConnection>> retired;
     std::unique_ptr<TcpListener> listener;
 };
 
+// Returns how many it has closed.
+std::size_t HttpServer::State::close_idle(std::size_t count, MonoMs idle_ms) {
+    const MonoMs now = loop.now_ms();
+    std::vector<std::pair<MonoMs, HttpConnection*>> idle;
+    for (const auto& connection : slots) {
+        const auto since = connection ? connection->idle_since() : std::nullopt;
+        if (since && now - *since >= idle_ms) {
+            idle.emplace_back(*since, connection.get());
+        }
+    }
+    count = std::min(count, idle.size());
+    std::nth_element(idle.begin(), idle.begin() + static_cast<std::ptrdiff_t>(count), idle.end());
+    for (std::size_t i = 0; i < count; ++i) {
+        idle[i].second->end();
+    }
+    return count;
+}
+
+// A search looks at every connection. So it closes more than it must, and pauses if it finds too few.
+void HttpServer::State::make_room() {
+    constexpr MonoMs kIdleMs = 1'000;  // A client that was served more recently may be sending.
+    constexpr MonoMs kPauseMs = 100;
+    const std::size_t over = excess();
+    if (over != 0 && loop.now_ms() - room_sought_at >= kPauseMs &&
+        close_idle(over + server_options.connections_max / 64, kIdleMs) < over) {
+        room_sought_at = loop.now_ms();
+    }
+}
+
 void HttpServer::State::accept(StreamPtr stream) {
     if (!TcpStream::place(stream, server_options.use)) {
         return;  // An answer would keep the descriptor until the client has read it.
     }
-    if (totals->connections >= server_options.connections_max) {
+    const std::size_t spare = server_options.connections_spare;
+    if (spare != 0 && excess() >= spare) {
+        close_idle(1 + spare / 4, 0);
+    }
+    if (totals->connections >= server_options.connections_max + spare) {
         if (server_options.tls == nullptr) {
             HttpResponse busy;
             busy.status = 503;
@@ -188,6 +246,15 @@ void HttpServer::State::accept(StreamPtr stream) {
     }
     ++totals->connections;
     add(std::move(stream)).start(std::move(tls));
+    make_room();
+    for (State* other : totals->beside) {
+        if (excess() != 0 && !other->asked_for_room.exchange(true)) {
+            other->loop.post([other] {
+                other->asked_for_room = false;
+                other->make_room();
+            });
+        }
+    }
 }
 
 HttpConnection& HttpServer::State::add(StreamPtr stream) {
@@ -230,6 +297,8 @@ void HttpServer::State::end_turn() {
 void HttpServer::State::take_in(HttpParcel& parcel, const ssl_ctx_st* tls) {
     parcel.ending = parcel.ending || tls != server_options.tls.get();
     if (StreamPtr stream = TcpStream::adopt(loop, parcel.stream)) {
+        make_room();
+        turns_away = listener == nullptr && excess() != 0;
         add(std::move(stream)).unpack(parcel);
     } else {
         --totals->connections;
@@ -257,6 +326,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::listen(Loop& loop, HttpServerOpt
 std::unique_ptr<HttpServer> HttpServer::beside(Loop& loop, Handler handler) const {
     auto state = std::make_unique<State>(loop, state_->server_options, std::move(handler));
     state->totals = state_->totals;
+    state->totals->beside.push_back(state.get());
     return std::unique_ptr<HttpServer>(new HttpServer(std::move(state)));
 }
 

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include <absl/functional/any_invocable.h>
@@ -54,6 +55,10 @@ public:
     // Effect: `callback` runs once if the client goes before the answer. It may respond or destroy
     // the responder.
     void on_gone(Task callback);
+    // For a long poll. Effect: `objection` is asked every second, and before the answer is sent.
+    // What it returns is sent in the place of the answer, and the client then counts as gone.
+    using Objection = absl::AnyInvocable<std::optional<HttpResponse>()>;
+    void unless(Objection objection);
 
     // Effect: sends the head of an answer whose body is all that is written until the responder
     // ends, and the connection with it. It is gone() at once after a HEAD, and later when the
@@ -74,6 +79,9 @@ struct HttpServerOptions {
     std::shared_ptr<ssl_ctx_st> tls;
     HttpLimits limits;
     std::size_t connections_max = 1024;         // One more is answered 503 and closed.
+    // So many more are let in, for requests that are not passed on to a server beside this one.
+    // Above connections_max, those that have been idle for longest are then closed.
+    std::size_t connections_spare = 0;
     SocketUse use = SocketUse::kClient;         // One without a descriptor for this is closed.
     std::uint32_t request_timeout_ms = 30'000;  // From its first byte to its last: 408.
     std::uint32_t idle_timeout_ms = 75'000;     // Between requests, and for a stalled response.

@@ -28,6 +28,8 @@ public:
     // Effect: counts and records that a handler answers 403.
     virtual void note_forbidden(const io::HttpRequest& request, const access::Principal& who,
                                 std::string_view peer, std::string why) = 0;
+    // For a long poll. Effect: it is answered with 401 if the caller's token ends meanwhile.
+    virtual void end_with_token(io::HttpResponder& responder, const access::Principal& who) = 0;
     [[nodiscard]] virtual bool tls() const = 0;
 };
 

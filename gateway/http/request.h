@@ -31,6 +31,8 @@ public:
 
     // Effect: calls `then` when the audit log has the request. `then` must keep this alive.
     void audit(std::function<void()> then);
+    // See Authorizer::end_with_token().
+    void end_with_token() { authorizer_.end_with_token(responder, who); }
     // Effect: lets go of the HTTP request, because thousands may wait for their answers.
     void shrink();
 

@@ -158,6 +158,7 @@ void list_commands(const FleetRequestPtr& request) {
 
 void show_command(const FleetRequestPtr& request) {
     const std::uint32_t wait_s = request->query().number("wait_s", 0, kOutcomeWaitMaxS).value_or(0);
+    request->end_with_token();
     std::make_shared<OutcomeWait>(request, id_in_path(*request), wait_s, 200)->look();
 }
 

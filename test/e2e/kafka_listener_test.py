@@ -5,6 +5,7 @@ Usage: kafka_listener_test.py PATH_OF_CAUSEWAY [cluster]
 import contextlib
 import dataclasses
 import json
+import os
 import signal
 import socket
 import ssl
@@ -124,7 +125,9 @@ def test_failed_logins_lock_out_only_the_newcomers_of_their_address():
             return Client(access, first=f"PROXY TCP4 {host} 127.0.0.1 5000 9092\r\n".encode())
         neighbour = client_at("127.0.0.5")
         assert neighbour.log_in(access.password) == 0
-        wait_until("the lockout", lambda: client_at("127.0.0.5").log_in("wrong") is None)
+        assert None not in [client_at("127.0.0.5").log_in("revoked") for _ in range(30)], "a retry is no guess"
+        assert client_at("127.0.0.5").log_in(access.password) == 0
+        wait_until("the lockout", lambda: client_at("127.0.0.5").log_in(os.urandom(8).hex()) is None)
         hub.await_logged("127.0.0.5: too many Kafka logins")
         assert neighbour.ask() == client_at("127.0.0.6").log_in(access.password) == 0
 

@@ -121,7 +121,8 @@ def test_only_these_routes_are_for_strangers():
         let_in = {(method, path) for method, path in routes
                   if ask(connection, method, re.sub(r"{\w+}", "a", path), token="cw_none")[0] != 401}
     assert let_in == {("GET", "/healthz"), ("GET", "/livez"), ("GET", "/readyz"), ("POST", "/v1/session"),
-                      ("DELETE", "/v1/session")}, let_in
+                      ("DELETE", "/v1/session"), ("GET", "/v1/session/provider"), ("POST", "/v1/session/provider"),
+                      ("PUT", "/v1/session/provider")}, let_in
 
 
 def bytes_read(hub):

@@ -56,11 +56,12 @@ tl::expected<Claim, Denial> hmac_claim(HmacLogin login) {
 }
 
 tl::expected<Claim, Denial> jwt_claim(std::string_view token, const Settings& settings,
-                                      std::uint64_t now_s, std::optional<JwtFault>* fault) {
+                                      std::uint64_t now_s, std::optional<JwtFault>* fault,
+                                      const Naming& naming) {
     if (settings.jwks == nullptr) {
         return tl::unexpected(Denial::kUnavailable);
     }
-    auto claims = verify_jwt(token, *settings.jwks, settings.jwt, now_s);
+    auto claims = verify_jwt(token, *settings.jwks, settings.jwt, now_s, naming);
     if (!claims) {
         if (fault != nullptr) {
             *fault = claims.error();
@@ -181,7 +182,7 @@ tl::expected<Claim, Denial> claim_of(const Presented& presented, SchemeSet schem
         }
     }
     if (schemes.has(Scheme::kJwt) && looks_like_jwt(password)) {
-        return jwt_claim(password, settings, now_s, token_fault);
+        return jwt_claim(password, settings, now_s, token_fault, naming);
     }
     Claim claim;
     claim.scheme = Scheme::kPassword;

@@ -23,7 +23,7 @@ struct CalloutQuestion {
 struct CalloutAnswer {
     enum class Result : std::uint8_t { kAllow, kDeny, kUnavailable };
     Result result = Result::kUnavailable;
-    std::string device_key;  // kAllow
+    std::string device_key;  // kAllow; empty: the user name is that of the device
 };
 
 class Callout {

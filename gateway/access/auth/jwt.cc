@@ -122,7 +122,7 @@ std::optional<JwtFault> check_claims(const Json& claims, const JwtPolicy& policy
     }
     out.device_key = text_of(claims, policy.claim.c_str());
     out.expires_s = *expires;
-    return parse_device_key(out.device_key) ? std::nullopt : std::optional(JwtFault::kDevice);
+    return std::nullopt;
 }
 
 }  // namespace
@@ -136,8 +136,8 @@ bool looks_like_jwt(std::string_view text) {
     return parts && text.starts_with("ey") && std::all_of(text.begin(), text.end(), known);
 }
 
-tl::expected<JwtClaims, JwtFault> verify_jwt(std::string_view token, const Jwks& keys,
-                                             const JwtPolicy& policy, std::uint64_t now_s) {
+tl::expected<JwtClaims, JwtFault> read_jwt(std::string_view token, const Jwks& keys,
+                                           const JwtPolicy& policy, std::uint64_t now_s) {
     const auto parts = token.size() > kJwtBytesMax ? std::nullopt : split(token);
     if (!parts) {
         return tl::unexpected(JwtFault::kMalformed);
@@ -155,7 +155,22 @@ tl::expected<JwtClaims, JwtFault> verify_jwt(std::string_view token, const Jwks&
     if (const auto fault = check_claims(*claims, policy, now_s, out)) {
         return tl::unexpected(*fault);
     }
+    out.json = from_base64url(parts->claims).value_or("");
     return out;
+}
+
+tl::expected<JwtClaims, JwtFault> verify_jwt(std::string_view token, const Jwks& keys,
+                                             const JwtPolicy& policy, std::uint64_t now_s,
+                                             const Naming& naming) {
+    auto claims = read_jwt(token, keys, policy, now_s);
+    if (!claims || parse_device_key(claims->device_key)) {
+        return claims;
+    }
+    claims->device_key = naming.product.empty() ? "" : naming.key_of(claims->device_key);
+    if (claims->device_key.empty()) {
+        return tl::unexpected(JwtFault::kDevice);
+    }
+    return claims;
 }
 
 }  // namespace causeway::auth

@@ -11,6 +11,7 @@
 #include <tl/expected.hpp>
 
 #include "gateway/access/auth/jwks.h"
+#include "gateway/access/auth/naming.h"
 
 namespace causeway::auth {
 
@@ -19,7 +20,7 @@ inline constexpr std::size_t kJwtBytesMax = 8192;
 struct JwtPolicy {
     std::string issuer;                // "iss" must be this; empty: any
     std::string audience;              // "aud" must be or hold this; empty: any
-    std::string claim = "sub";         // that names the device, "PRODUCT/NAME"
+    std::string claim = "sub";         // that names the device
     std::uint32_t leeway_s = 30;       // by so much may clocks differ
     std::uint32_t lifetime_max_s = 0;  // no token ends later than this from now; 0: any
 };
@@ -27,7 +28,8 @@ struct JwtPolicy {
 struct JwtClaims {
     std::string device_key;
     std::uint64_t expires_s = 0;
-    std::string key;  // the mark of the one that signed it
+    std::string key;     // the mark of the one that signed it
+    std::string json{};  // all claims
 };
 
 enum class JwtFault : std::uint8_t {
@@ -51,6 +53,11 @@ inline constexpr std::size_t kJwtFaults = 10;
 // be there. Nothing of the token is believed, and no claim looked at, before its signature is.
 [[nodiscard]] tl::expected<JwtClaims, JwtFault> verify_jwt(std::string_view token, const Jwks& keys,
                                                            const JwtPolicy& policy,
-                                                           std::uint64_t now_s);
+                                                           std::uint64_t now_s,
+                                                           const Naming& naming = {});
+// The same for a token that need not name a device. `device_key` is the claim as it stands.
+[[nodiscard]] tl::expected<JwtClaims, JwtFault> read_jwt(std::string_view token, const Jwks& keys,
+                                                         const JwtPolicy& policy,
+                                                         std::uint64_t now_s);
 
 }  // namespace causeway::auth

@@ -47,9 +47,11 @@ CalloutAnswer read_answer(const std::string& body) {
         return answer;
     }
     const auto& result = json["result"].get_ref<const std::string&>();
-    if (result == "deny") {
+    if (result == "deny" || result == "ignore") {
         answer.result = CalloutAnswer::Result::kDeny;
-    } else if (result == "allow" && json.contains("device") && json["device"].is_string() &&
+    } else if (result == "allow" && !json.contains("device")) {
+        answer.result = CalloutAnswer::Result::kAllow;
+    } else if (result == "allow" && json["device"].is_string() &&
                auth::parse_device_key(json["device"].get_ref<const std::string&>())) {
         answer.result = CalloutAnswer::Result::kAllow;
         answer.device_key = json["device"].get<std::string>();
@@ -72,7 +74,7 @@ std::string fault_of(const curl::Reply& reply) {
     }
     return reply.fault != curl::Fault::kNone
                ? reply.error
-               : R"(an answer is {"result": "allow", "device": "PRODUCT/NAME"} or {"result": "deny"})";
+               : R"(an answer is {"result": "allow"}, perhaps with "device": "PRODUCT/NAME", or {"result": "deny"})";
 }
 
 class HttpCallout final : public auth::Callout {

@@ -84,7 +84,10 @@ Verdict Authenticator::deny(Denial denial, const auth::Presented& presented,
     tell(presented.host,
          memberships_.is_device_client_id(identity) ? identity : presented.client_id,
          why.empty() ? auth::explain(denial) : why);
-    if (auth::is_failure(denial)) {
+    const std::string_view password = presented.password.value_or(std::string_view{});
+    if (auth::is_failure(denial) && auth::looks_like_jwt(password)) {
+        conduct_.strike_once(password, presented.host, loop_.now_ms());
+    } else if (auth::is_failure(denial)) {
         conduct_.strike(identity, presented.host, loop_.now_ms());
     }
     if (denial == Denial::kDisabled || denial == Denial::kBanned) {
@@ -102,13 +105,20 @@ Verdict Authenticator::step(std::uint64_t nonce, const std::shared_ptr<Attempt>&
                             const auth::ListenerPolicy& listener) {
     if (!attempt->claimed) {
         if (auto verdict = begin(*attempt, presented, listener)) {
+            if (verdict->kind == Verdict::Kind::kWait) {
+                options_.await_keys(loop_, [this, nonce, held = std::weak_ptr<Attempt>(attempt)] {
+                    if (!held.expired()) {
+                        host_.on_attempt(nonce);
+                    }
+                });
+            }
             return std::move(*verdict);
         }
     }
     if (registry_ == nullptr || registry_->catalogue() == nullptr) {
         return deny(Denial::kUnavailable, presented, {});
     }
-    if (auto verdict = ask_callback(nonce, attempt, presented)) {
+    if (auto verdict = ask_callback(nonce, attempt, presented, listener)) {
         return std::move(*verdict);
     }
     if (auto verdict = ask_registry(nonce, attempt)) {
@@ -136,7 +146,7 @@ std::string Authenticator::identity_on(const auth::ListenerPolicy& listener,
     return listener.product.empty() || key.empty() ? std::string(name) : std::move(key);
 }
 
-// What needs nobody's answer: who is kept out, and who it says it is.
+// Who is kept out, and who it says it is. It waits only for the keys of tokens.
 std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presented& presented,
                                             const auth::ListenerPolicy& listener) {
     const MonoMs now = loop_.now_ms();
@@ -162,6 +172,14 @@ std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presen
         auth::claim_of(presented, listener.schemes, *options_.settings, now_s(), &token, naming);
     if (!claim && address_out != 0) {
         return deny(Denial::kStruckOut, presented, {}, address_out);
+    }
+    const bool lacks_key =
+        !claim && (token == auth::JwtFault::kKey || claim.error() == Denial::kUnavailable);
+    if (lacks_key && options_.await_keys && !std::exchange(attempt.awaited_keys, true)) {
+        return wait();
+    }
+    if (!claim && claim.error() == Denial::kUnavailable) {
+        return deny(claim.error(), presented, {}, 0, "auth.jwks_url has not given any keys yet");
     }
     if (!claim && claim.error() == Denial::kNoCredentials) {
         return deny(claim.error(), presented, text(presented.user_name), 0,
@@ -194,7 +212,8 @@ std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presen
 
 std::optional<Verdict> Authenticator::ask_callback(std::uint64_t nonce,
                                                    const std::shared_ptr<Attempt>& attempt,
-                                                   const auth::Presented& presented) {
+                                                   const auth::Presented& presented,
+                                                   const auth::ListenerPolicy& listener) {
     if (attempt->claim.scheme != Scheme::kHttp || !attempt->claim.device_key.empty()) {
         return std::nullopt;
     }
@@ -228,7 +247,16 @@ std::optional<Verdict> Authenticator::ask_callback(std::uint64_t nonce,
         return deny(Denial::kBadCredentials, presented, text(presented.user_name), 0,
                     "auth.http_url denies it");
     }
-    attempt->claim.device_key = attempt->answer->device_key;
+    std::string& key = attempt->claim.device_key = attempt->answer->device_key;
+    if (key.empty()) {
+        key = auth::Naming{listener.product, registry_->catalogue().get()}.key_of(
+            text(presented.user_name));
+    }
+    if (key.empty()) {
+        return deny(Denial::kUnknownDevice, presented, text(presented.user_name), 0,
+                    "auth.http_url allows it, but neither the answer nor the user name has a "
+                    "PRODUCT/NAME; or set listeners[].product");
+    }
     return std::nullopt;
 }
 

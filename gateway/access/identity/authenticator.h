@@ -98,7 +98,8 @@ private:
                                  const auth::ListenerPolicy& listener);
     std::optional<Verdict> ask_callback(std::uint64_t nonce,
                                         const std::shared_ptr<Attempt>& attempt,
-                                        const auth::Presented& presented);
+                                        const auth::Presented& presented,
+                                        const auth::ListenerPolicy& listener);
     std::optional<Verdict> ask_registry(std::uint64_t nonce,
                                         const std::shared_ptr<Attempt>& attempt);
     Verdict ask_past_cache(std::uint64_t nonce, const std::shared_ptr<Attempt>& attempt);

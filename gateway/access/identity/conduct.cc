@@ -8,7 +8,8 @@
 namespace causeway::identity {
 namespace {
 
-constexpr std::size_t kStrikeKeysMax = 16'384;  // of each table
+constexpr std::size_t kStrikeKeysMax = 16'384;  // of each table but that of tokens
+constexpr std::size_t kRefusedTokensMax = 4'096;
 
 }  // namespace
 
@@ -16,6 +17,8 @@ Conduct::Conduct(const AuthOptions& options, std::uint64_t seed)
     : addresses_(options.address_failures, kStrikeKeysMax),
       identities_(options.identity_failures, kStrikeKeysMax),
       clients_(options.flapping, kStrikeKeysMax),
+      tokens_({1, options.address_failures.window_ms, options.address_failures.window_ms},
+              kRefusedTokensMax),
       seed_(seed) {}
 
 std::uint64_t Conduct::hash_host(std::string_view host) const {
@@ -30,6 +33,14 @@ void Conduct::strike(std::string_view identity, std::string_view host, MonoMs no
     addresses_.strike(hash_host(host), now);
     if (!identity.empty()) {
         identities_.strike(hash(identity, host), now);
+    }
+}
+
+void Conduct::strike_once(std::string_view token, std::string_view host, MonoMs now) {
+    const std::uint64_t key = hash(token, host);
+    tokens_.strike(key, now);
+    if (tokens_.out_ms(key, now) == 0) {
+        addresses_.strike(hash_host(host), now);
     }
 }
 

@@ -25,6 +25,9 @@ public:
     }
     // Effect: counts a failed proof. `identity` may be empty.
     void strike(std::string_view identity, std::string_view host, MonoMs now);
+    // Effect: counts a refused token against the address, once in a window. A client that retries
+    // with the same token is not guessing, and must not lock out its neighbours.
+    void strike_once(std::string_view token, std::string_view host, MonoMs now);
     // Effect: forgets the failures of the identity from this address.
     void forgive(std::string_view identity, std::string_view host, MonoMs now) {
         identities_.forgive(hash(identity, host), now);
@@ -41,6 +44,7 @@ private:
     auth::StrikeTable addresses_;
     auth::StrikeTable identities_;
     auth::StrikeTable clients_;
+    auth::StrikeTable tokens_;
     std::uint64_t seed_;
 };
 

@@ -84,6 +84,7 @@ struct PasswordAttempt {
 struct Attempt {
     auth::Claim claim;
     bool claimed = false;
+    bool awaited_keys = false;         // of the issuer, since its token named an unknown one
     bool derived = false;              // SCRAM keys were derived
     bool cached = false;               // what `lookup` says may be some seconds old
     std::vector<std::string> checked;  // kPassword: the hashes the password was held against

@@ -32,8 +32,8 @@ bool operates_devices(const Principal& who) {
 }  // namespace
 
 Principal principal_of(const Token& token) {
-    return {"token:" + token.id, token.role,      token.queues,  token.topics,
-            token.areas,         token.subscribe, token.streams, token.devices};
+    return {token.user.empty() ? "token:" + token.id : "oidc:" + token.user, token.role, token.queues, token.topics,
+            token.areas, token.subscribe, token.streams, token.devices, token.id};
 }
 
 std::string_view name(Need need) {

@@ -27,8 +27,8 @@ namespace causeway::access {
 
 // Who asks.
 struct Principal {
-    // As the audit log has it: "token:ID", "cert:NAME", "local" (the start's own token) or
-    // "loopback".
+    // As the audit log has it: "token:ID", "cert:NAME", "oidc:NAME", "local" (the start's own
+    // token) or "loopback".
     std::string id;
     Role role = Role::kReadOnly;
     std::vector<std::string> queues;
@@ -37,6 +37,8 @@ struct Principal {
     std::vector<std::string> subscribe{};
     StreamRights streams{};
     DeviceRights devices{};
+    std::string token{};       // the id of the token that these rights last with; empty: none
+    std::uint64_t ends_s = 0;  // of an issuer's token
 };
 [[nodiscard]] Principal principal_of(const Token& token);
 

@@ -41,7 +41,9 @@ std::string masked(std::string secret, std::string_view token_sha256, std::strin
     return secret;
 }
 
-std::string_view cookie_prefix(bool secure) { return secure ? "__Host-causeway=" : "causeway="; }
+std::string cookie_prefix(bool secure, std::string_view name) {
+    return std::string(secure ? "__Host-" : "").append(name).append("=");
+}
 
 }  // namespace
 
@@ -73,20 +75,22 @@ std::optional<SignIn> unseal(std::string_view sealed, std::string_view token_sha
     return found;
 }
 
-std::string_view cookie_in(std::string_view header, bool secure) {
+std::string_view cookie_in(std::string_view header, bool secure, std::string_view name) {
+    const std::string prefix = cookie_prefix(secure, name);
     while (!header.empty()) {
         header.remove_prefix(std::min(header.find_first_not_of("; "), header.size()));
         const std::string_view one = header.substr(0, header.find(';'));
-        if (one.starts_with(cookie_prefix(secure))) {
-            return one.substr(cookie_prefix(secure).size());
+        if (one.starts_with(prefix)) {
+            return one.substr(prefix.size());
         }
         header.remove_prefix(one.size());
     }
     return {};
 }
 
-std::string set_cookie(std::string_view sealed, std::uint64_t seconds, bool secure) {
-    return absl::StrCat(std::string(cookie_prefix(secure)).append(sealed), "; Max-Age=", seconds,
+std::string set_cookie(std::string_view sealed, std::uint64_t seconds, bool secure,
+                       std::string_view name) {
+    return absl::StrCat(cookie_prefix(secure, name).append(sealed), "; Max-Age=", seconds,
                         "; Path=/; HttpOnly; SameSite=Strict", secure ? "; Secure" : "");
 }
 

@@ -14,6 +14,7 @@ namespace causeway::access {
 
 inline constexpr std::uint64_t kSignInS = std::uint64_t{8} * 3600;
 inline constexpr std::size_t kSignInIdDigits = 16;
+inline constexpr std::string_view kSignInCookie = "causeway";
 
 struct SignIn {
     std::string token;  // its text
@@ -31,9 +32,11 @@ struct SignIn {
                                            std::uint64_t now_s);
 
 // Our cookie's value in a Cookie header; empty: none. `secure`: the one for pages under TLS.
-[[nodiscard]] std::string_view cookie_in(std::string_view header, bool secure);
+[[nodiscard]] std::string_view cookie_in(std::string_view header, bool secure,
+                                         std::string_view name = kSignInCookie);
 // The value of Set-Cookie; 0 seconds remove the cookie.
-[[nodiscard]] std::string set_cookie(std::string_view sealed, std::uint64_t seconds, bool secure);
+[[nodiscard]] std::string set_cookie(std::string_view sealed, std::uint64_t seconds, bool secure,
+                                     std::string_view name = kSignInCookie);
 // "http://" or "https://", a host and perhaps a port, and nothing that means more in a header.
 [[nodiscard]] bool is_origin(std::string_view url);
 

@@ -256,6 +256,7 @@ Result<Token> parse_token(std::string_view text) {
         read_names(json, "read_shadows", token.devices.read_shadows) &&
         read_names(json, "write_shadows", token.devices.write_shadows) &&
         read_names(json, "call_devices", token.devices.call) &&
+        read_text(json, "user", kUserNameBytesMax, token.user) &&
         read_text(json, "sqs_secret", kShort, token.sqs_secret);
     const auto parsed = parse_role(role);
     if (!sound || !parsed) {
@@ -272,6 +273,9 @@ std::string to_json(const Token& token, bool hash) {
     Json json{{"id", token.id}, {"role", name(token.role)}, {"created_s", token.created_s}};
     if (!token.description.empty()) {
         json["description"] = token.description;
+    }
+    if (!token.user.empty()) {
+        json["user"] = token.user;
     }
     if (token.expires_s != 0) {
         json["expires_s"] = token.expires_s;

@@ -23,6 +23,7 @@ inline constexpr std::size_t kTokenIdBytes = 12;  // hexadecimal digits
 inline constexpr std::size_t kTokenSecretBytes = 32;
 inline constexpr std::size_t kTokenNamesMax = 64;  // in each list
 inline constexpr std::size_t kTokenDescriptionBytesMax = 256;
+inline constexpr std::size_t kUserNameBytesMax = 200;
 
 // What each may is in permit.h.
 enum class Role : std::uint8_t { kReadOnly, kApp, kOperator, kAdmin };
@@ -85,6 +86,8 @@ struct Token {
     std::vector<std::string> subscribe{};  // of an app: filters of the topics it may read
     StreamRights streams{};
     DeviceRights devices{};  // stored only from kLevelOfShadows on
+    // The operator for whom a sign-in by OpenID Connect has made it. Older programs ignore it.
+    std::string user{};
 
     friend bool operator==(const Token&, const Token&) = default;
 };

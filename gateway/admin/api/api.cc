@@ -150,6 +150,9 @@ Result<std::unique_ptr<Api>> Api::open(io::Loop& loop, const ApiOptions& options
     http.port = options.port;
     http.limits.body_bytes_max = options.body_bytes_max;
     http.connections_max = options.connections_max;
+    // Probes and operators get in whatever apps do. Live streams can take 256 of these.
+    constexpr std::size_t kSpareConnections = 512;
+    http.connections_spare = kSpareConnections;
     http.use = io::SocketUse::kApi;
     http.tls = options.tls;
     auto server = io::HttpServer::listen(

@@ -8,6 +8,7 @@
 #include "core/message/level.h"
 #include "gateway/admin/api/changes.h"
 #include "gateway/admin/api/secrets.h"
+#include "gateway/admin/api/sweep.h"
 #include "gateway/admin/api/user_level.h"
 #include "gateway/admin/registry/ban.h"
 #include "gateway/http/json_body.h"
@@ -55,6 +56,27 @@ void keep_secrets(const Json& before, Json& product) {
     if (had != before.end() && had->contains(kSecrets)) {
         product[kRegistration][kSecrets] = (*had)[kSecrets];
     }
+}
+
+// Tokens leave a sixth of the room to products, bans and sign-ins.
+std::string why_no_room_for_token(const registry::Directory& directory) {
+    constexpr std::size_t kBytesMax = 5U << 20U;
+    const std::uint64_t now = now_s();
+    std::size_t count = 0;
+    std::size_t bytes = 0;
+    for (const auto& [key, document] : *directory.documents()) {
+        const access::Token* token = key.first == access::kTokenDocuments
+                                         ? directory.tokens().live(key.second, now)
+                                         : nullptr;
+        if (token != nullptr && token->user.empty()) {
+            ++count;
+            bytes += document.text.size();
+        }
+    }
+    if (count >= access::kTokensMax) {
+        return "there are 2048 tokens: revoke some";
+    }
+    return bytes >= kBytesMax ? "the tokens with their lists take 5 MiB: revoke some" : "";
 }
 
 }  // namespace
@@ -152,6 +174,9 @@ const control::Document* DocumentsApi::find(std::string_view kind, const std::st
 
 void DocumentsApi::propose(control::Command command, io::HttpResponder responder,
                            io::HttpResponse answer) {
+    if (std::holds_alternative<control::PutDocument>(command)) {
+        sweep(loop_, node_, directory_);
+    }
     node_.propose(loop_, std::move(command),
                   [responder = std::move(responder),
                    answer = std::move(answer)](const node::Answer& done) mutable {
@@ -272,6 +297,7 @@ void DocumentsApi::replace(const std::shared_ptr<Replacement>& replacement) {
                                  held == nullptr ? 201 : 200);
     const std::string text = auth::to_json(*product, auth::Secrets::kShown);
     answer.notes.emplace_back("changed", changes_of(before, Json::parse(text)));
+    sweep(loop_, node_, directory_);
     node_.propose(
         loop_,
         control::PutDocument{std::string(registry::kProductDocuments), name, *replaces, text},
@@ -458,8 +484,8 @@ void DocumentsApi::make_token(Call& call, const Json& body) {
         call.responder.respond(error(400, "sqs: true or false"));
         return;
     }
-    if (directory_.tokens().all().size() >= access::kTokensMax) {
-        call.responder.respond(error(507, "there are 2048 tokens: revoke some"));
+    if (const std::string why = why_no_room_for_token(directory_); !why.empty()) {
+        call.responder.respond(error(507, why));
         return;
     }
     Json json = body;

@@ -4,6 +4,7 @@
 
 #include "core/crypto/crypto.h"
 #include "core/io/loopback.h"
+#include "gateway/access/auth/jwt.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/http/json_body.h"
 
@@ -107,6 +108,12 @@ tl::expected<access::Principal, Guard::Refusal> Guard::by_token(std::string_view
     if (!options_.local_token_sha256.empty() &&
         crypto::equal_secrets(access::hash_of(text), options_.local_token_sha256)) {
         return access::Principal{"local", access::Role::kAdmin, {}, {}};
+    }
+    if (options_.issuer != nullptr && auth::looks_like_jwt(text)) {
+        return access::bearer_of(text, options_.issuer->keys().get(), options_.oidc, now_s())
+            .map_error([](const access::OidcRefusal& why) {
+                return Refusal{why.status, why.text, why.who, false, why.lacks_key};
+            });
     }
     const auto tokens = directory_.shared_tokens();
     if (const access::Token* token = tokens ? tokens->find(text, now_s()) : nullptr) {
@@ -263,8 +270,23 @@ void Guard::admit(Call call, const Right& right, Handler go) {
         go(call);
         return;
     }
-    auto known = recognize(call.request, call.responder, call.peer);
+    auto known = identify(call.request, call.peer);
+    if (known || !known.error().lacks_key) {
+        admit_as(std::move(known), std::move(call), right, std::move(go));
+        return;
+    }
+    io::Loop& loop = call.loop;
+    options_.issuer->await_keys(
+        loop, [this, waited = std::move(call), right, then = std::move(go)]() mutable {
+            auto now_known = identify(waited.request, waited.peer);
+            admit_as(std::move(now_known), std::move(waited), right, std::move(then));
+        });
+}
+
+void Guard::admit_as(tl::expected<access::Principal, Refusal> known, Call call, const Right& right,
+                     Handler go) {
     if (!known) {
+        refuse(known.error(), call.request, call.responder, call.peer);
         return;
     }
     const access::Principal& who = call.who = std::move(*known);
@@ -313,6 +335,18 @@ void Guard::change(Call call, Handler go) {
     });
 }
 
+void Guard::end_with_token(io::HttpResponder& responder, const access::Principal& who) {
+    if (who.token.empty() && who.ends_s == 0) {
+        return;
+    }
+    responder.unless([this, id = who.token, ends_s = who.ends_s] {
+        const bool lasts = id.empty() ? now_s() < ends_s
+                                      : directory_.shared_tokens()->live(id, now_s()) != nullptr;
+        return lasts ? std::nullopt
+                     : std::optional(error(401, "the token was revoked or has expired meanwhile"));
+    });
+}
+
 RefusedCounters Guard::refused() const {
     const std::lock_guard lock(mutex_);
     return refused_;
@@ -330,7 +364,7 @@ void Guard::turn_away(const io::HttpRequest& request, io::HttpResponder& respond
 
 void Guard::note(const Refusal& refusal, const io::HttpRequest& request, std::string_view peer) {
     const std::lock_guard lock(mutex_);
-    ++(refusal.status == 401 ? refused_.unknown
+    ++(refusal.status != 403 ? refused_.unknown
                              : (refusal.foreign ? refused_.foreign : refused_.forbidden));
     if (log_ != nullptr) {
         audit::Event event = event_of(request, refusal.who, peer);

@@ -14,6 +14,8 @@
 #include "core/io/http_server.h"
 #include "core/io/loop.h"
 #include "core/io/timer.h"
+#include "gateway/access/callout/issuer.h"
+#include "gateway/access/tokens/oidc.h"
 #include "gateway/access/tokens/permit.h"
 #include "gateway/access/tokens/sign_in.h"
 #include "gateway/admin/api/refusals.h"
@@ -31,6 +33,8 @@ struct AccessOptions {
     // By the name in the certificate («operator:NAME»); "*": any other.
     std::map<std::string, access::Role> operators;
     bool tls = false;  // of the API: only the cookie counts that no plain page can have set
+    access::OidcPolicy oidc{};
+    callout::Issuer* issuer = nullptr;  // of `oidc`, on the main thread; null: there is none
 };
 
 struct RefusedCounters {
@@ -56,7 +60,11 @@ public:
         std::string_view peer) override;
     void note_forbidden(const io::HttpRequest& request, const access::Principal& who,
                         std::string_view peer, std::string why) override;
+    void end_with_token(io::HttpResponder& responder, const access::Principal& who) override;
     [[nodiscard]] bool tls() const override { return options_.tls; }
+
+    [[nodiscard]] const AccessOptions& options() const { return options_; }
+    [[nodiscard]] const registry::Directory& directory() const { return directory_; }
 
     // Who asks; nothing: that is answered.
     std::optional<access::Principal> recognize(const io::HttpRequest& request,
@@ -87,8 +95,11 @@ private:
         std::string text;
         std::string who;
         bool foreign = false;
+        bool lacks_key = false;  // see access::OidcRefusal
     };
 
+    void admit_as(tl::expected<access::Principal, Refusal> known, Call call, const Right& right,
+                  Handler go);
     [[nodiscard]] tl::expected<access::Principal, Refusal> identify(const io::HttpRequest& request,
                                                                     std::string_view peer) const;
     [[nodiscard]] tl::expected<access::Principal, Refusal> by_certificate(

@@ -6,6 +6,7 @@
 #include "gateway/admin/live/figures.h"
 #include "gateway/admin/live/log_page.h"
 #include "gateway/admin/live/meter.h"
+#include "gateway/admin/live/provider_api.h"
 #include "gateway/admin/live/session_api.h"
 #include "gateway/admin/live/stream_api.h"
 
@@ -37,6 +38,7 @@ private:
     api::Api& api_;
     SignOutRelay relay_;
     SessionApi sessions_;
+    ProviderApi provider_;
     StreamApi streams_;
 };
 
@@ -45,6 +47,7 @@ Live::Served::Served(Own& own, api::Api& api, api::Routes& routes)
       api_(api),
       relay_(own.loop, own.node, own.questions, api.guard().sign_outs()),
       sessions_(api.guard(), own.peers, relay_),
+      provider_(own.loop, own.node, api.guard(), sessions_),
       streams_(own.loop, own.node.clock(), api, own.peers) {
     api.set_live(streams_.taps());
     constexpr api::Right kKnown{.need = access::Need::kKnown, .own_page = true};
@@ -57,6 +60,12 @@ Live::Served::Served(Own& own, api::Api& api, api::Routes& routes)
          "{who!}", "{token ticket ...}"},
         {"DELETE /v1/session", kStranger, api::by(&sessions_, &SessionApi::sign_out), "Sign out",
          "{signed_out!:bool}"},
+        {"GET /v1/session/provider", kStranger, api::by(&provider_, &ProviderApi::show),
+         "Show the identity provider", "{issuer!}"},
+        {"POST /v1/session/provider", kStranger, api::by(&provider_, &ProviderApi::begin),
+         "Begin a sign-in at the identity provider", "{url!}", "{redirect_uri! ...}"},
+        {"PUT /v1/session/provider", kStranger, api::by(&provider_, &ProviderApi::finish),
+         "Finish a sign-in at the identity provider", "{who!}", "{redirect_uri! code! state! ...}"},
         {"GET /v1/stream?watch:[text] subscribe:[text] retained:bool rate:1..5000 log log_node "
          "log_limit:int log_after", kKnown, api::by(&streams_, &StreamApi::handle), "Watch the hub",
          "text/event-stream"},

@@ -7,6 +7,7 @@
 
 #include "core/base/digits.h"
 #include "core/crypto/crypto.h"
+#include "gateway/access/auth/jwt.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/live/answers.h"
 
@@ -83,9 +84,13 @@ void SessionApi::sign_in(api::Call& call) {
             api::error(400, R"(the body must be {"token": "cw_…"} or {"ticket": "…"})"));
         return;
     }
+    if (auth::looks_like_jwt(token)) {
+        guard_.turn_away(call.request, call.responder, call.peer, 401,
+                         "an identity provider's token makes no cookie: sign in there instead");
+        return;
+    }
     if (!token.empty()) {
-        grant(call, {token, to_hex(crypto::random_bytes(access::kSignInIdDigits / 2)),
-                     api::now_s() + access::kSignInS});
+        begin(call, token, api::now_s() + access::kSignInS);
         return;
     }
     auto ticket = guard_.unseal(text_in(body, "ticket"));
@@ -104,6 +109,10 @@ void SessionApi::sign_in(api::Call& call) {
             grant(call, {ticket.token, ticket.id, ticket.ends_s});
         }
     });
+}
+
+void SessionApi::begin(api::Call& call, const std::string& token, std::uint64_t ends_s) {
+    grant(call, {token, to_hex(crypto::random_bytes(access::kSignInIdDigits / 2)), ends_s});
 }
 
 void SessionApi::grant(api::Call& call, const access::SignIn& sign_in) {

@@ -19,10 +19,12 @@ public:
     void show(api::Call& call);
     void sign_in(api::Call& call);
     void sign_out(api::Call& call);
+    // Effect: answers with a cookie for a new sign-in with this token, or refuses the token.
+    void begin(api::Call& call, const std::string& token, std::uint64_t ends_s);
+    [[nodiscard]] bool is_secure(const io::HttpRequest& request) const;
 
 private:
     void grant(api::Call& call, const access::SignIn& sign_in);
-    [[nodiscard]] bool is_secure(const io::HttpRequest& request) const;
     [[nodiscard]] io::HttpResponse describe(const access::Principal& who, std::string_view by,
                                             const std::optional<access::SignIn>& sign_in) const;
 

@@ -33,6 +33,17 @@ Directory::Read Directory::read_product(const control::Document& document, std::
     return {document.revision, std::make_shared<const auth::Product>(std::move(*product))};
 }
 
+const access::Token* Directory::unchanged_token(const control::Document& document) const {
+    const auto known = tokens_->all().find(document.name);
+    if (known == tokens_->all().end()) {
+        return nullptr;
+    }
+    const auto before = documents_->find({document.kind, document.name});
+    return before != documents_->end() && before->second.revision == document.revision
+               ? &known->second
+               : nullptr;
+}
+
 std::vector<std::string> Directory::update(
     const std::shared_ptr<const control::Documents>& documents) {
     if (documents_ && revisions_read(*documents_) == revisions_read(*documents)) {
@@ -64,7 +75,9 @@ std::vector<std::string> Directory::update(
                 refuse(ban.error().message);
             }
         } else if (kind == access::kTokenDocuments) {
-            if (auto token = access::parse_token(document.text)) {
+            if (const access::Token* known = unchanged_token(document)) {
+                tokens.add(*known);
+            } else if (auto token = access::parse_token(document.text)) {
                 tokens.add(std::move(*token));
             } else {
                 refuse(token.error().message);

@@ -76,6 +76,8 @@ private:
     void hand_out(std::shared_ptr<auth::Catalogue> catalogue);
     // `why`: filled when the document was read and could not be; told once.
     [[nodiscard]] Read read_product(const control::Document& document, std::string& why) const;
+    // Null: it has to be read.
+    [[nodiscard]] const access::Token* unchanged_token(const control::Document& document) const;
 
     const keyring::Keyring* keys_ = nullptr;
     std::shared_ptr<const control::Documents> documents_;

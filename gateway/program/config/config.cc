@@ -151,22 +151,6 @@ std::string read_limits(const Json& json, Config& out) {
     return section.done();
 }
 
-// {"alice": "admin", "*": "read-only"}
-std::string read_operators(const Json& json, std::map<std::string, access::Role>& out) {
-    if (!json.is_object()) {
-        return "api.operators: must be an object of names and roles";
-    }
-    for (const auto& [name, role] : json.items()) {
-        const auto parsed =
-            access::parse_role(role.is_string() ? role.get<std::string>() : std::string());
-        if (!parsed || *parsed == access::Role::kApp) {
-            return "api.operators." + name + ": must be one of: read-only, operator, admin";
-        }
-        out[name] = *parsed;
-    }
-    return "";
-}
-
 std::string read_api(const Json& json, Config& out) {
     Section section(json, "api");
     ApiAccessConfig& access = out.api.access;
@@ -185,7 +169,10 @@ std::string read_api(const Json& json, Config& out) {
     section.text("client_ca", access.client_ca);
     section.text("crl", access.crl);
     if (const Json* operators = section.take("operators")) {
-        section.adopt(read_operators(*operators, access.operators));
+        section.adopt(read_roles(*operators, "api.operators", access.operators));
+    }
+    if (const Json* oidc = section.take("oidc")) {
+        section.adopt(read_oidc(*oidc, access));
     }
     std::size_t auth = out.api.bind.is_loopback() ? 0 : 1;
     section.word("auth", auth, {"loopback", "required"});
@@ -325,47 +312,6 @@ std::string read_cluster(const Json& json, node::NodeOptions& out, certs::PeerTl
     return section.done();
 }
 
-// As libcurl takes it: without a scheme it is http.
-bool is_http_url(const std::string& text) {
-    return curl::parse_url(text.find("://") == std::string::npos ? "http://" + text : text)
-        .has_value();
-}
-
-std::string read_auth(const Json& json, AuthConfig& out, net::ShardOptions& shard) {
-    net::AuthOptions& loop = shard.auth;
-    Section section(json, "auth");
-    section.text("jwks_file", out.jwks_file);
-    section.text("jwt_issuer", out.settings.jwt.issuer);
-    section.text("jwt_audience", out.settings.jwt.audience);
-    section.text("jwt_claim", out.settings.jwt.claim);
-    section.number("jwt_leeway_s", out.settings.jwt.leeway_s, 0, 3600);
-    section.number("jwt_lifetime_max_s", out.settings.jwt.lifetime_max_s, 0, kU32);
-    section.number("hmac_age_max_s", out.settings.hmac_age_max_s, 0, kU32);
-    section.number("password_threads", loop.slow_threads, 1, 64);
-    section.number("password_queue_max", loop.slow_queue_max, 1, 65'536);
-    section.number("address_failures_max", loop.address_failures.strikes_max, 0, 1'000'000);
-    section.number("identity_failures_max", loop.identity_failures.strikes_max, 0, 1'000'000);
-    section.seconds("failure_window_s", loop.address_failures.window_ms, 1, 86'400);
-    section.seconds("failure_out_s", loop.address_failures.out_ms, 1, 86'400);
-    loop.identity_failures.window_ms = loop.address_failures.window_ms;
-    loop.identity_failures.out_ms = loop.address_failures.out_ms;
-    section.number("flapping_max", loop.flapping.strikes_max, 0, 1'000'000);
-    section.seconds("flapping_window_s", loop.flapping.window_ms, 1, 86'400);
-    section.seconds("flapping_out_s", loop.flapping.out_ms, 1, 86'400);
-    section.text("http_url", out.http.url);
-    if (!out.http.url.empty() && !is_http_url(out.http.url)) {
-        section.fault("http_url", "must begin with https:// or http:// and name a host");
-    }
-    section.text("http_ca_file", out.http.ca_file);
-    section.number("http_timeout_ms", out.http.timeout_ms, 100, 30'000);
-    section.number("http_cache_s", out.http.cache_s, 0, 3600);
-    section.number("http_requests_max", out.http.requests_max, 1, 10'000);
-    std::size_t denied = 0;
-    section.word("on_denied", denied, {"close", "ignore"});
-    shard.limits.close_denied = denied == 0;
-    return section.done();
-}
-
 std::string read_trace(const Json& json, tracing::Options& out) {
     Section section(json, "trace");
     section.number("sample_one_in", out.sample_one_in, 0, 1'000'000'000);
@@ -386,8 +332,9 @@ void check_schemes(Section& section, const Config& config) {
     for (std::size_t i = 0; i < config.listeners.size(); ++i) {
         const auth::SchemeSet& schemes = config.listeners[i].policy.schemes;
         const std::string at = "listeners[" + std::to_string(i) + "].auth: ";
-        if (schemes.has(auth::Scheme::kJwt) && config.auth.jwks_file.empty()) {
-            section.adopt(at + "jwt needs the keys of tokens: auth.jwks_file");
+        if (schemes.has(auth::Scheme::kJwt) && config.auth.jwks_file.empty() &&
+ config.auth.issuer.jwks_url.empty()) {
+            section.adopt(at + "jwt needs the keys of tokens: auth.jwks_file or auth.jwks_url");
         }
         if (schemes.has(auth::Scheme::kHttp) && config.auth.http.url.empty()) {
             section.adopt(at + "http needs whom to ask: auth.http_url");

@@ -14,6 +14,8 @@
 #include "core/base/result.h"
 #include "gateway/access/auth/admit.h"
 #include "gateway/access/callout/http_callout.h"
+#include "gateway/access/callout/issuer.h"
+#include "gateway/access/tokens/oidc.h"
 #include "gateway/access/tokens/token.h"
 #include "gateway/admin/alarms/options.h"
 #include "gateway/admin/audit/log.h"
@@ -78,6 +80,7 @@ struct ListenerConfig {
 
 struct AuthConfig {
     std::string jwks_file;             // keys of tokens; empty: none are taken
+    callout::IssuerOptions issuer;     // in the place of that file; an empty jwks_url: none
     auth::Settings settings;           // without those keys
     callout::HttpCalloutOptions http;  // an empty url: there is no callback
 };
@@ -90,6 +93,9 @@ struct ApiAccessConfig {
     std::string client_ca;                          // of operators' certificates
     std::string crl;                                // PEM file of revocation lists
     std::map<std::string, access::Role> operators;  // by name; "*": any other
+    access::OidcPolicy oidc;                        // The client's secret is read at the start.
+    callout::IssuerOptions issuer;                  // of `oidc`
+    std::string client_secret_file;
 };
 
 // The listener at which devices ask for credentials.

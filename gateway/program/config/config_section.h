@@ -167,6 +167,11 @@ std::string fault_of_config(const Config& config);
 std::string read_listeners(const Json& json, std::vector<ListenerConfig>& out);
 // The same for the section "sealing".
 std::string read_sealing(const Json& json, SealingConfig& out);
+// And for "auth", for "api.oidc", and for an object at `path` that gives names their roles.
+std::string read_auth(const Json& json, AuthConfig& out, net::ShardOptions& shard);
+std::string read_oidc(const Json& json, ApiAccessConfig& out);
+std::string read_roles(const Json& json, const std::string& path,
+                       std::map<std::string, access::Role>& out);
 // And for "campus".
 std::string read_campus(const Json& json, node::CampusOptions& out, certs::PeerTlsConfig& tls);
 

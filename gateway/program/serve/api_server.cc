@@ -38,6 +38,12 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
         std::size_t{config.gateway.shard.limits.packet_bytes_max} / 3 * 4 + kAround;
     options.access.required = config.api.access.required;
     options.access.operators = config.api.access.operators;
+    if (!config.api.access.oidc.issuer.empty()) {
+        server->provider_ = std::make_unique<FollowedIssuer>(loop, config.api.access.issuer,
+                                                             config.node.data_dir, "oidc");
+        options.access.oidc = config.api.access.oidc;
+        options.access.issuer = &server->provider_->issuer();
+    }
     if (auto written = server->write_token(options.access); !written) {
         return tl::unexpected(audit::OpenError{written.error()});
     }

@@ -13,6 +13,7 @@
 #include "gateway/program/config/config.h"
 #include "gateway/program/serve/api_tls.h"
 #include "gateway/program/serve/bootstrap.h"
+#include "gateway/program/serve/issuer_setup.h"
 
 namespace causeway::root {
 
@@ -32,6 +33,9 @@ public:
     // 0: there is no listener for devices that register.
     [[nodiscard]] std::uint16_t registration_port() const { return api_->registration_port(); }
     [[nodiscard]] audit::Log* audit_log() const { return log_.get(); }
+    [[nodiscard]] std::vector<Standing> standings() const {
+        return provider_ ? std::vector{provider_->standing()} : std::vector<Standing>();
+    }
     // Effect: the audit log tells what the files of rules_dir have changed, if anything.
     void record_own_rules(std::span<const rules::SourceFile> before,
                           std::span<const rules::SourceFile> after);
@@ -52,6 +56,7 @@ private:
     const Config& config_;
     ApiTls& tls_;
     std::unique_ptr<audit::Log> log_;
+    std::unique_ptr<FollowedIssuer> provider_;  // null: there is no api.oidc
     std::unique_ptr<api::Api> api_;
     std::unique_ptr<streamwatch::Watch> stream_watch_;
     std::unique_ptr<Bootstrap> bootstrap_;  // null: there is no such file

@@ -85,7 +85,26 @@ void AuthSetup::keep(const std::string& file) {
     warn_unless_kept(kept_->keep({file}));
 }
 
+void AuthSetup::follow_issuer(io::Loop& loop, const std::string& data_dir, net::AuthOptions& out,
+                              Take take) {
+    if (config_.issuer.jwks_url.empty()) {
+        return;
+    }
+    const auto current = [this] {
+        auto settings = std::make_shared<auth::Settings>(config_.settings);
+        settings->jwks = followed_->issuer().keys();
+        return settings;
+    };
+    followed_ = std::make_shared<FollowedIssuer>(
+        loop, config_.issuer, data_dir, "jwks", [current, to = std::move(take)] { to(current()); });
+    out.settings = current();
+    out.await_keys = std::bind_front(&callout::Issuer::await_keys, &followed_->issuer());
+}
+
 std::vector<Standing> AuthSetup::standings() const {
+    if (followed_) {
+        return {followed_->standing()};
+    }
     return config_.jwks_file.empty() ? std::vector<Standing>{}
                                      : std::vector<Standing>{{"tokens", error_}};
 }
@@ -94,6 +113,9 @@ Result<> AuthSetup::open(const AuthConfig& config, registry::Directory& director
                          net::AuthOptions& out, KeptFiles* kept) {
     config_ = config;
     kept_ = kept;
+    if (auto good = check_ca_file(config_.issuer); !good) {
+        return good;
+    }
     seen_ = config_.jwks_file.empty() ? "" : certs::stamps_of({&config_.jwks_file, 1});
     auto settings = read();
     if (settings) {

@@ -12,6 +12,7 @@
 #include "gateway/admin/registry/directory.h"
 #include "gateway/devices/server/gateway.h"
 #include "gateway/program/config/config.h"
+#include "gateway/program/serve/issuer_setup.h"
 #include "gateway/program/serve/kept_files.h"
 #include "gateway/program/serve/standing.h"
 
@@ -23,12 +24,17 @@ public:
     // outlives the gateway, `kept` this; null: there are no copies.
     Result<> open(const AuthConfig& config, registry::Directory& directory, net::AuthOptions& out,
                   KeptFiles* kept = nullptr);
+    // Call after open(). Effect: if the keys come from an address, `out` has those that were kept,
+    // and `take` gets each later set.
+    using Take = std::function<void(std::shared_ptr<const auth::Settings>)>;
+    void follow_issuer(io::Loop& loop, const std::string& data_dir, net::AuthOptions& out,
+                       Take take);
     // Effect: reads the file again if it is another; one that cannot be read is told once and tried
     // again each time, and the keys that were good stay.
     void refresh(net::Gateway& gateway);
     // Effect: the same, but returns what is new; null: nothing.
     std::shared_ptr<const auth::Settings> read_again();
-    // Nothing without a file of keys.
+    // Nothing without keys of tokens.
     [[nodiscard]] std::vector<Standing> standings() const;
 
 private:
@@ -41,6 +47,7 @@ private:
 
     AuthConfig config_;
     KeptFiles* kept_ = nullptr;
+    std::shared_ptr<FollowedIssuer> followed_;
     std::string seen_;   // changes when the file does
     std::string error_;  // the last one
 };

@@ -22,7 +22,7 @@ constexpr fs::perms kOthersPass = fs::perms::group_exec | fs::perms::others_exec
 // there, and may be for others.
 constexpr const char* kOwnFolders[] = {"wal", "store", "audit", "last-good", "restored"};
 constexpr const char* kOwnFiles[] = {"identity",    "membership",    "control",
-                                     "level",       "api-token",     "ports.json",
+                                     "level",       "api-token", "ports.json", "jwks-keys.json", "oidc-keys.json",
                                      "backup-mark", "restored-from", "bridges.json"};
 
 // True: nobody but the owner may use it now.

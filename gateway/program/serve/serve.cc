@@ -304,6 +304,11 @@ Result<> Hub::open_api() {
     if (auto opened = api_tls_.open(config_, now_s(), kept_); !opened) {
         return opened;
     }
+    auto oidc = read_oidc_files(config_.api.access);
+    if (!oidc) {
+        return tl::unexpected(oidc.error());
+    }
+    config_.api.access.oidc = std::move(*oidc);
     exit_status_ = kExitNotNow;
     auto api = ApiServer::open(
         admin_, config_, api_tls_,
@@ -382,6 +387,8 @@ Result<> Hub::open_gateway() {
     if (auto opened = auth_.open(config_.auth, directory_, options.shard.auth, &kept_); !opened) {
         return opened;
     }
+    auth_.follow_issuer(admin_, config_.node.data_dir, options.shard.auth,
+                        [this](const auto& settings) { gateway_->set_auth_settings(settings); });
     if (auto opened = tls_.open(config_.listeners, now_s(), kept_); !opened) {
         return opened;
     }
@@ -497,7 +504,7 @@ std::vector<Standing> Hub::standings() const {
     }
     for (const std::vector<Standing>& some :
          {tls_.standings(), auth_.standings(), link_tls_.standings(), campus_tls_.standings(),
-          api_tls_.standings()}) {
+          api_tls_.standings(), api_ ? api_->standings() : std::vector<Standing>()}) {
         all.insert(all.end(), some.begin(), some.end());
     }
     return all;

@@ -90,6 +90,9 @@ private:
         if (!config_.api.enabled) {
             return;
         }
+        if (!config_.api.access.oidc.issuer.empty()) {
+            take(read_oidc_files(config_.api.access).map([](const auto&) {}), "api.oidc");
+        }
         ApiTls tls;
         if (take(tls.open(config_, now_s_, none_), "api")) {
             warn("api", tls.warnings(now_s_));

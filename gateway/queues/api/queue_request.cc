@@ -151,6 +151,7 @@ void QueueRequest::await(std::uint64_t poll) {
         client.polls.cancel(poll);
     }
     responder.on_gone([&polls = client.polls, poll] { polls.cancel(poll); });
+    end_with_token();
     let_go();
 }
 

@@ -59,6 +59,7 @@ void receive(const SqsCallPtr& call, const Definition& queue, bool fifo) {
             }
         });
     call->responder.on_gone([&polls, id] { polls.cancel(id); });
+    call->api.authorizer.end_with_token(call->responder, call->who);
 }
 
 // A bad receipt of a FIFO queue is of a message that is gone, or that was received again. Only in

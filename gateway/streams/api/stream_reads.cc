@@ -80,6 +80,7 @@ void Page::fetch() {
             api.end_poll(fetch_);
         }
         request_->responder.on_gone([&api, poll = fetch_] { api.end_poll(poll); });
+        request_->end_with_token();
     }
 }
 

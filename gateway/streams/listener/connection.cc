@@ -190,7 +190,7 @@ tl::expected<void, std::string> Connection::log_in(std::string_view /*user*/,
     const access::Token* token =
         tokens->find(password, services_.authenticator.memberships().now_s());
     if (token == nullptr) {
-        parts_.conduct.strike({}, host_, services_.loop.now_ms());
+        parts_.conduct.strike_once(password, host_, services_.loop.now_ms());
         return tl::unexpected<std::string>(
             "the password must be a token of `causeway token create`, and this one is not known, "
             "revoked or expired");

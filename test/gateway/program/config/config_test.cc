@@ -19,7 +19,7 @@ std::string with_schemes(const std::string& schemes, const std::string& auth) {
 
 TEST(Config, ASchemeNeedsWhatItAsks) {
     EXPECT_EQ(fault_of(with_schemes(R"(["hmac", "jwt"])", "{}")),
-              "f: listeners[0].auth: jwt needs the keys of tokens: auth.jwks_file");
+              "f: listeners[0].auth: jwt needs the keys of tokens: auth.jwks_file or auth.jwks_url");
     EXPECT_EQ(fault_of(with_schemes(R"(["http"])", "{}")),
               "f: listeners[0].auth: http needs whom to ask: auth.http_url");
     EXPECT_EQ(fault_of(with_schemes(R"(["jwt"])", R"({"jwks_file": "j"})")), "");

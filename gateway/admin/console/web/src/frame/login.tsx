@@ -1,9 +1,13 @@
+import { useEffect, useState } from "preact/hooks";
+import { goToProvider, issuer } from "../hub/provider";
 import { signIn, signedOutBecause } from "../hub/session";
 import { useStore } from "../store";
 import { Card, Form, Notice } from "../ui";
 import { Brand } from "./menu";
 
 export function Login() {
+  const [provider, setProvider] = useState("");
+  useEffect(() => void issuer().then(setProvider, () => setProvider("")), []);
   return (
     <main class="login">
       <h1>
@@ -11,6 +15,11 @@ export function Login() {
       </h1>
       <Card>
         <Notice tone="warn">{useStore(signedOutBecause)}</Notice>
+        {provider && (
+          <div class="provider">
+            <Form submit={`Sign in at ${new URL(provider).host}`} run={goToProvider} />
+          </div>
+        )}
         <Notice tone="warn">
           {!isSecureContext && "This connection is not encrypted, so others on the network can read your token."}
         </Notice>

@@ -1,0 +1,224 @@
+#include "gateway/admin/live/provider_api.h"
+
+#include <initializer_list>
+#include <memory>
+#include <utility>
+
+#include "core/base/digits.h"
+#include "core/crypto/crypto.h"
+#include "core/curl/url.h"
+#include "gateway/admin/api/sweep.h"
+#include "gateway/admin/live/answers.h"
+#include "gateway/http/system.h"
+
+namespace causeway::live {
+namespace {
+
+constexpr std::string_view kAttemptCookie = "causeway-oidc";
+constexpr std::uint64_t kAttemptS = 1'800;
+constexpr std::size_t kProviderBodyBytesMax = 8'192;  // anybody may send it
+constexpr std::size_t kExchangesMax = 16;
+constexpr MonoMs kLookForTokenMs = 20;
+constexpr MonoMs kAwaitTokenMs = 5'000;
+
+std::string form_of(std::initializer_list<std::pair<std::string_view, std::string_view>> fields) {
+    std::string form;
+    for (const auto& [key, value] : fields) {
+        form.append(form.empty() ? "" : "&").append(key).append("=").append(curl::escape(value));
+    }
+    return form;
+}
+
+// «RFC 6749» §5.2
+access::OidcRefusal refusal_by_provider(const curl::Reply& reply) {
+    constexpr std::size_t kShownBytesMax = 200;
+    if (reply.fault != curl::Fault::kNone || reply.status >= 500) {
+        return {503,
+                "the provider does not answer: " +
+                    (reply.error.empty() ? "HTTP " + std::to_string(reply.status) : reply.error)};
+    }
+    const Json body = api::parse_json(reply.body);
+    const std::string said = text_in(body, "error") + " " + text_in(body, "error_description");
+    return {401, "the provider refuses the sign-in with HTTP " + std::to_string(reply.status) +
+                     ": " + said.substr(0, kShownBytesMax) +
+                     "; try again, or check api.oidc.client_id and its secret"};
+}
+
+}  // namespace
+
+ProviderApi::ProviderApi(io::Loop& loop, node::Node& node, api::Guard& guard, SessionApi& sessions)
+    : loop_(loop),
+      node_(node),
+      guard_(guard),
+      policy_(guard.options().oidc),
+      issuer_(guard.options().issuer),
+      sessions_(sessions),
+      timer_(loop, [this] { answer_granted(); }) {
+    if (issuer_ != nullptr) {
+        curl::Options options;
+        options.ca_file = issuer_->options().ca_file;
+        client_ = std::make_unique<curl::Client>(loop, options, kExchangesMax);
+    }
+}
+
+void ProviderApi::show(api::Call& call) {
+    call.responder.respond(api::ok({{"issuer", policy_.issuer}}));
+}
+
+std::string ProviderApi::redirect_of(api::Call& call, const Json& body) {
+    const std::string origin(call.request.header("Origin").value_or(""));
+    std::string redirect = text_in(body, "redirect_uri");
+    if (issuer_ == nullptr) {
+        call.responder.respond(api::error(409, "this node has no api.oidc in its configuration"));
+    } else if (origin.empty() || !redirect.starts_with(origin + "/")) {
+        call.responder.respond(api::error(400, "redirect_uri must be a page of the Origin"));
+    } else if (issuer_->endpoints().token.empty()) {
+        call.responder.respond(api::error(
+            503, policy_.issuer + " has not answered yet: see the log, or sign in with a token"));
+    } else {
+        return redirect;
+    }
+    return "";
+}
+
+void ProviderApi::begin(api::Call& call) {
+    const std::string redirect =
+        redirect_of(call, api::parse_json(call.request.body.substr(0, kProviderBodyBytesMax)));
+    if (redirect.empty()) {
+        return;
+    }
+    const std::string secret = to_base64url(crypto::random_bytes(access::kTokenSecretBytes));
+    const access::OidcAttempt attempt(secret);
+    const std::string& endpoint = issuer_->endpoints().authorization;
+    const std::string query = form_of({{"response_type", "code"},
+                                       {"client_id", policy_.client_id},
+                                       {"redirect_uri", redirect},
+                                       {"scope", policy_.scope},
+                                       {"state", attempt.state},
+                                       {"nonce", attempt.nonce},
+                                       {"code_challenge", attempt.challenge},
+                                       {"code_challenge_method", "S256"}});
+    const char* joint = endpoint.find('?') == std::string::npos ? "?" : "&";
+    io::HttpResponse response = api::ok({{"url", endpoint + joint + query}});
+    response.headers.emplace_back(
+        "Set-Cookie",
+        access::set_cookie(secret, kAttemptS, sessions_.is_secure(call.request), kAttemptCookie));
+    call.responder.respond(std::move(response));
+}
+
+void ProviderApi::finish(api::Call& call) {
+    const Json body = api::parse_json(call.request.body.substr(0, kProviderBodyBytesMax));
+    const std::string redirect = redirect_of(call, body);
+    if (redirect.empty()) {
+        return;
+    }
+    const std::string_view secret =
+        access::cookie_in(call.request.header("Cookie").value_or(""),
+                          sessions_.is_secure(call.request), kAttemptCookie);
+    const access::OidcAttempt attempt(secret);
+    if (secret.empty() || !crypto::equal_secrets(text_in(body, "state"), attempt.state)) {
+        refuse(call, {401, "the state is not that of this browser's last sign-in: try again"});
+        return;
+    }
+    curl::Call request{issuer_->endpoints().token,
+                       "POST",
+                       {{"Content-Type", "application/x-www-form-urlencoded"}}};
+    if (!policy_.client_secret.empty()) {  // «RFC 6749» §2.3.1
+        request.headers.emplace_back("Authorization",
+                                     "Basic " + to_base64(curl::escape(policy_.client_id) + ":" +
+                                                          curl::escape(policy_.client_secret)));
+    }
+    const auto form =
+        std::make_shared<const std::string>(form_of({{"grant_type", "authorization_code"},
+                                                     {"client_id", policy_.client_id},
+                                                     {"code", text_in(body, "code")},
+                                                     {"redirect_uri", redirect},
+                                                     {"code_verifier", attempt.verifier}}));
+    const auto waiting = std::make_shared<api::Call>(std::move(call));
+    const auto take = [this, waiting, attempt, form](const curl::Reply& reply) {
+        if (reply.fault == curl::Fault::kNone && reply.status == 200) {
+            judge(std::move(*waiting), attempt, reply.body, true);
+        } else {
+            refuse(*waiting, refusal_by_provider(reply));
+        }
+    };
+    if (!client_->start(request, *form, take)) {
+        refuse(*waiting, {503, "too many sign-ins wait for the provider: try again"});
+    }
+}
+
+void ProviderApi::judge(api::Call call, const access::OidcAttempt& attempt,
+                        const std::string& answer, bool may_wait) {
+    const access::Vouched who =
+        access::signed_in_by(answer, attempt, issuer_->keys().get(), policy_, api::now_s());
+    if (who) {
+        make_token(std::move(call), *who);
+    } else if (who.error().lacks_key && may_wait) {
+        issuer_->await_keys(loop_, [this, waited = std::move(call), attempt, answer]() mutable {
+            judge(std::move(waited), attempt, answer, false);
+        });
+    } else {
+        refuse(call, who.error());
+    }
+}
+
+void ProviderApi::make_token(api::Call call, const access::Principal& who) {
+    const std::string no_leader = "the sign-in cannot be stored, so sign in with a token: ";
+    if (!guard_.directory().documents()) {
+        refuse(call, {503, no_leader + "the control group has not spoken yet", who.id});
+        return;
+    }
+    access::Token token;
+    token.id = to_hex(crypto::random_bytes(access::kTokenIdBytes / 2));
+    std::string text =
+        access::token_text(token.id, crypto::random_bytes(access::kTokenSecretBytes));
+    token.user = who.id.substr(who.id.find(':') + 1);
+    token.description = "sign-in of " + token.user;
+    token.role = who.role;
+    token.sha256 = access::hash_of(text);
+    token.created_s = api::now_s();
+    token.expires_s = token.created_s + policy_.sign_in_s;
+    api::sweep(loop_, node_, guard_.directory(), token.user);
+    node_.propose(
+        loop_,
+        control::PutDocument{std::string(access::kTokenDocuments), token.id, 0,
+                             access::to_json(token, true)},
+        [this, no_leader, one = Granted{std::move(call), std::move(text), token.expires_s}](
+            const node::Answer& done) mutable {
+            if (!done.ok) {
+                refuse(one.call, {503, no_leader + done.message});
+                return;
+            }
+            one.give_up_at = loop_.now_ms() + kAwaitTokenMs;
+            granted_.push_back(std::move(one));
+            answer_granted();
+        });
+}
+
+void ProviderApi::answer_granted() {
+    for (auto at = granted_.begin(); at != granted_.end();) {
+        if (guard_.directory().tokens().find(at->token, api::now_s()) != nullptr ||
+            loop_.now_ms() >= at->give_up_at) {
+            sessions_.begin(at->call, at->token, at->ends_s);
+            at = granted_.erase(at);
+        } else {
+            ++at;
+        }
+    }
+    if (!granted_.empty()) {
+        timer_.start(kLookForTokenMs);
+    }
+}
+
+void ProviderApi::refuse(api::Call& call, const access::OidcRefusal& refusal) {
+    if (refusal.status != 403) {
+        guard_.turn_away(call.request, call.responder, call.peer, refusal.status, refusal.text);
+        return;
+    }
+    access::Principal who;
+    who.id = refusal.who;
+    guard_.note_forbidden(call.request, who, call.peer, refusal.text);
+    call.responder.respond(api::error(403, refusal.text));
+}
+
+}  // namespace causeway::live

@@ -1,0 +1,90 @@
+#include "gateway/program/serve/issuer_setup.h"
+
+#include <sys/stat.h>
+
+#include <utility>
+
+#include <absl/strings/ascii.h>
+#include <spdlog/spdlog.h>
+
+#include "certs/issue.h"
+#include "core/base/secret_file.h"
+#include "core/io/text_file.h"
+#include "gateway/program/serve/data_folder.h"
+
+namespace causeway::root {
+
+FollowedIssuer::FollowedIssuer(io::Loop& loop, const callout::IssuerOptions& options,
+                               const std::string& data_dir, std::string part,
+                               std::function<void()> changed)
+    : part_(std::move(part)),
+      file_(data_dir + "/" + part_ + "-keys.json"),
+      changed_(std::move(changed)),
+      issuer_(loop, options, io::read_text(file_, 8 * auth::kJwksBytesMax).value_or(""),
+              {[this](const std::string& text) { keep(text); }, [this] { tell_fault(); }}) {}
+
+void FollowedIssuer::keep(const std::string& text) {
+    spdlog::info("{}: the provider has {} keys now", part_, issuer_.keys()->keys().size());
+    if (changed_) {
+        changed_();
+    }
+    if (const auto written = write_private(file_, text); !written) {
+        spdlog::warn("{}: the next start will need the provider: {}", part_,
+                     written.error().message);
+    }
+}
+
+void FollowedIssuer::tell_fault() const {
+    if (issuer_.fault().empty()) {
+        spdlog::info("{}: the provider answers again", part_);
+    } else {
+        spdlog::warn("{}: {}; {}", part_, issuer_.fault(),
+                     issuer_.keys() ? "the keys before it stay" : "no token of it is taken yet");
+    }
+}
+
+Standing FollowedIssuer::standing() const {
+    return {
+        part_, issuer_.fault(),
+        issuer_.keys()
+            ? "the identity provider gives no keys, so those it had are used; the log says why"
+            : "the identity provider gives no keys, so its tokens are refused; the log says why"};
+}
+
+Result<> check_ca_file(const callout::IssuerOptions& options) {
+    if (options.ca_file.empty()) {
+        return {};
+    }
+    const auto read = certs::list_file(options.ca_file, 0);
+    return read ? Result<>() : tl::unexpected(read.error());
+}
+
+Result<access::OidcPolicy> read_oidc_files(const ApiAccessConfig& config) {
+    constexpr std::size_t kSecretBytesMax = 4'096;
+    if (const auto good = check_ca_file(config.issuer); !good) {
+        return tl::unexpected(good.error());
+    }
+    access::OidcPolicy policy = config.oidc;
+    const std::string& path = config.client_secret_file;
+    if (path.empty()) {
+        return policy;
+    }
+    auto text = io::read_text(path, kSecretBytesMax);
+    if (!text) {
+        return fail("api.oidc.client_secret_file: " + text.error().message);
+    }
+    struct stat file {};
+    std::string fault =
+        ::stat(path.c_str(), &file) == 0 ? secret_file_fault(path, file.st_mode, file.st_uid) : "";
+    policy.client_secret = std::move(*text);
+    absl::StripAsciiWhitespace(&policy.client_secret);
+    if (fault.empty() && policy.client_secret.empty()) {
+        fault = "is empty; leave the key out for a public client";
+    }
+    if (!fault.empty()) {
+        return fail("api.oidc.client_secret_file: " + path + ": " + fault);
+    }
+    return policy;
+}
+
+}  // namespace causeway::root

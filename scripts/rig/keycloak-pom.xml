@@ -1,0 +1,25 @@
+<!-- Keycloak's server, which keycloak.py installs. -->
+<project>
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>causeway</groupId>
+  <artifactId>keycloak-rig</artifactId>
+  <version>1</version>
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <version>3.8.1</version>
+        <configuration>
+          <artifactItems>
+            <artifactItem>
+              <groupId>org.keycloak</groupId>
+              <artifactId>keycloak-quarkus-dist</artifactId>
+              <version>26.4.0</version>
+              <type>tar.gz</type>
+            </artifactItem>
+          </artifactItems>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+</project>
