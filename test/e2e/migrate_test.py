@@ -7,6 +7,9 @@ It runs in a network namespace of its own, so that the page's ports are free, an
 """
 import argparse
 import contextlib
+import glob
+import itertools
+import json
 import os
 import pathlib
 import random
@@ -24,6 +27,7 @@ import paho.mqtt.publish
 
 from hub import Api, Certificates, Hub, findings, wait_until
 from migrate_clients import Client, Comparison, Message
+from ports import reserved_port
 from raw_client import text
 from runner import run_tests, skip
 
@@ -91,6 +95,17 @@ class Desk(contextlib.ExitStack):
         """Step 2 of the page."""
         for line in commands_below("From mosquitto")[1:5]:
             self.type(line)
+
+    def serve_anywhere(self, listener_count=1):
+        """Starts the hub of causeway.json on free ports, gives it the users, and returns its listeners' ports."""
+        *ports, api = (reserved_port() for _ in range(listener_count + 1))
+        self.environment |= {f"CAUSEWAY__LISTENERS__{at}__BIND": f"127.0.0.1:{port}" for at, port in enumerate(ports)}
+        self.environment["CAUSEWAY__API__BIND"] = f"127.0.0.1:{api}"
+        self.api.api = f"http://127.0.0.1:{api}"
+        self.type("causeway serve --config hub/causeway.json &")
+        if (self.folder / "hub/devices.jsonl").read_text():
+            self.type("causeway product add hub/products/users.json && causeway device import hub/devices.jsonl")
+        return ports
 
     def stop(self):
         for process in filter(None, (self.hub, self.mosquitto)):
@@ -234,6 +249,179 @@ def test_listeners_with_their_own_logins():
                 assert (said == "") == is_taken, (port + offset, login, topic, said)
         paho.mqtt.publish.single("any", qos=1, port=19001, transport="websockets",
                                  auth={"username": "bob", "password": "b"})
+
+
+def start_with_dynsec(desk):
+    """Starts a mosquitto on dyn.json, and returns its port."""
+    plugins = glob.glob("/usr/lib/*/mosquitto_dynamic_security.so")
+    if not plugins:
+        skip("mosquitto's dynamic security plugin is not installed")
+    port = reserved_port()
+    desk.start_mosquitto(f"listener {port} 127.0.0.1\nallow_anonymous true\nplugin {plugins[0]}\n"
+                         "plugin_opt_config_file dyn.json\n", port)
+    return port
+
+
+def rights_at(port, user, topics, filters):
+    """The topics to which the user may publish, and those that its filters bring. Everybody may read "end"."""
+    with Client(port, user, user and "pw") as client, Client(port, "root", "pw") as root:
+        assert client.code == 0 and root.code == 0, user
+        written = {topic for topic in topics if not client.publish(Message(topic, b"", 1))}
+        for topic_filter in [*filters, "end"]:
+            client.subscribe(topic_filter, 1)
+        for topic in [*topics, "end"]:
+            assert not root.publish(Message(topic, b"root", 1)), topic
+        while Message("end", b"root", 1) not in client.got:
+            client.read()
+        return written, {message.topic for message in client.got if message.payload} - {"end"}
+
+
+def test_users_of_dynamic_security_keep_their_passwords_and_rights():
+    with Desk() as desk:
+        desk.type("mosquitto_ctrl dynsec init dyn.json admin pw")
+        old = start_with_dynsec(desk)
+        for command in [
+                *(f"createClient {user} -p pw" for user in ("root", "ann", "bob", "gone", "bound")),
+                "disableClient gone", "setClientId bound b1",
+                *(f"createRole {role}" for role in ("all", "staff", "guest", "own")),
+                "addRoleACL all publishClientSend '#' allow", "addClientRole root all",
+                "addRoleACL staff publishClientSend 'plant/#' allow 1",
+                "addRoleACL staff publishClientSend plant/secret deny 5",
+                "addRoleACL staff subscribePattern 'plant/#' allow",
+                "addRoleACL staff publishClientReceive plant/secret deny",
+                "addRoleACL guest subscribeLiteral 'public/+' allow", "addRoleACL guest subscribeLiteral end allow",
+                "addRoleACL own publishClientSend plant/secret allow", "addClientRole ann own",
+                "createGroup staff", "addGroupRole staff staff", "addGroupRole staff guest",
+                "addGroupClient staff ann", "addGroupClient staff bob",
+                "createGroup guests", "addGroupRole guests guest", "setAnonymousGroup guests"]:
+            desk.type(f"mosquitto_ctrl -h 127.0.0.1 -p {old} -u admin -P pw dynsec {command}")
+        said = desk.type("causeway migrate mosquitto mosquitto.conf --out hub", 1)
+        assert "6 users" in said and "Not carried over: 1." in said and 'client id "b1"' in said, said
+        new, = desk.serve_anywhere()
+        topics = ["plant/1", "plant/secret", "public/news", "public/a/b", "other"]
+        for port in (old, new):
+            for user, rights in {"ann": ({"plant/1", "plant/secret"}, {"plant/1", "public/news"}),
+                                 "bob": ({"plant/1"}, {"plant/1", "public/news"}),
+                                 None: (set(), {"public/news"})}.items():
+                assert rights_at(port, user, topics, [*topics, "#", "plant/#", "public/+"]) == rights, (port, user)
+            for login in (("ann", "wrong"), ("gone", "pw"), ("bound", "pw", "b2"), ("nobody", "pw")):
+                with Client(port, *login) as client:
+                    assert client.code != 0, (port, login)
+        desk.type("causeway device enable users/bound")
+        wait_until("the login of the enabled user", lambda: Client(new, "bound", "pw", "b1").code == 0, every_s=1)
+
+
+def test_random_roles_grant_no_more_than_in_mosquitto():
+    print(f"seed {options.seed}", flush=True)
+    chance = random.Random(options.seed)
+    topics = ["a", "b", "a/a", "a/b", "b/a", "b/b", "a/a/b", "$t/a", "$t/b"]
+    filters = [*topics, "#", "+", "+/+", "a/#", "b/#", "a/+", "+/a", "+/b/#", "a/+/#", "$t/#", "$t/+"]
+    kinds = ["publishClientSend", "publishClientReceive", "subscribeLiteral", "subscribePattern"]
+
+    def some(key, names, most):
+        return [{key: name, "priority": chance.randrange(3)} for name in chance.sample(names, chance.randint(0, most))]
+
+    def allowing(name, topics):
+        return {"rolename": name, "acls": [{"acltype": kind, "topic": topic, "allow": True}
+                                           for kind, topic in itertools.product(kinds, topics)]}
+
+    roles, users = [f"r{number}" for number in range(12)], [f"u{number}" for number in range(40)]
+    with Desk() as desk:
+        desk.type("mosquitto_ctrl dynsec init dyn.json root pw")
+        root = json.loads((desk.folder / "dyn.json").read_text())["clients"][0]
+        desk.write("dyn.json", json.dumps({
+            "defaultACLAccess": {kind: chance.random() < 0.5 for kind in (*kinds[:2], "subscribe")},
+            "clients": [root | {"roles": [{"rolename": "all"}]}] + [
+                root | {"username": user, "roles": [{"rolename": "end", "priority": 9}, *some("rolename", roles, 2)]}
+                for user in users],
+            "groups": [{"groupname": name, "roles": some("rolename", roles, 2), "clients": some("username", users, 30)}
+                       for name in "hgi"],
+            "roles": [allowing("all", ["#", "$t/#"]), allowing("end", ["end"])] + [
+                {"rolename": role, "acls": [acl | {"acltype": kind, "allow": chance.random() < 0.6}
+                                            for kind in kinds for acl in some("topic", filters, 3)]}
+                for role in roles]}))
+        old = start_with_dynsec(desk)
+        desk.type("causeway migrate mosquitto mosquitto.conf --out hub")
+        new, = desk.serve_anywhere()
+        for user in users:
+            written, read = rights_at(new, user, topics, filters)
+            written_before, read_by_any_filter = rights_at(old, user, topics, filters)
+            assert written == written_before, user
+            assert rights_at(old, user, topics, topics)[1] <= read <= read_by_any_filter, user
+
+
+def exchange_over_bridges(near_port, far_port):
+    """Asserts what the bridges of the next test carry each way."""
+    with Client(near_port) as near, Client(far_port, "site", "open # sesame") as far:
+        near.subscribe("#", 2)
+        while not {"orders/ready", "chat/ready"} <= {message.topic for message in near.got}:
+            near.read()
+        far.subscribe("#", 2)
+        for sender, receiver, topic, there, qos in [
+                (near, far, "plant/1", "site/7/plant/1", 1), (far, near, "site/7/orders/1", "orders/1", 2),
+                (near, far, "temp", "site/7/celsius", 1), (far, near, "site/7/mode", "setting", 1),
+                (near, far, "low/1", "low/1", 0), (near, far, "chat/1", "chat/1", 1),
+                (far, near, "chat/2", "chat/2", 1), (near, far, "chat/3", "chat/3", 1),
+                (far, near, "chat/4", "chat/4", 1)]:
+            sender.publish(Message(topic, b"\xff\0", 2))
+            while (there, b"\xff\0", qos) not in [message[:3] for message in receiver.got]:
+                receiver.read()
+        for client in (near, far):
+            assert [[message.topic for message in client.got].count(f"chat/{n}") for n in (1, 2)] == [1, 1]
+
+
+def test_bridges_move_messages_both_ways():
+    plain, secure, old = (reserved_port() for _ in range(3))
+    with Desk() as remote, Desk() as desk:
+        certs = Certificates(options.program, remote.folder)
+        remote.hash_passwords("passwd", {"site": "open # sesame"})
+        remote.start_mosquitto(f"password_file passwd\nlistener {plain} 127.0.0.1\nlistener {secure} 127.0.0.1\n"
+                               "certfile certs/server.crt\nkeyfile certs/server.key\ncafile certs/ca.crt\n"
+                               "require_certificate true\n", secure)
+        far = remote.enter_context(Client(plain, "site", "open # sesame"))
+        for topic in ("site/7/orders/ready", "chat/ready"):
+            far.publish(Message(topic, b"x", 1, True))
+        login = "remote_username site\nremote_password open # sesame\n"
+        desk.start_mosquitto(
+            f"listener {old} 127.0.0.1\nallow_anonymous true\n"
+            f"connection cloud\naddress 127.0.0.1:{secure}\n{login}remote_clientid site7\nkeepalive_interval 30\n"
+            f"bridge_cafile {certs.ca}\nbridge_certfile {certs.device[0]}\nbridge_keyfile {certs.device[1]}\n"
+            'topic plant/# out 1 "" site/7/\ntopic low/#\ntopic "" out 1 temp site/7/celsius\n'
+            'topic "" in 1 setting site/7/mode\ntopic orders/# in 2 "" site/7/\n'
+            f"connection chat\naddress 127.0.0.1:{plain}\n{login}cleansession true\ntopic chat/# both 1\n", old)
+        exchange_over_bridges(old, plain)
+        desk.stop()
+        said = desk.type("causeway migrate mosquitto mosquitto.conf --out hub")
+        assert "2 bridges" in said and "sesame" not in said, said
+        desk.type("cd hub && causeway sink test rules --no-write")
+        new, = desk.serve_anywhere()
+        exchange_over_bridges(new, plain)
+        with Client(new) as near:
+            near.subscribe("setting", 1)
+            far.subscribe("site/7/celsius", 1)
+            near.publish(Message("temp", b"kept", 1, True))
+            far.publish(Message("site/7/mode", b"kept", 1, True))
+            for client, topic in ((near, "setting"), (far, "site/7/celsius")):
+                client.wait_for(1)
+                client.subscribe(topic, 1)
+                assert client.wait_for(2)[1][:4] == (topic, b"kept", 1, True)
+
+
+def test_default_listeners_and_limits_of_emqx():
+    with Desk() as desk:
+        certs = Certificates(options.program, desk.folder)
+        for name, path in zip(("cert.pem", "key.pem"), certs.server):
+            shutil.copy(path, desk.folder / "certs" / name)
+        desk.write("users.csv", "user_id,password\nann,pw\n")
+        desk.write("acl.conf", "{allow, all}.\n")
+        desk.write("emqx.conf", "\ufeffmqtt.max_topic_levels = 3\r\nflapping_detect.enable = true\r\n"
+                                "listeners.ws.default.enable = false\r\n")
+        said = desk.type("causeway migrate emqx users.csv acl.conf emqx.conf --out hub")
+        assert "3 listeners" in said and "does not understand $delayed/" in said, said
+        tcp, tls, _ = desk.serve_anywhere(3)
+        for client in (Client(tcp, "ann", "pw"), Client(tls, "ann", "pw", ca=certs.ca)):
+            with client:
+                assert client.subscribe("a/b/c", 1) == 1 and client.subscribe("a/b/c/d", 1) == 0x8F
 
 
 def test_the_page_moves_an_emqx():

@@ -35,6 +35,12 @@ bool differ_only_in_topics(const auth::Permission& a, const auth::Permission& b)
 
 Json device_json(const std::string& product, const std::string& name, const User& user) {
     Json device{{"product", product}, {"name", name}};
+    if (!user.enabled) {
+        device["enabled"] = false;
+    }
+    if (!user.client_id.empty()) {
+        device["client_id"] = user.client_id;
+    }
     if (!user.hashes.empty()) {
         device["passwords"] = user.hashes;
     }
@@ -262,9 +268,10 @@ void Draft::add_listener(const Place& place, Json listener, std::string host, st
     listeners_.push_back({std::move(listener), ipv6 ? "[" + host + "]" : host, port});
 }
 
-std::string Draft::add_file(const std::string& name, const std::string& bytes) {
+std::string Draft::add_file(const std::string& name, const std::string& bytes, const char* folder) {
     for (std::size_t number = 1;; ++number) {
-        std::string path = absl::StrCat("tls/", number == 1 ? "" : absl::StrCat(number, "-"), name);
+        std::string path =
+            absl::StrCat(folder, "/", number == 1 ? "" : absl::StrCat(number, "-"), name);
         const auto known = std::find_if(made_.files.begin(), made_.files.end(),
                                         [&](const MadeFile& file) { return file.path == path; });
         if (known == made_.files.end()) {
@@ -275,6 +282,12 @@ std::string Draft::add_file(const std::string& name, const std::string& bytes) {
             return path;
         }
     }
+}
+
+void Draft::add_bridge(Json sink, std::vector<Json> rules) {
+    rule_file_.push_back(std::move(sink));
+    std::move(rules.begin(), rules.end(), std::back_inserter(rule_file_));
+    ++made_.bridge_count;
 }
 
 std::string Draft::config_text(bool beside) const {
@@ -295,6 +308,9 @@ std::string Draft::config_text(bool beside) const {
     }
     whole["api"] = {{"bind", absl::StrCat("127.0.0.1:", api_port)}};
     whole["strict_paths"] = true;
+    if (!beside && !rule_file_.empty()) {
+        whole["rules_dir"] = "rules";
+    }
     whole.update(config);
     return json_text(whole, 2);
 }
@@ -372,6 +388,9 @@ Migration Draft::finish() && {
         report += to_text(note) + "\n";
     }
     made_.listener_count = listeners_.size();
+    if (!rule_file_.empty()) {
+        made_.files.push_back({kBridgesFile, json_text(Json(rule_file_), 2)});
+    }
     made_.files.push_back({"devices.jsonl", std::move(devices)});
     made_.files.push_back({"report.txt", std::move(report)});
     made_.files.push_back({"beside.json", config_text(true)});

@@ -33,6 +33,8 @@ struct User {
     std::string clear_password{};
     std::string pre_shared_key{};  // bytes
     Permissions permissions{};
+    std::string client_id{};
+    bool enabled = true;
 };
 
 struct ProductDraft {
@@ -73,7 +75,11 @@ public:
     // An empty `host` means every address. `listener` gets "bind", and "plaintext" if it needs it.
     void add_listener(const Place& place, Json listener, std::string host, std::uint16_t port);
     // Returns the path by which the configuration names the file. Equal bytes are added only once.
-    std::string add_file(const std::string& name, const std::string& bytes);
+    std::string add_file(const std::string& name, const std::string& bytes,
+                         const char* folder = "tls");
+    // Bridges run only with causeway.json. Beside the old broker, they would take its client ids.
+    void add_bridge(Json sink, std::vector<Json> rules);
+    [[nodiscard]] const std::vector<Json>& rule_file() const { return rule_file_; }
 
     // Everything is checked as the hub will check it. A user that would be refused is left out.
     Migration finish() &&;
@@ -94,6 +100,7 @@ private:
 
     std::vector<Listener> listeners_;
     std::deque<ProductDraft> products_;
+    std::vector<Json> rule_file_;  // the sinks and rules of the bridges
     Migration made_;
 };
 

@@ -1,15 +1,15 @@
-// EMQX's users and their rules as one product, and its listeners without TLS. Nobody gets in
-// without a password, because a missing authenticator may only mean that its file was not named.
+// EMQX's users and their rules as one product. Nobody gets in without a password, because a missing
+// authenticator may only mean that its file was not named.
 #include <algorithm>
 #include <utility>
 
 #include <absl/strings/numbers.h>
-#include <absl/strings/str_cat.h>
 
 #include "core/base/digits.h"
 #include "core/message/topic.h"
 #include "gateway/access/auth/password.h"
 #include "gateway/program/migrate/emqx_inputs.h"
+#include "gateway/program/migrate/emqx_settings.h"
 
 namespace causeway::migrate {
 namespace {
@@ -55,12 +55,19 @@ std::string password_without_salt(const EmqxUser& user, const std::string& posit
     return user.hash.substr(position == "suffix" ? 0 : size, user.hash.size() - size);
 }
 
+bool names_delayed_topic(const Term& term) {
+    return term.text.starts_with("$delayed/") || term.text.starts_with("eq $delayed/") ||
+           std::any_of(term.items.begin(), term.items.end(), names_delayed_topic);
+}
+
 class EmqxMigration {
 public:
     EmqxMigration(const Machine& machine, const std::vector<std::string>& paths)
         : draft_(machine), product_(draft_.add_product()) {
         for (const std::string& path : paths) {
             read_emqx_input(draft_, path, inputs_);
+            folders_.push_back(machine.list(path) ? path + "/"
+                                                  : path.substr(0, path.rfind('/') + 1));
         }
         product_.place = {paths.empty() ? "" : paths.front()};
         product_.schemes = {"password"};
@@ -69,8 +76,13 @@ public:
 
     Migration run() && {
         carry_users();
-        carry_authorization();
-        carry_listeners();
+        const std::vector<EmqxRule> acl = rules_in_order();
+        carry_authorization(acl);
+        EmqxValues values(inputs_.settings, product_.place);
+        if (carry_emqx_limits(draft_, values)) {
+            note_delayed_topics(acl);
+        }
+        carry_emqx_listeners(draft_, values, product_, folders_);
         for (const EmqxSettings& settings : inputs_.settings) {
             for (const rules::Block& section : settings.root.children) {
                 note_section(settings.place, section);
@@ -100,7 +112,8 @@ private:
     }
 
     void note_section(const Place& place, const rules::Block& section) {
-        if (section.empty() || section.is_among("authentication authorization listeners")) {
+        if (section.empty() || section.is_among("authentication authorization") ||
+            is_among(section.key, kEmqxSectionsRead)) {
             return;
         }
         if (section.is_among("node cluster log dashboard api_key prometheus telemetry license")) {
@@ -242,8 +255,8 @@ private:
         return rules;
     }
 
-    void carry_authorization() {
-        carry_emqx_rules(draft_, rules_in_order(), product_);
+    void carry_authorization(const std::vector<EmqxRule>& rules) {
+        carry_emqx_rules(draft_, rules, product_);
         const auto [place, no_match] = find({"authorization", "no_match"});
         if (no_match.text != "deny") {
             append(product_.permissions, {allow_everything()});
@@ -259,55 +272,24 @@ private:
         draft_.config["auth"] = {{"on_denied", closes ? "close" : "ignore"}};
     }
 
-    // `settings` may be empty.
-    void carry_listener(const Place& place, const std::string& type, const rules::Block& settings) {
-        const std::string which = absl::StrCat("listeners.", type, ".", settings.key);
-        if (!is_enabled(settings)) {
-            return;
-        }
-        if (!is_among(type, "tcp ws") || !settings["mountpoint"].empty()) {
-            draft_.not_carried(place,
-                               which +
-                                   " is left out. Only those of tcp and ws without a "
-                                   "mountpoint are made. Add it as docs/moving-in.md shows.");
-            return;
-        }
-        const std::string& bind = settings["bind"].text;
-        const std::size_t colon = bind.rfind(':');
-        std::uint32_t port = type == "tcp" ? 1883 : 8083;
-        if (!bind.empty() &&
-            (!absl::SimpleAtoi(bind.substr(colon + 1), &port) || port > UINT16_MAX)) {
-            draft_.error(place, which + ".bind has no port. Write it as 0.0.0.0:1883.");
-        }
-        Json listener{
-            {"type", type}, {"auth", Json::array({"password"})}, {"product", product_.name}};
-        if (settings["proxy_protocol"].flag().value_or(false)) {
-            listener["proxy_protocol"] = true;
-        }
-        draft_.add_listener(place, std::move(listener),
-                            colon == std::string::npos ? "0.0.0.0" : bind.substr(0, colon),
-                            static_cast<std::uint16_t>(port));
-        std::string others;
-        for (const rules::Block& setting : settings.children) {
-            if (!setting.empty() && !setting.is_among("bind enable enabled proxy_protocol")) {
-                others += " " + setting.key;
+    void note_delayed_topics(const std::vector<EmqxRule>& acl) {
+        for (const EmqxRule& rule : acl) {
+            if (names_delayed_topic(rule.term)) {
+                draft_.warn(rule.place,
+                            "A rule of the ACL names $delayed/, which the hub does not understand. "
+                            "It is an ordinary topic there, and nothing is delayed. Delete the "
+                            "permission, or let a rule put those messages into a queue.");
             }
         }
-        if (!others.empty()) {
-            draft_.not_carried(place, which + " also sets" + others +
-                                          ". Look for their like in docs/configuration.md.");
-        }
-    }
-
-    void carry_listeners() {
-        for (const std::string type : {"tcp", "ws", "ssl", "wss", "quic"}) {
-            const auto [place, named] = find({"listeners", type});
-            if (is_among(type, "tcp ws") && named["default"].key.empty()) {
-                carry_listener(place, type, nothing_);
-            }
-            for (const rules::Block& settings : named.children) {
-                if (settings.kind == rules::Block::Kind::kObject) {  // or "marked_for_deletion"
-                    carry_listener(place, type, settings);
+        for (const EmqxSettings& settings : inputs_.settings) {
+            for (const rules::Block& rule : settings.root["rule_engine"]["rules"].children) {
+                if (std::ranges::any_of(rule["actions"].children, [](const rules::Block& action) {
+                        return action["args"]["topic"].text.starts_with("$delayed/");
+                    })) {
+                    draft_.not_carried(settings.place,
+                                       "The rule " + in_quotes(rule.key) +
+                                           " republishes to $delayed/, which the hub does not "
+                                           "understand. Give it the action queue with delay_s.");
                 }
             }
         }
@@ -316,6 +298,7 @@ private:
     Draft draft_;
     ProductDraft& product_;
     EmqxInputs inputs_;
+    std::vector<std::string> folders_;  // of the inputs, each empty or with a slash at its end
     const rules::Block nothing_{};
 };
 

@@ -47,6 +47,8 @@ struct Note {
 // "FILE:LINE: not carried over: TEXT", on one line.
 [[nodiscard]] std::string to_text(const Note& note);
 
+inline constexpr const char* kBridgesFile = "rules/bridges.json";
+
 struct MadeFile {
     std::string path;  // within the folder of the result
     std::string bytes;
@@ -58,6 +60,7 @@ struct Migration {
     std::vector<std::string> products;
     std::size_t listener_count = 0;
     std::size_t user_count = 0;
+    std::size_t bridge_count = 0;  // They are in kBridgesFile.
 
     [[nodiscard]] std::size_t count(Note::Kind kind) const;
 };

@@ -4,10 +4,9 @@
 #include <deque>
 #include <utility>
 
-#include <absl/strings/str_cat.h>
-
 #include "core/base/digits.h"
 #include "gateway/program/migrate/mosquitto_conf.h"
+#include "gateway/program/migrate/mosquitto_dynsec.h"
 #include "gateway/program/migrate/mosquitto_files.h"
 
 namespace causeway::migrate {
@@ -17,11 +16,12 @@ constexpr std::uint16_t kMqttPort = 1883;
 
 // The settings that say who gets in, of all listeners or under per_listener_settings of one.
 struct Realm {
-    std::optional<Setting> password_file, acl_file, psk_file;
-    bool has_plugin = false;
+    std::optional<Setting> password_file, acl_file, psk_file, dynsec_file;
+    bool has_plugin = false;                           // whose users and rules are not known
     bool minds_passwords = false, minds_keys = false;  // some listener of it would read the file
     std::map<std::string, User> passwords, keys;
     Acl acl;
+    std::optional<DynamicSecurity> dynsec;
 
     // What its listeners make of them.
     ProductDraft* product = nullptr;
@@ -30,7 +30,9 @@ struct Realm {
     bool takes_anonymous_clients = false;
 
     // A plugin may have had the rules, so with one nothing is allowed by default.
-    [[nodiscard]] bool allows_everything() const { return !acl_file && !has_plugin; }
+    [[nodiscard]] bool allows_everything() const {
+        return !acl_file && !has_plugin && !dynsec_file;
+    }
 };
 
 std::string value_of(const std::optional<Setting>& setting) {
@@ -66,6 +68,7 @@ public:
             note_the_rest(draft_, scope);
         }
         note_the_rest(draft_, conf_.global);
+        carry_bridges(draft_, conf_);
         for (Realm& realm : realms_) {
             carry_users(realm);
         }
@@ -88,7 +91,8 @@ private:
     static bool opens_default_listener(const Scope& scope) {
         return scope.has(
             "port bind_address bind_interface socket_domain mount_point cafile capath certfile "
-            "keyfile crlfile ciphers psk_hint password_file psk_file plugin auth_plugin");
+            "keyfile crlfile ciphers psk_hint password_file psk_file plugin auth_plugin "
+            "dynamic_security");
     }
 
     void note_unused_default(const Scope& scope) {
@@ -115,14 +119,36 @@ private:
                });
     }
 
+    void read_dynsec_file(Realm& realm) {
+        if (!realm.dynsec_file) {
+            return;
+        }
+        const std::string path = conf_.locate(draft_, *realm.dynsec_file);
+        auto bytes = draft_.machine.read(path);
+        if (!bytes) {
+            draft_.not_carried(realm.dynsec_file->place,
+                               bytes.error().message + " Its users and rules are missing.");
+            return;
+        }
+        realm.dynsec = read_dynamic_security(draft_, path, std::move(*bytes));
+        if (realm.acl_file) {
+            draft_.not_carried(realm.acl_file->place,
+                               "The plugin leaves to this file what it does not decide. Here the "
+                               "file holds only for the other users that are listed. Give the "
+                               "plugin's clients and anonymous ones what they need as roles.");
+        }
+    }
+
     // Listeners share a realm unless they differ in a file that both of them read.
     Realm& take_realm(Scope& scope, bool minds_passwords, bool minds_keys) {
         const auto password_file = scope.take(draft_, "password_file");
         const auto acl_file = scope.take(draft_, "acl_file");
         const auto psk_file = scope.take(draft_, "psk_file");
+        const auto dynsec_file = scope.take(draft_, "dynamic_security");
         const bool has_plugin = has_global_plugin_ || scope.has("plugin auth_plugin");
         const auto known = std::ranges::find_if(realms_, [&](const Realm& one) {
             return value_of(one.acl_file) == value_of(acl_file) && one.has_plugin == has_plugin &&
+                   value_of(one.dynsec_file) == value_of(dynsec_file) &&
                    (!minds_passwords || !one.minds_passwords ||
                     value_of(one.password_file) == value_of(password_file)) &&
                    (!minds_keys || !one.minds_keys || value_of(one.psk_file) == value_of(psk_file));
@@ -133,6 +159,8 @@ private:
             realm.acl_file = acl_file;
             realm.has_plugin = has_plugin;
             realm.acl = read_acl(draft_, lines_named_by(acl_file));
+            realm.dynsec_file = dynsec_file;
+            read_dynsec_file(realm);
         }
         if (minds_passwords && !std::exchange(realm.minds_passwords, true)) {
             realm.password_file = password_file;
@@ -196,7 +224,7 @@ private:
                 return "A listener of the hub speaks MQTT, directly or over WebSocket. For HTTP, "
                        "see docs/api.md.";
             }
-            if (setting.name == "use_subject_as_username" && realm.acl_file &&
+            if (setting.name == "use_subject_as_username" && (realm.acl_file || realm.dynsec) &&
                 is_among(setting.first_word(), "true 1")) {
                 return "The hub names a client by its certificate's CN, not its whole subject. "
                        "Write the ACL file for use_identity_as_username, and migrate again.";
@@ -251,59 +279,19 @@ private:
         has_listener_ = true;
     }
 
-    // The hub's user can seldom read mosquitto's key, so the files are copied.
-    std::string copy_of(const Setting& setting) {
-        std::string path = conf_.locate(draft_, setting);
-        const auto bytes = draft_.machine.read(path);
-        if (!bytes) {
-            draft_.not_carried(setting.place, bytes.error().message +
-                                                  " The configuration names the path as it is.");
-            return path;
-        }
-        std::string copy = draft_.add_file(path.substr(path.rfind('/') + 1), *bytes);
-        if (is_among(setting.name, "certfile crlfile")) {
-            draft_.warn(setting.place, "The hub uses a copy, " + copy +
-                                           ". Let whatever renews the file write there, too.");
-        }
-        return copy;
-    }
-
-    std::string joined_authorities(const std::optional<Setting>& file, const Setting& folder) {
-        const std::string path = conf_.locate(draft_, folder);
-        auto names = draft_.machine.list(path);
-        if (!names) {
-            draft_.error(folder.place, names.error().message);
-            return "";
-        }
-        std::set<std::string> texts;
-        for (const std::string& name : *names) {
-            // OpenSSL trusts only what `openssl rehash` has linked, as 1a2b3c4d.0.
-            if (name.size() == 10 && name[8] == '.' && from_hex(name.substr(0, 8))) {
-                texts.insert(draft_.machine.read(absl::StrCat(path, "/", name)).value_or(""));
-            }
-        }
-        std::string joined;
-        for (const Line& line : lines_named_by(file)) {
-            joined += line.text + "\n";
-        }
-        for (const std::string& text : texts) {
-            joined += text + "\n";
-        }
-        return draft_.add_file("client-cas.pem", joined);
-    }
-
     void carry_client_certificates(Scope& scope, const Setting& required, Json& listener) {
         const auto file = scope.take(draft_, "cafile");
         if (const auto folder = scope.take(draft_, "capath")) {
-            listener["client_ca"] = joined_authorities(file, *folder);
+            listener["client_ca"] =
+                conf_.joined_authorities(draft_, file, *folder, "client-cas.pem");
         } else if (file) {
-            listener["client_ca"] = copy_of(*file);
+            listener["client_ca"] = conf_.copy_of(draft_, *file);
         } else {
             draft_.error(required.place, "No CA is named for the clients. Add a cafile.");
         }
         listener["verify"] = "required";
         if (const auto list = scope.take(draft_, "crlfile")) {
-            listener["crl"] = copy_of(*list);
+            listener["crl"] = conf_.copy_of(draft_, *list);
         }
     }
 
@@ -313,8 +301,8 @@ private:
         const auto required = scope.take(draft_, "require_certificate");
         const bool verifies = required && required->flag(draft_);
         if (certificate && key) {
-            listener["certificate"] = copy_of(*certificate);
-            listener["private_key"] = copy_of(*key);
+            listener["certificate"] = conf_.copy_of(draft_, *certificate);
+            listener["private_key"] = conf_.copy_of(draft_, *key);
         } else if (const auto& half = certificate ? certificate : key) {
             draft_.error(half->place, "TLS needs both certfile and keyfile. Add the other.");
         }
@@ -381,11 +369,13 @@ private:
     }
 
     void carry_logins(Realm& realm, bool anonymous, const Place& place, Json& listener) {
-        const bool checks_names = realm.password_file || realm.has_plugin || !anonymous;
+        const bool checks_names =
+            realm.password_file || realm.has_plugin || realm.dynsec_file || !anonymous;
         if (checks_names) {
             name_product(realm, "password", place, listener);
         }
-        if (!anonymous && realm.passwords.empty()) {
+        if (!anonymous && realm.passwords.empty() &&
+            (!realm.dynsec || realm.dynsec->users.empty())) {
             draft_.warn(place,
                         "This listener has no users and takes no anonymous clients, so nobody gets "
                         "in. Add users with `causeway device add`.");
@@ -403,7 +393,8 @@ private:
         listener["anonymous"] = true;
         if (!realm.allows_everything()) {
             listener["anonymous_permissions"] =
-                to_json(realm.acl.of_anonymous_clients(draft_, !checks_names));
+                to_json(realm.dynsec ? realm.dynsec->of_anonymous_clients
+                                     : realm.acl.of_anonymous_clients(draft_, !checks_names));
             listener["filter_deliveries"] = true;
         }
     }
@@ -476,6 +467,9 @@ private:
             if (realm.allows_everything()) {
                 product->permissions = {allow_everything()};
                 draft_.warn_of_dollar_topics(product->place);
+            }
+            if (realm.dynsec) {
+                realm.dynsec->add_to(*product);
             }
         }
     }

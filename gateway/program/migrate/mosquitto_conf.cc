@@ -4,6 +4,9 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+
+#include "core/base/digits.h"
 
 namespace causeway::migrate {
 namespace {
@@ -16,7 +19,13 @@ constexpr std::string_view kListenerOptions =
     "use_subject_as_username psk_hint listener_allow_anonymous enable_proxy_protocol plugin_use";
 // They belong to a listener only under per_listener_settings.
 constexpr std::string_view kSecurityOptions =
-    "password_file acl_file psk_file allow_anonymous plugin auth_plugin";
+    "password_file acl_file psk_file allow_anonymous plugin auth_plugin dynamic_security";
+constexpr std::string_view kBridgeOptions =
+    "connection address addresses topic cleansession clientid username password idle_timeout "
+    "keepalive_interval notifications notifications_local_only notification_topic "
+    "restart_timeout round_robin start_type threshold try_private remote_clientid "
+    "remote_username remote_password local_clientid local_username local_password "
+    "local_cleansession";
 
 // mosquitto ignores case, but puts a capital before the same small letter.
 bool is_included_before(const std::string& a, const std::string& b) {
@@ -55,6 +64,55 @@ bool rename_file_plugin(Setting& setting) {
                                          setting.value.ends_with("mosquitto_acl_file.so"));
 }
 
+// True: the setting names the file of the dynamic security plugin, and has taken the place of the
+// line that loads it. An option belongs to the last plugin before it.
+bool join_dynamic_security(Scope& scope, const Setting& setting) {
+    if (!is_among(setting.name, "plugin_opt_config_file auth_opt_config_file")) {
+        return false;
+    }
+    const auto plugin =
+        std::find_if(scope.settings.rbegin(), scope.settings.rend(), [](const Setting& one) {
+            return is_among(one.name, "plugin auth_plugin global_plugin dynamic_security");
+        });
+    if (plugin == scope.settings.rend() || plugin->name == "dynamic_security" ||
+        plugin->value.find("dynamic_security") == std::string::npos) {
+        return false;
+    }
+    *plugin = {setting.place, "dynamic_security", setting.value};
+    return true;
+}
+
+// A bridge's options belong to the last "connection" of their file.
+void add_bridge_setting(Draft& draft, MosquittoConf& conf, Setting setting) {
+    if (setting.name == "connection") {
+        conf.bridges.emplace_back();
+    } else if (conf.bridges.empty() ||
+               conf.bridges.back().settings.front().place.file != setting.place.file) {
+        draft.not_carried(setting.place, setting.name +
+                                             " stands before any \"connection\" of its file. Move "
+                                             "it below the one that it is meant for.");
+        return;
+    }
+    conf.bridges.back().settings.push_back(std::move(setting));
+}
+
+// `listener`: the index of the one to which the setting's file has come.
+void add_to_its_scope(Draft& draft, MosquittoConf& conf, std::size_t listener, Setting setting) {
+    if (join_dynamic_security(conf.per_listener ? conf.listeners[listener] : conf.global,
+                              setting)) {
+        return;
+    }
+    if (is_among(setting.name, kBridgeOptions) || setting.name.starts_with("bridge_")) {
+        add_bridge_setting(draft, conf, std::move(setting));
+    } else if (is_among(setting.name, kListenerOptions) ||
+               (conf.per_listener && is_among(setting.name, kSecurityOptions))) {
+        const bool of_default = is_among(setting.name, "port bind_address");
+        conf.listeners[of_default ? 0 : listener].settings.push_back(std::move(setting));
+    } else {
+        conf.global.settings.push_back(std::move(setting));
+    }
+}
+
 // Includes nest only once.
 // NOLINTNEXTLINE(misc-no-recursion)
 void read_conf_file(Draft& draft, MosquittoConf& conf, const std::string& path,
@@ -82,12 +140,8 @@ void read_conf_file(Draft& draft, MosquittoConf& conf, const std::string& path,
         } else if (setting.name == "listener") {
             listener = conf.listeners.size();
             conf.listeners.emplace_back().settings.push_back(std::move(setting));
-        } else if (is_among(setting.name, kListenerOptions) ||
-                   (conf.per_listener && is_among(setting.name, kSecurityOptions))) {
-            const bool of_default = is_among(setting.name, "port bind_address");
-            conf.listeners[of_default ? 0 : listener].settings.push_back(std::move(setting));
         } else {
-            conf.global.settings.push_back(std::move(setting));
+            add_to_its_scope(draft, conf, listener, std::move(setting));
         }
     }
 }
@@ -171,6 +225,50 @@ std::string MosquittoConf::locate(Draft& draft, const Setting& setting) const {
         }
     }
     return written;
+}
+
+std::string MosquittoConf::copy_of(Draft& draft, const Setting& setting) const {
+    std::string file = locate(draft, setting);
+    const auto bytes = draft.machine.read(file);
+    if (!bytes) {
+        draft.not_carried(setting.place,
+                          bytes.error().message + " The configuration names the path as it is.");
+        return file;
+    }
+    std::string copy = draft.add_file(file.substr(file.rfind('/') + 1), *bytes);
+    if (is_among(setting.name, "certfile crlfile bridge_certfile")) {
+        draft.warn(setting.place, "The hub uses a copy, " + copy +
+                                      ". Let whatever renews the file write there, too.");
+    }
+    return copy;
+}
+
+std::string MosquittoConf::joined_authorities(Draft& draft, const std::optional<Setting>& file,
+                                              const Setting& folder,
+                                              const std::string& name) const {
+    const std::string found = locate(draft, folder);
+    auto entries = draft.machine.list(found);
+    if (!entries) {
+        draft.error(folder.place, entries.error().message);
+        return "";
+    }
+    std::set<std::string> texts;
+    for (const std::string& entry : *entries) {
+        // OpenSSL trusts only what `openssl rehash` has linked, as 1a2b3c4d.0.
+        if (entry.size() == 10 && entry[8] == '.' && from_hex(entry.substr(0, 8))) {
+            texts.insert(draft.machine.read(absl::StrCat(found, "/", entry)).value_or(""));
+        }
+    }
+    std::string joined;
+    if (file) {
+        for (const Line& line : draft.lines_of(locate(draft, *file), file->place)) {
+            joined += line.text + "\n";
+        }
+    }
+    for (const std::string& text : texts) {
+        joined += text + "\n";
+    }
+    return draft.add_file(name, joined);
 }
 
 MosquittoConf read_mosquitto_conf(Draft& draft, const std::string& path) {

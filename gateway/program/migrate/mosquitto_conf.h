@@ -44,16 +44,26 @@ struct MosquittoConf {
     Scope global;
     // The first is the default listener, which has what stands before any "listener" of a file.
     std::vector<Scope> listeners{1};
+    std::vector<Scope> bridges;  // Each begins with its "connection".
 
     // Where the file or folder that a setting names is. If it is not there as written, as with the
     // paths of a container, it is looked for near mosquitto.conf.
     [[nodiscard]] std::string locate(Draft& draft, const Setting& setting) const;
+    // The hub's user can seldom read mosquitto's keys, so they are copied. Returns the copy's path.
+    [[nodiscard]] std::string copy_of(Draft& draft, const Setting& setting) const;
+    // The same for the CAs of a folder and of a file, which are joined into the file `name`.
+    [[nodiscard]] std::string joined_authorities(Draft& draft, const std::optional<Setting>& file,
+                                                 const Setting& folder,
+                                                 const std::string& name) const;
 };
 
+// The dynamic security plugin and its file come out as one setting, "dynamic_security PATH".
 [[nodiscard]] MosquittoConf read_mosquitto_conf(Draft& draft, const std::string& path);
 
 // Effect: takes the limits out of the scopes, and sets the hub's. Call before taking the listeners.
 void carry_limits(Draft& draft, MosquittoConf& conf);
+// Effect: adds a sink for each bridge, with the rules and the files that it needs.
+void carry_bridges(Draft& draft, const MosquittoConf& conf);
 // Effect: each setting that is left gets its note, unless it asks for what the hub does anyway.
 void note_the_rest(Draft& draft, const Scope& scope);
 

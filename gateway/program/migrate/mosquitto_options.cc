@@ -102,8 +102,7 @@ struct Untaken {
 };
 
 constexpr const char* kBridgeText =
-    "A bridge is a sink of type mqtt in a rule file, with its topics as \"in\" and \"out\" "
-    "(docs/sinks.md).";
+    "A bridge of the hub has no such setting. Do without it; docs/sinks.md says what it has.";
 constexpr const char* kPluginText =
     "The hub loads no plugins, so it lacks the users and rules of this one. Import them as "
     "devices, "
@@ -157,10 +156,25 @@ constexpr Untaken kUntaken[] = {
      "it."},
     {"enable_control_api proxy_protocol_v2_require_tls", "false 0", true,
      "The hub has no such setting. Do without it; docs/api.md says how a hub is steered."},
-    {"connection address addresses topic cleansession clientid username password idle_timeout "
-     "keepalive_interval notifications notifications_local_only notification_topic "
-     "restart_timeout round_robin start_type threshold try_private",
-     "", true, kBridgeText},
+    {"local_clientid local_username local_password", "", false,
+     "A bridge is a part of the hub, and does not log in there."},
+    {"restart_timeout round_robin idle_timeout threshold notifications_local_only "
+     "bridge_attempt_unsubscribe bridge_reload_type bridge_receive_maximum bridge_max_topic_alias "
+     "bridge_tcp_keepalive bridge_tcp_user_timeout",
+     "", false, "A bridge of the hub chooses this by itself."},
+    {"start_type", "automatic", true,
+     "A bridge of the hub always connects again. Stop it with `causeway sink pause`."},
+    {"notification_topic", "", true,
+     "The hub does not publish a bridge's state. Watch `causeway sink show` or the metrics."},
+    {"bridge_insecure", "false 0", true,
+     "The bridge checks the name in the other broker's certificate. Write that name as its "
+     "\"server_name\"."},
+    {"bridge_outgoing_retain", "true 1", true,
+     "The bridge keeps RETAIN, unless a broker of MQTT 5.0 says that it has none. Use that "
+     "version."},
+    {"bridge_tls_version", "tlsv1.2", true,
+     "The bridge takes TLS 1.2 and 1.3, whichever the other broker prefers. Choose it there."},
+    {"local_cleansession bridge_require_ocsp bridge_max_packet_size", "false 0", true, kBridgeText},
 };
 
 void note_untaken(Draft& draft, const Setting& setting) {
@@ -169,8 +183,7 @@ void note_untaken(Draft& draft, const Setting& setting) {
         std::find_if(std::begin(kUntaken), std::end(kUntaken),
                      [&](const Untaken& one) { return is_among(name, one.options); });
     if (known == std::end(kUntaken)) {
-        if (name.starts_with("bridge_") || name.starts_with("remote_") ||
-            name.starts_with("local_")) {
+        if (name.starts_with("bridge_")) {
             draft.not_carried(setting.place, name + ": " + kBridgeText);
         } else if (name.find("plugin") != std::string::npos || name.starts_with("auth_opt_")) {
             draft.not_carried(setting.place, name + ": " + kPluginText);

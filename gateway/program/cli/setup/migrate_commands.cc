@@ -126,6 +126,10 @@ int finish_migration(const migrate::Migration& made, const MigrateArguments& arg
                  "--password-file FILE\n"
               << "Then stop both, and start the hub on the old ports:\n"
               << "  causeway serve --config " << in_folder("causeway.json") << "\n";
+    if (made.bridge_count != 0) {
+        std::cout << "Only that start runs the " << display::counted(made.bridge_count, "bridge")
+                  << " of " << in_folder(migrate::kBridgesFile) << ".\n";
+    }
     return made.count(Kind::kNotCarried) == 0 ? 0 : 1;
 }
 

@@ -1,1 +1,1 @@
-causeway_test(gateway_migrate_test SOURCES migrate_test.cc DEPS gateway_migrate gateway_auth)
+causeway_test(gateway_migrate_test SOURCES migrate_test.cc DEPS gateway_migrate gateway_auth rules_engine)

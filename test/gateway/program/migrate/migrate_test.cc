@@ -10,13 +10,16 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "gateway/access/auth/acl.h"
 #include "gateway/access/auth/device.h"
 #include "gateway/access/auth/password.h"
+#include "rules/engine/rule_set.h"
 
 namespace causeway::migrate {
 namespace {
 
 using testing::AllOf;
+using testing::Contains;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
@@ -194,6 +197,290 @@ TEST(FromMosquitto, ListenersShareTheirUsersUnlessAFileThatTheyReadDiffers) {
 TEST(FromMosquitto, WithoutAListenerItStaysOnLoopback) {
     EXPECT_THAT(file_of(mosquitto({{"conf", ""}}), "causeway.json"),
                 AllOf(HasSubstr("127.0.0.1:1883"), HasSubstr("\"anonymous\": true")));
+}
+
+std::string without_blanks(std::string text) {
+    std::erase_if(text, [](char c) { return c == ' ' || c == '\n'; });
+    return text;
+}
+
+// The rule file without blanks, or why the hub would refuse it.
+std::string bridges_of(const Migration& made) {
+    const rules::SourceFile file{"f.json", file_of(made, kBridgesFile)};
+    const auto set = rules::RuleSet::compile({&file, 1});
+    return set ? without_blanks(file.text) : set.error().front().message;
+}
+
+constexpr const char* kBridge = "connection up\naddress there\nremote_clientid me\n";
+
+TEST(FromMosquitto, ABridgeBecomesASinkWithItsSecretsInFiles) {
+    const Migration made = mosquitto(
+        {{"conf",
+          "\xEF\xBB\xBF"
+          "connection my.cloud\r\naddress ::1:8883 # main\r\nclientid c\r\nremote_username u\r\n"
+          "remote_password open # sesame\r\nbridge_cafile ca\r\nbridge_certfile crt\r\n"
+          "bridge_keyfile key\r\nbridge_alpn mqtt\r\nlistener 1883\r\nkeepalive_interval 2\r\n"
+          "try_private false\r\ntopic a/#\r\ntopic # IN 1 \"\" r/ # all\r\ntopic /+ out 2 l "
+          "r2\r\n"},
+         {"ca", "1"},
+         {"crt", "2"},
+         {"key", "3"}});
+    EXPECT_EQ(bridges_of(made),
+              R"([{"sink":"my_cloud","type":"mqtt","host":"::1","port":8883,"client_id":"c",)"
+              R"("user":"u","password":{"file":"secrets/my_cloud.txt"},"tls":{"ca_file":"tls/ca",)"
+              R"("cert_file":"tls/crt","key_file":"tls/key"},"alpn":"mqtt","out":[{"filter":"a/#",)"
+              R"("qos_max":0},{"filter":"+","local_prefix":"l/","remote_prefix":"r2/",)"
+              R"("qos_max":2}],"in":[{"filter":"#","remote_prefix":"r/","qos_max":1}],)"
+              R"("one_connection":true,"protocol":"3.1.1","bridge_flag":false,"keep_alive_s":5}])");
+    EXPECT_THAT(notes_of(made, Note::Kind::kNotCarried), IsEmpty());
+    for (const MadeFile& file : made.files) {
+        EXPECT_EQ(file.bytes.find("sesame") != std::string::npos,
+                  file.path == "secrets/my_cloud.txt");
+    }
+    EXPECT_EQ(file_of(made, "secrets/my_cloud.txt"), "open # sesame");
+    EXPECT_THAT(file_of(made, "causeway.json"), HasSubstr("rules_dir"));
+    EXPECT_THAT(file_of(made, "beside.json"), Not(HasSubstr("rules_dir")));
+}
+
+TEST(FromMosquitto, ABridgeWhoseTopicsGoBothWaysSpeaksVersion5) {
+    const Migration made = mosquitto({{"conf", std::string(kBridge) + "topic # both 1\n"}});
+    EXPECT_THAT(bridges_of(made), HasSubstr(R"("protocol":"5.0")"));
+    EXPECT_THAT(notes_of(made, Note::Kind::kWarning),
+                Contains(AllOf(StartsWith("conf:4:"), HasSubstr("MQTT 5.0"))));
+}
+
+TEST(FromMosquitto, WhatTheHubWouldRefuseOfABridgeIsListed) {
+    std::string conf = std::string(kBridge) +
+                       "topic $SYS/# out\ntopic a sideways\ntopic \"\" both 0 x y\n"
+                       "topic # in 0 a b\nstart_type lazy\nbridge_insecure true\n";
+    conf += "topic \"\" in 0 x y\ntopic t out 0 l_ r_\n";
+    for (int i = 0; i < 64; ++i) {
+        conf += "topic n/" + std::to_string(i) + "\n";
+    }
+    conf += "connection twin\naddress there\nclientid me\n";
+    conf += "connection keyed\nbridge_psk 5e5a3e\n";
+    conf += "connection up\naddress one two\ntopic a\n";
+    const Migration made = mosquitto({{"conf", conf}});
+    std::vector<std::size_t> lines;
+    for (const Note& note : made.notes) {
+        if (note.kind == Note::Kind::kNotCarried) {
+            lines.push_back(note.place.line);
+        }
+    }
+    EXPECT_THAT(lines, ElementsAre(4, 5, 6, 7, 8, 9, 75, 76, 79, 80, 82));
+    EXPECT_EQ(made.bridge_count, 2U);
+    EXPECT_THAT(bridges_of(made), AllOf(HasSubstr("up.rename3"), HasSubstr(R"("sink":"up-2")")));
+    EXPECT_THAT(file_of(made, "report.txt"), Not(HasSubstr("5e5a3e")));
+}
+
+Migration with_dynsec(const std::string& json, const std::string& more = "") {
+    return mosquitto({{"conf",
+                       "listener 1883\nplugin /usr/lib/mosquitto_dynamic_security.so\n"
+                       "plugin_opt_config_file dyn.json\n" +
+                           more},
+                      {"dyn.json", json},
+                      {"passwd", "ann:" + hash('a') + "\nbob:" + hash('b')},
+                      {"acl", "pattern all/#\n"}});
+}
+
+// Each ACL is the type, "+" or "-", and the topic, with blanks between them.
+std::string role(const std::string& name, const std::vector<std::string>& acls) {
+    std::string list;
+    for (const std::string& acl : acls) {
+        const std::size_t blank = acl.find(' ');
+        list += list.empty() ? R"({"acltype": ")" : R"(, {"acltype": ")";
+        list += acl.substr(0, blank) + R"(", "topic": ")" + acl.substr(blank + 3);
+        list += acl[blank + 1] == '+' ? R"(", "allow": true})" : R"(", "allow": false})";
+    }
+    return R"({"rolename": ")" + name + R"(", "acls": [)" + list + "]}";
+}
+
+// For each topic, "w" if the first user may publish there, "r" if it may read it, and a comma.
+std::string rights_of_first_user(const Migration& made, const std::vector<std::string>& topics) {
+    const std::string devices = file_of(made, "devices.jsonl");
+    const auto device = auth::parse_device(devices.substr(0, devices.find('\n')));
+    if (!device) {
+        return device.error().message;
+    }
+    const auth::Policy::List list = device->permissions;
+    const auto policy = auth::Policy::compile({&list, 1});
+    std::string rights;
+    for (const std::string& topic : topics) {
+        rights += policy->may_publish({}, topic, 0, false) ? "w" : "";
+        rights += policy->may_receive({}, topic, 0) ? "r," : ",";
+    }
+    return rights;
+}
+
+std::string rights_by(const std::vector<std::string>& acls, const std::string& defaults,
+                      const std::vector<std::string>& topics) {
+    return rights_of_first_user(
+        with_dynsec(
+            R"({"clients": [{"username": "ann", "roles": [{"rolename": "r"}]}], "roles": [)" +
+            role("r", acls) + R"(], "defaultACLAccess": {)" + defaults + "}}"),
+        topics);
+}
+
+TEST(FromDynsec, AUserReadsWhatItCouldBothSubscribeToAndReceive) {
+    const std::string receives = R"("publishClientReceive": true)";
+    EXPECT_EQ(rights_by({"subscribePattern + a/+/c", "publishClientReceive + +/b/#"}, "",
+                        {"a/b/c", "a/x/c", "x/b/c"}),
+              "r,,,");
+    EXPECT_EQ(rights_by({"subscribeLiteral - #", "subscribePattern + #",
+                         "publishClientReceive - secret/#"},
+                        receives, {"a", "secret/1", "$SYS/x", "$CONTROL/x"}),
+              "r,,r,,");
+    EXPECT_EQ(
+        rights_by({"subscribePattern - #", "subscribePattern + $SYS/#"}, receives, {"$SYS/x"}),
+        ",");
+    EXPECT_EQ(rights_by({"publishClientSend - a/#"}, R"("publishClientSend": true)", {"a", "b"}),
+              ",w,");
+}
+
+TEST(FromDynsec, WhatCouldBeAVariableOpensNothing) {
+    EXPECT_EQ(rights_by({"publishClientSend - a/%u", "publishClientSend - b/${username}",
+                         "publishClientSend + a/#", "publishClientSend + b/#",
+                         "publishClientSend + c/%c"},
+                        "", {"a/ann", "a/x/y", "b/${username}", "c/%c"}),
+              ",w,,,");
+}
+
+TEST(FromDynsec, OwnRolesComeBeforeGroupsAndEachByPriorityAndName) {
+    const Migration made = with_dynsec(
+        R"({"clients": [{"username": "ann", "roles": [{"rolename": "z"}, {"rolename": "y"},
+                        {"rolename": "gone"}]}],
+            "groups": [{"groupname": "a", "roles": [{"rolename": "all"}],
+                        "clients": [{"username": "ann"}]},
+                       {"groupname": "b", "roles": [{"rolename": "g", "priority": 9}],
+                        "clients": [{"username": "ann", "priority": 1}]}], "roles": [)" +
+        role("y", {"publishClientSend - 1"}) + "," +
+        role("z", {"publishClientSend + 1", "publishClientSend + 2"}) + "," +
+        role("g", {"publishClientSend - 2", "publishClientSend - 3"}) + "," +
+        role("all", {"publishClientSend + #"}) + "]}");
+    EXPECT_EQ(rights_of_first_user(made, {"1", "2", "3", "4"}), ",w,,w,");
+}
+
+TEST(FromDynsec, AClientThatIsDisabledOrBoundToAnIdStaysOut) {
+    const Migration made = with_dynsec(
+        "\xEF\xBB\xBF{\"clients\": [\r\n"
+        R"({"username": "a", "Disabled": true}, {"username": "b", "clientid": "b1"},
+           {"username": "c", "password": "sesame", "salt": "", "iterations": 1}]})");
+    EXPECT_EQ(file_of(made, "devices.jsonl"),
+              "{\"product\":\"users\",\"name\":\"a\",\"enabled\":false}\n"
+              "{\"product\":\"users\",\"name\":\"b\",\"enabled\":false,\"client_id\":\"b1\"}\n"
+              "{\"product\":\"users\",\"name\":\"c\",\"enabled\":false}\n");
+    EXPECT_THAT(notes_of(made, Note::Kind::kNotCarried),
+                ElementsAre(HasSubstr("device enable"), Not(HasSubstr("sesame"))));
+}
+
+TEST(FromDynsec, TheAclFileHoldsOnlyForOtherUsers) {
+    const Migration made = with_dynsec(R"({"clients": [{"username": "ann"}]})",
+                                       "password_file passwd\nacl_file acl\n");
+    EXPECT_EQ(rights_of_first_user(made, {"all/x"}), ",");
+    EXPECT_THAT(file_of(made, "devices.jsonl"), AllOf(HasSubstr(hash('a')), HasSubstr("all/#")));
+    EXPECT_THAT(file_of(made, "products/users.json"), Not(HasSubstr("all/#")));
+    EXPECT_THAT(notes_of(made, Note::Kind::kNotCarried), ElementsAre(StartsWith("conf:5:")));
+}
+
+TEST(FromDynsec, ABrokenFileIsAnErrorWithItsPlace) {
+    const std::map<std::string, std::string> places{
+        {"{\r\n\"a\": 1\r\n\"sesame\": 2}", "dyn.json:3:"},
+        {"", "dyn.json:1:"},
+        {std::string(100'000, '['), "dyn.json:1:"},
+        {R"({"a": 1e999})", "dyn.json: error"},
+        {R"({"clients": [{"username": "ann", "disabled": "yes"}]})", "\"ann\": \"disabled\" must"},
+        {R"({"roles": [{"rolename": "r"}, {"rolename": "r"}]})", "comes twice"}};
+    for (const auto& [json, place] : places) {
+        EXPECT_THAT(notes_of(with_dynsec(json), Note::Kind::kError),
+                    ElementsAre(AllOf(HasSubstr(place), Not(HasSubstr("sesame")))));
+    }
+}
+
+TEST(FromDynsec, AMissingFileOpensNothing) {
+    const Migration made = mosquitto({{"conf",
+                                       "per_listener_settings true\nlistener 1883\n"
+                                       "allow_anonymous true\nauth_plugin dynamic_security.so\n"
+                                       "auth_opt_config_file gone\n"}});
+    EXPECT_THAT(notes_of(made, Note::Kind::kNotCarried), ElementsAre(StartsWith("conf:5:")));
+    EXPECT_THAT(file_of(made, "causeway.json"), AllOf(HasSubstr("deny"), Not(HasSubstr("allow"))));
+}
+
+// `files` may have settings, which are read in the order of their names, and certs/.
+Migration emqx_with(Files files) {
+    files["0.csv"] = "user_id,password\nann,pw\n";
+    files.emplace("acl.conf", "{deny, all}.");
+    std::vector<std::string> paths;
+    for (const auto& [path, bytes] : files) {
+        if (!path.starts_with("certs/")) {
+            paths.push_back(path);
+        }
+    }
+    return from_emqx(FilesInMemory(files), paths);
+}
+
+TEST(FromEmqx, ItsDefaultsAreCarriedOverOrGetAWarning) {
+    const Migration made = emqx_with({});
+    EXPECT_THAT(notes_of(made, Note::Kind::kNotCarried), IsEmpty());
+    EXPECT_EQ(made.listener_count, 2U);
+    for (const char* words : {"ssl.default on 8883", "wss.default on 8084", "$delayed/",
+                              "mqueue_store_qos0", "session_expiry_interval is 2h by default"}) {
+        EXPECT_THAT(notes_of(made, Note::Kind::kWarning), Contains(HasSubstr(words)));
+    }
+    EXPECT_THAT(without_blanks(file_of(made, "causeway.json")),
+                AllOf(HasSubstr(R"("packet_bytes_max":1048576)"), HasSubstr(R"("inflight_max":32)"),
+                      HasSubstr(R"("inbox_messages_max":1000,)")));
+}
+
+TEST(FromEmqx, FilesChangeItsListenersInPart) {
+    const Migration made = emqx_with(
+        {{"1.conf",
+          "listeners.tcp.default {bind = 1884, acceptors = 4}\nlisteners.ws.default.bind = 80\n"
+          "listeners.wss.default = marked_for_deletion\nlisteners.quic.q.bind = 14567\n"
+          "listeners.ssl.default.ssl_options {verify = verify_peer, fail_if_no_peer_cert = true}"},
+         {"2.conf",
+          "listeners.tcp.default.proxy_protocol = true\nlisteners.ws.default.enable = false"},
+         {"certs/cert.pem", "1"},
+         {"certs/key.pem", "2"},
+         {"certs/cacert.pem", "3"}});
+    EXPECT_EQ(made.listener_count, 2U);
+    for (const char* words : {"0.0.0.0:1884", "proxy_protocol", "0.0.0.0:8883", "tls/key.pem",
+                              "tls/cacert.pem", "required"}) {
+        EXPECT_THAT(file_of(made, "causeway.json"), HasSubstr(words));
+    }
+    EXPECT_THAT(notes_of(made, Note::Kind::kNotCarried), ElementsAre(HasSubstr("quic.q")));
+}
+
+TEST(FromEmqx, LimitsAreReadWithTheirUnits) {
+    const Migration made = emqx_with(
+        {{"c",
+          "mqtt {max_packet_size = 256MB, idle_timeout = 90000, max_mqueue_len = 0\n"
+          "session_expiry_interval = 30d12h, max_inflight = many, upgrade_qos = true, novel = 1}\n"
+          "flapping_detect.enable = true\n"
+          "listeners.tcp.default {max_connections = 10, bytes_rate = \"1MB/2s\"\n"
+          "max_conn_rate = \"5/s\"}\n"
+          "listeners.ws.default {max_connections = 20, bytes_rate = \"1KB/s\"}"}});
+    for (const char* words :
+         {R"("packet_bytes_max":4194304)", R"("connect_timeout_s":90,)", R"("flapping_out_s":300)",
+          R"("inbox_messages_max":1000000000)", R"("session_expiry_max_s":2635200)",
+          R"("connections_max":30)", R"("publish_bytes_rate_max":524288)"}) {
+        EXPECT_THAT(without_blanks(file_of(made, "causeway.json")), HasSubstr(words));
+    }
+    EXPECT_THAT(notes_of(made, Note::Kind::kNotCarried),
+                ElementsAre(HasSubstr("max_conn_rate"), HasSubstr("max_inflight"),
+                            HasSubstr("max_packet_size"), HasSubstr("mqtt.novel"),
+                            HasSubstr("upgrade_qos")));
+}
+
+TEST(FromEmqx, DelayedTopicsAreNotUnderstood) {
+    Files files{{"acl.conf", "%\n{allow, all, publish, [\"$delayed/#\"]}."},
+                {"c",
+                 "rule_engine.rules.later.actions = [\"x\", {function = republish, "
+                 "args.topic = \"$delayed/5/t\"}]\n"}};
+    EXPECT_THAT(file_of(emqx_with(files), "report.txt"),
+                AllOf(HasSubstr("acl.conf:2: warning: A rule of the ACL names $delayed/"),
+                      HasSubstr("\"later\" republishes to $delayed/")));
+    files["c"] += "delayed.enable = false";
+    EXPECT_THAT(file_of(emqx_with(files), "report.txt"), Not(HasSubstr("$delayed/")));
 }
 
 TEST(FromEmqx, UsersKeepTheirPasswords) {
