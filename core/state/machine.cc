@@ -88,7 +88,6 @@ void Machine::Parts::apply(const SharedBytes& entry, Outputs& out) {
         if (head.time != 0) {
             stream_service.begin_entry();
         }
-        sessions.goodbyes.prefetch(in, sessions.table);
         std::string_view command;
         while (next_frame(in, command)) {
             apply_command(command);

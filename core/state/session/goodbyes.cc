@@ -1,10 +1,6 @@
 #include "core/state/session/goodbyes.h"
 
 #include <utility>
-#include <vector>
-
-#include "core/message/command.h"
-#include "core/state/session/session_table.h"
 
 namespace causeway::state {
 
@@ -15,32 +11,6 @@ void Goodbyes::load() {
                 epochs_.insert(in.varint());
             }
         }
-    }
-}
-
-void Goodbyes::prefetch(ByteReader commands, SessionTable& table) const {
-    std::vector<std::uint64_t> epochs;
-    for (std::string_view command; !epochs_.empty() && next_frame(commands, command);) {
-        ByteReader in(command);
-        if (CommandHeader header; decode_header(in, header) && header.kind == CommandKind::kClose) {
-            epochs_.prefetch(epochs.emplace_back(in.varint()));
-        }
-    }
-    // Each loop follows one pointer, so that its fetches overlap.
-    std::vector<const Session*> sessions;
-    for (const std::uint64_t epoch : epochs) {
-        if (const Session* session = table.of_epoch(epoch)) {
-            __builtin_prefetch(&session->stream);
-            __builtin_prefetch(&session->subscriptions);
-            sessions.push_back(session);
-        }
-    }
-    std::erase_if(sessions, [](const Session* one) { return one->subscriptions.empty(); });
-    for (const Session* session : sessions) {
-        __builtin_prefetch(&*session->subscriptions.begin());
-    }
-    for (const Session* session : sessions) {
-        __builtin_prefetch(session->subscriptions.begin()->filter.data());
     }
 }
 

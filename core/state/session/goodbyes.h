@@ -17,8 +17,6 @@
 
 namespace causeway::state {
 
-class SessionTable;
-
 class Goodbyes {
 public:
     static constexpr std::uint32_t kAtOnceMax = 16;
@@ -27,9 +25,6 @@ public:
     // Call after the work list is loaded.
     void load();
 
-    // Call with the commands of an entry. While a fleet leaves, noting a DISCONNECT mostly waits
-    // for memory, so this has the processor fetch the sessions of all together. It changes nothing.
-    void prefetch(ByteReader commands, SessionTable& table) const;
     // Call with each DISCONNECT that may wait. True: it is noted, and steps end its connection.
     bool defers(std::uint64_t epoch);
     // Call when a step takes the epoch out of its work item.
