@@ -84,6 +84,7 @@ void HttpConnection::on_open(Stream&) {}
 
 void HttpConnection::on_bytes(Stream&, std::string_view bytes) {
     input_.append(bytes);
+    idle_since_ = boot_ms();
     process();
     if (stream_ != nullptr && blocked() && input_.size() > kPipelinedBytesMax) {
         stream_->pause_reading();

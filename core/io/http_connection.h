@@ -71,7 +71,7 @@ public:
     void on_timeout();
     // Effect: arms the timer for what it waits for now.
     void set_timer();
-    // Since when it has waited for a whole request. Nullopt: it has one, or is closed.
+    // Since when it has neither read nor answered. Nullopt: it has a request, or is closed.
     [[nodiscard]] std::optional<MonoMs> idle_since() const;
     // Effect: takes no request after the one in progress; closes now if there is none. Not from
     // within a handler.

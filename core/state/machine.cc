@@ -195,7 +195,8 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
             // A detail tells the leader that it need not hurry with the next step.
             const bool can_wait = work.has_quiet() && work.sending().empty() &&
                                   work.front_quiet().kind == WorkItem::Kind::kLeave &&
-                                  !queue_service.has_work() && !keys.has_work();
+                                  !queue_service.has_work() && !keys.has_work() &&
+ !splitting.has_work() && !split_observer.has_work() && !spreading.has_work();
             result.detail.assign(can_wait ? 1 : 0, '\1');
             break;
         }

@@ -70,9 +70,13 @@ std::string to_string(const Diagnostic& diagnostic, std::span<const SourceFile> 
     std::string out = to_string(diagnostic);
     for (const SourceFile& file : files) {
         if (file.path == diagnostic.file) {
+            // A whole file may be one line. A string is not cut, so its secret is recognized.
+            const std::string_view line = line_of(file.text, diagnostic.line);
+            const std::size_t end = line.find('"', 4 * (diagnostic.column + kExcerptAfter));
+            const std::size_t shown =
+                end != std::string_view::npos ? end + 1 : 4 * (diagnostic.column + kExcerptAfter);
             return out + "\n" +
-                   excerpt(without_written_secrets(line_of(file.text, diagnostic.line)),
-                           diagnostic.column);
+                   excerpt(without_written_secrets(line.substr(0, shown)), diagnostic.column);
         }
     }
     return out;

@@ -81,7 +81,7 @@ def test_keys_outlast_an_outage_a_restart_and_bad_answers():
     with device_hub(provider, jwks_refresh_s=1) as hub:
         add_ann(hub)
         assert log_in(hub, provider, OLD) == UNAVAILABLE
-        hub.await_logged("/keys: HTTP 503; no token of it is taken yet")
+        hub.await_logged("/keys: HTTP 503; no token of it is taken")
         provider.down = False
         wait_until("the keys", lambda: log_in(hub, provider, OLD) == 0, 60, 0.2)
         provider.keys = [{"kty": "oct", "k": b64url(b"k" * 32)}]
@@ -98,6 +98,22 @@ def test_keys_outlast_an_outage_a_restart_and_bad_answers():
         hub.config["auth"]["jwks_url"] += "-of-another"
         hub.start()
         assert log_in(hub, provider, OLD) == UNAVAILABLE, "the kept keys are of the address before"
+
+
+def test_a_new_key_during_an_outage_locks_out_nobody_and_the_last_key_can_be_withdrawn():
+    provider = Provider(OLD)
+    with device_hub(provider, address_failures_max=2, failure_window_s=3600, jwks_refresh_s=1) as hub:
+        add_ann(hub)
+        assert log_in(hub, provider, OLD) == 0
+        provider.down = True
+        assert {log_in(hub, provider, NEW, jti=n) for n in range(12)} == {UNAVAILABLE}
+        assert log_in(hub, provider, OLD) == 0
+        provider.keys, provider.down = [], False
+        wait_until("the key is withdrawn", lambda: log_in(hub, provider, OLD) != 0, 60, 0.2)
+        provider.down = True
+        hub.stop()
+        hub.start()
+        assert log_in(hub, provider, OLD) == UNAVAILABLE
 
 
 def test_one_ended_token_locks_out_nobody_but_many_do():
@@ -130,7 +146,10 @@ def test_the_api_takes_tokens_and_names_what_is_wrong():
                 (OLD.sign(good | {"https://example.org/roles": "admin"}), 403, "ann has no role here")):
             got, answer = bearer(hub, token, "GET", "/v1/session")
             assert got == status and cause in answer["error"], (cause, answer)
-        assert ask(hub, "POST", "/v1/session", {"token": OLD.sign(good)}, Origin=hub.api)[::2] == (401, "")
+        pasted = {"token": OLD.sign(good | {"groups": "g" * 2000})}
+        assert ask(hub, "POST", "/v1/session", pasted, Origin=hub.api)[::2] == (401, "")
+        provider.down = True
+        assert bearer(hub, STRANGE.sign(good), "GET", "/v1/session")[0] == 503
 
 
 def test_signing_in():

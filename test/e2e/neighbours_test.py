@@ -7,6 +7,7 @@ import contextlib
 import http.server
 import json
 import resource
+import select
 import socket
 import sys
 import threading
@@ -60,6 +61,18 @@ def test_idle_connections_give_way():
         assert hub.get("/livez")[0] == 200
         made(hub, "DELETE", f"/v1/tokens/{offender['id']}", b"")
         assert bearer(hub, neighbour["token"], "PUT", "/v1/queues/q", {})[0] == 201
+
+
+def test_a_slow_upload_is_not_idle():
+    with Hub(PROGRAM, config={"api": {"bind": "127.0.0.1:0", "connections_max": 4}}) as hub:
+        with contextlib.ExitStack() as stack:
+            upload, body = request(stack, hub), b'{"auth": ["jwt"]}'.ljust(200)
+            upload.sendall(b"PUT /v1/products/p HTTP/1.1\r\nHost: localhost\r\nContent-Length: 200\r\n\r\n")
+            for byte in body:
+                upload.sendall(bytes([byte]))
+                request(stack, hub)
+                time.sleep(0.01)
+            assert upload.recv(4096).startswith(b"HTTP/1.1 201")
 
 
 def test_long_polls_leave_room_for_operators_and_end_with_their_token():
@@ -138,6 +151,12 @@ def test_a_rate_belongs_to_the_device():
         assert pauses() == before + 4
         time.sleep(0.5)
         assert sorted(map(str, hub.drain_queue("q"))) == ["phone", "tablet", "thermo/d1", "thermo/d2"]
+        made(hub, "PUT", "/v1/devices/thermo/d1?cost=light", {"password": "pw", "limits": {"publish_rate_max": 50}})
+
+        def is_answered():
+            wire = publish(hub.tcp, "thermo/d1", "thermo/d1", b"")
+            return wire.buffer or select.select([wire.socket], [], [], 2)[0]
+        wait_until("another rate clears what it owes", is_answered, 60)
 
 
 def test_a_login_service_that_answers_as_for_emqx():

@@ -1,6 +1,7 @@
 #include "gateway/access/callout/issuer.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <nlohmann/json.hpp>
 
@@ -31,6 +32,13 @@ std::string why_no_document(const curl::Reply& reply) {
            (reply.location.empty() ? ""
                                    : "; redirects are not followed, and this one leads to " +
                                          curl::shown_url(reply.location));
+}
+
+// Of a text that Jwks::parse() refuses: it is a key set, but none of its keys can be used.
+bool withdraws_all(const std::string& body) {
+    const auto json = nlohmann::json::parse(body, nullptr, false);
+    const auto keys = json.find("keys");
+    return keys != json.end() && keys->is_array() && keys->size() <= auth::kJwksKeysMax;
 }
 
 std::string marks_of(const auth::Jwks& keys) {
@@ -75,13 +83,17 @@ std::shared_ptr<const auth::Jwks> Issuer::keys() const {
     return keys_;
 }
 
-void Issuer::await_keys(io::Loop& loop, io::Task done) {
-    loop_.post([this, &loop, task = std::move(done)]() mutable {
+void Issuer::Waiter::release(bool answered) {
+    loop->post([then = std::move(done), answered]() mutable { then(answered); });
+}
+
+void Issuer::await_keys(io::Loop& loop, Done done) {
+    loop_.post([this, waiter = Waiter{&loop, std::move(done)}]() mutable {
         if (!fault_.empty() || waiting_.size() >= kWaitersMax) {
-            loop.post(std::move(task));
+            waiter.release(false);
             return;
         }
-        waiting_.emplace_back(&loop, std::move(task));
+        waiting_.push_back(std::move(waiter));
         if (waiting_.size() == 1 && !fetching_) {
             fetch_soon();
         }
@@ -138,10 +150,12 @@ std::string Issuer::take_discovery(const std::string& body) {
 }
 
 std::string Issuer::take_keys(const std::string& body) {
-    const auto keys = auth::Jwks::parse(body);
-    if (!keys) {
-        return keys.error().message;
+    auto keys = auth::Jwks::parse(body);
+    std::string fault = keys ? "" : keys.error().message;
+    if (!keys && !withdraws_all(body)) {
+        return fault;
     }
+    keys = keys.value_or(std::make_shared<const auth::Jwks>());
     if ((*keys)->holds_secrets()) {
         return "has a shared secret, with which anybody who reads it could sign";
     }
@@ -154,19 +168,22 @@ std::string Issuer::take_keys(const std::string& body) {
         events_.changed(nlohmann::json{{"source", options_.source()}, {"jwks", body}}.dump(
             -1, ' ', false, nlohmann::json::error_handler_t::replace));
     }
-    return "";
+    return fault;
 }
 
 void Issuer::end_fetch(std::string fault) {
     fetching_ = false;
-    const bool turned = fault.empty() != fault_.empty();
+    constexpr MonoMs kTellEveryMs = 60'000;
     fault_ = std::move(fault);
-    if (turned) {
+    if (fault_.empty() != told_fault_.empty() ||
+        (fault_ != told_fault_ && loop_.now_ms() - told_at_ >= kTellEveryMs)) {
+        told_fault_ = fault_;
+        told_at_ = loop_.now_ms();
         events_.fault_changed();
     }
-    const auto release = [](std::vector<Waiter>& all) {
+    const auto release = [this](std::vector<Waiter>& all) {
         for (Waiter& one : std::exchange(all, {})) {
-            one.first->post(std::move(one.second));
+            one.release(fault_.empty());
         }
     };
     release(served_);

@@ -12,7 +12,6 @@
 #include <mutex>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "core/io/loop.h"
@@ -46,7 +45,7 @@ public:
     struct Events {
         // There are other keys. `kept` is what the next process should be given.
         std::function<void(const std::string& kept)> changed;
-        // An outage has begun or ended. See fault().
+        // An outage has begun or ended, or has had another cause for a minute. See fault().
         std::function<void()> fault_changed;
     };
     struct Endpoints {
@@ -64,9 +63,11 @@ public:
 
     // Null: none are known yet. Any thread.
     [[nodiscard]] std::shared_ptr<const auth::Jwks> keys() const;
-    // For a token whose key is not known. Effect: `done` is posted to `loop` when the provider has
-    // been asked again. It is posted at once during an outage, or if kWaitersMax wait. Any thread.
-    void await_keys(io::Loop& loop, io::Task done);
+    // For a token whose key is not known. Effect: `done` is called on `loop` when the provider has
+    // been asked again, with whether it has answered. During an outage, or if kWaitersMax wait, it
+    // gets false at once. Any thread.
+    using Done = absl::AnyInvocable<void(bool answered)>;
+    void await_keys(io::Loop& loop, Done done);
 
     // Empty until the discovery document has been read.
     [[nodiscard]] const Endpoints& endpoints() const { return endpoints_; }
@@ -75,7 +76,12 @@ public:
     [[nodiscard]] const IssuerOptions& options() const { return options_; }
 
 private:
-    using Waiter = std::pair<io::Loop*, io::Task>;
+    struct Waiter {
+        io::Loop* loop = nullptr;
+        Done done;
+
+        void release(bool answered);
+    };
     using Take = std::string (Issuer::*)(const std::string& body);
 
     void fetch();
@@ -92,6 +98,8 @@ private:
     Endpoints endpoints_;
     std::string fault_;
     std::string marks_;  // of the keys, with their ids
+    std::string told_fault_;
+    MonoMs told_at_ = 0;
     MonoMs fetched_at_ = 0;
     bool fetching_ = false;
     std::vector<Waiter> waiting_;  // for the next request, since one in flight may be too early

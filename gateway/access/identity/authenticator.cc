@@ -106,8 +106,9 @@ Verdict Authenticator::step(std::uint64_t nonce, const std::shared_ptr<Attempt>&
     if (!attempt->claimed) {
         if (auto verdict = begin(*attempt, presented, listener)) {
             if (verdict->kind == Verdict::Kind::kWait) {
-                options_.await_keys(loop_, [this, nonce, held = std::weak_ptr<Attempt>(attempt)] {
-                    if (!held.expired()) {
+                options_.await_keys(loop_, [this, nonce, held = std::weak_ptr<Attempt>(attempt)](bool answered) {
+                    if (const auto alive = held.lock()) {
+                        alive->issuer_answered = answered;
                         host_.on_attempt(nonce);
                     }
                 });
@@ -175,11 +176,12 @@ std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presen
     }
     const bool lacks_key =
         !claim && (token == auth::JwtFault::kKey || claim.error() == Denial::kUnavailable);
-    if (lacks_key && options_.await_keys && !std::exchange(attempt.awaited_keys, true)) {
+    if (lacks_key && options_.await_keys && !attempt.issuer_answered) {
         return wait();
     }
-    if (!claim && claim.error() == Denial::kUnavailable) {
-        return deny(claim.error(), presented, {}, 0, "auth.jwks_url has not given any keys yet");
+    if (lacks_key && attempt.issuer_answered == false) {
+        return deny(Denial::kUnavailable, presented, {}, 0,
+                    "its token's key is not known, and auth.jwks_url gives no keys just now");
     }
     if (!claim && claim.error() == Denial::kNoCredentials) {
         return deny(claim.error(), presented, text(presented.user_name), 0,

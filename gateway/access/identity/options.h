@@ -39,9 +39,9 @@ struct AuthOptions {
     // Null: there are no devices here, and schemes refuse everybody.
     std::function<std::unique_ptr<auth::Registry>(io::Loop&, Submitter&)> make_registry;
     std::function<std::unique_ptr<auth::Callout>(io::Loop&)> make_callout;  // null: no callback
-    // Effect: `done` is posted to the loop when the issuer of tokens has been asked for new keys,
+    // Effect: `done` is called on the loop when the issuer of tokens has been asked for new keys,
     // and after any new settings. Null: the keys come from a file.
-    std::function<void(io::Loop&, absl::AnyInvocable<void()> done)> await_keys;
+    std::function<void(io::Loop&, absl::AnyInvocable<void(bool answered)> done)> await_keys;
     std::function<std::uint64_t()> wall_s;  // null: the system's clock; seconds since 1970
     std::shared_ptr<RefusalLog> refusals;   // null: nothing is logged
 };

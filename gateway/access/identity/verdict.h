@@ -84,12 +84,12 @@ struct PasswordAttempt {
 struct Attempt {
     auth::Claim claim;
     bool claimed = false;
-    bool awaited_keys = false;         // of the issuer, since its token named an unknown one
-    bool derived = false;              // SCRAM keys were derived
-    bool cached = false;               // what `lookup` says may be some seconds old
-    std::vector<std::string> checked;  // kPassword: the hashes the password was held against
-    bool unregistered = false;         // the device of `lookup` stands in for a record
-    std::uint64_t generation = 0;      // of the registry, at the lookup
+    std::optional<bool> issuer_answered;  // when it was asked for the unknown key of a token
+    bool derived = false;                 // SCRAM keys were derived
+    bool cached = false;                  // what `lookup` says may be some seconds old
+    std::vector<std::string> checked;     // kPassword: the hashes the password was held against
+    bool unregistered = false;            // the device of `lookup` stands in for a record
+    std::uint64_t generation = 0;         // of the registry, at the lookup
     std::optional<auth::CalloutAnswer> answer;
     std::optional<auth::DeviceLookup> lookup;
     std::optional<std::string> password;  // the hash that the password matches; empty: none

@@ -31,8 +31,9 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "Find out what else uses the disk, or whether it is throttled or failing (`iostat -x 1`)."},
     {"certificate", "Once it has ended, clients or other nodes refuse to connect.",
      "Renew it, with `causeway cert renew` if the CA is the hub's. No restart is needed."},
-    {"file_refused", "What these files say is not in force.",
-     "Mend the file that the node's log names. `causeway serve --check` tries it."},
+    {"file_refused", "What these files or this provider would say now is not in force.",
+     "Mend the file, or the way to the identity provider, that the node's log names. `causeway "
+     "serve --check` tries a file."},
     {"refusals", "Devices may be locked out, or somebody is trying credentials.",
      "`causeway client refused` shows who was refused and why. Mend the cause, or ban the "
      "source."},

@@ -100,8 +100,10 @@ struct Examination {
     void files(const FilesState& state) {
         const std::string where = StrCat(state.part, " on ", facts.node);
         if (!state.trouble.empty()) {
+            const char* what = state.part == "jwks" || state.part == "oidc" ? "keys" : "files";
             add(Severity::kWarning, Kind::kFileRefused, facts.node, state.part,
-                StrCat("Something is wrong with the files for ", where, ": ", state.trouble, "."));
+                StrCat("Something is wrong with the ", what, " for ", where, ": ", state.trouble,
+                       "."));
         }
         const std::int64_t left_s = state.ends_s - facts.wall_s;
         if (left_s <= 0) {

@@ -277,8 +277,11 @@ void Guard::admit(Call call, const Right& right, Handler go) {
     }
     io::Loop& loop = call.loop;
     options_.issuer->await_keys(
-        loop, [this, waited = std::move(call), right, then = std::move(go)]() mutable {
+        loop, [this, waited = std::move(call), right, then = std::move(go)](bool answered) mutable {
             auto now_known = identify(waited.request, waited.peer);
+            if (!answered && !now_known && now_known.error().lacks_key) {
+                now_known.error() = {503, "the token's key is not known, and its issuer gives no keys just now; see the log", ""};
+            }
             admit_as(std::move(now_known), std::move(waited), right, std::move(then));
         });
 }

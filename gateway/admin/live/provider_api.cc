@@ -154,7 +154,7 @@ void ProviderApi::judge(api::Call call, const access::OidcAttempt& attempt,
     if (who) {
         make_token(std::move(call), *who);
     } else if (who.error().lacks_key && may_wait) {
-        issuer_->await_keys(loop_, [this, waited = std::move(call), attempt, answer]() mutable {
+        issuer_->await_keys(loop_, [this, waited = std::move(call), attempt, answer](bool) mutable {
             judge(std::move(waited), attempt, answer, false);
         });
     } else {

@@ -75,7 +75,7 @@ void SessionApi::show(api::Call& call) {
 }
 
 void SessionApi::sign_in(api::Call& call) {
-    constexpr std::size_t kBodyBytesMax = 1024;  // anybody may send it
+    constexpr std::size_t kBodyBytesMax = auth::kJwtBytesMax + 64;  // anybody may send it
     const Json body = api::parse_json(call.request.body.substr(0, kBodyBytesMax));
     std::string token = text_in(body, "token");
     absl::StripAsciiWhitespace(&token);

@@ -18,12 +18,13 @@ constexpr std::uint64_t kQos2Bit = 1U << 16;  // in the token of a publish, besi
 static_assert(kQos2Bit >> kPublishTokenBits == 0);
 
 // 0: the connection has rates of its own. Where many share one login, each client id has its own.
-std::uint64_t rate_account_of(const Context& c) {
+// A device that gets other rates, or is deleted and added again, begins a new account.
+std::uint64_t rate_account_of(const Context& c, std::uint32_t rate, std::uint32_t bytes_rate) {
     const auth::Access* access = c.access();
     if (c.limits->rates == nullptr || access == nullptr || access->device_key().empty()) {
         return 0;
     }
-    const std::uint64_t device = hash64(access->device_key());
+    const std::uint64_t device = hash64(access->device_key(), (std::uint64_t{rate} << 32U | bytes_rate) ^ c.admission->incarnation);
     const bool alone = c.admission->own_id || c.admission->ends_with_connection;
     return (alone ? device : hash64(c.client_id, device)) | 1U;
 }
@@ -162,7 +163,7 @@ void Inbound::pay(Context& c, std::uint64_t publishes, std::uint64_t bytes, Effe
     const RateTimes cost{rate == 0 ? 0 : publishes * kSecondUs / rate,
                          bytes_rate == 0 ? 0 : bytes * kSecondUs / bytes_rate};
     std::uint64_t ahead_us = 0;
-    if (const std::uint64_t account = rate_account_of(c); account != 0) {
+    if (const std::uint64_t account = rate_account_of(c, rate, bytes_rate); account != 0) {
         ahead_us = c.limits->rates->pay(account, cost, now_us) - now_us;
     } else if (publishes != 0) {
         c.extras().paid.pay(cost, now_us);

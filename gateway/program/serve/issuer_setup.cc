@@ -13,6 +13,14 @@
 #include "gateway/program/serve/data_folder.h"
 
 namespace causeway::root {
+namespace {
+
+bool has_keys(const callout::Issuer& issuer) {
+    const auto keys = issuer.keys();
+    return keys != nullptr && !keys->keys().empty();
+}
+
+}  // namespace
 
 FollowedIssuer::FollowedIssuer(io::Loop& loop, const callout::IssuerOptions& options,
                                const std::string& data_dir, std::string part,
@@ -39,14 +47,14 @@ void FollowedIssuer::tell_fault() const {
         spdlog::info("{}: the provider answers again", part_);
     } else {
         spdlog::warn("{}: {}; {}", part_, issuer_.fault(),
-                     issuer_.keys() ? "the keys before it stay" : "no token of it is taken yet");
+                     has_keys(issuer_) ? "the keys before it stay" : "no token of it is taken");
     }
 }
 
 Standing FollowedIssuer::standing() const {
     return {
         part_, issuer_.fault(),
-        issuer_.keys()
+        has_keys(issuer_)
             ? "the identity provider gives no keys, so those it had are used; the log says why"
             : "the identity provider gives no keys, so its tokens are refused; the log says why"};
 }

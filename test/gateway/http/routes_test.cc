@@ -27,6 +27,7 @@ struct OpenDoor final : Authorizer {
     }
     void note_forbidden(const io::HttpRequest&, const access::Principal&, std::string_view,
                         std::string) override {}
+    void end_with_token(io::HttpResponder&, const access::Principal&) override {}
     [[nodiscard]] bool tls() const override { return false; }
 
     Right asked;
