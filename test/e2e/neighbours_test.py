@@ -118,9 +118,17 @@ def test_tokens_that_have_ended_or_are_large_leave_room_for_a_ban():
         assert answer[0] == 507 and "5 MiB" in answer[1]["error"], answer
         for n in range(20):
             made(hub, "POST", "/v1/bans", {"kind": "client_id", "value": f"c{n}", "reason": "r" * 256})
-        made(hub, "PUT", "/v1/products/p", {"auth": ["jwt"],
-                                            "permissions": [{**ALL[0], "topics": [topic[:500] for topic in topics[:8]]}]})
+        permission = {**ALL[0], "topics": [topic[:500] for topic in topics[:8]]}
+        made(hub, "PUT", "/v1/products/p", {"auth": ["jwt"], "permissions": [permission]})
         assert 0 < sum(one["expired"] for one in hub.read("/v1/tokens")["tokens"]) <= 4
+
+
+def test_the_newest_of_the_bans_that_have_ended_stay():
+    with Hub(PROGRAM) as hub:
+        for n in range(300):
+            made(hub, "POST", "/v1/bans", {"kind": "client_id", "value": f"c{n}", "until_s": 1 + n})
+        assert {ban["until_s"] for ban in hub.read("/v1/bans")["bans"]} >= set(range(45, 301))
+        assert len(hub.read("/v1/bans")["bans"]) < 270
 
 
 def test_a_rate_belongs_to_the_device():
@@ -178,8 +186,8 @@ def test_a_login_service_that_answers_as_for_emqx():
         with Hub(PROGRAM, config=config) as hub:
             made(hub, "PUT", "/v1/products/users", {"auth": ["http"]})
             made(hub, "PUT", "/v1/devices/users/ann", {})
-            assert [connect_code(hub.tcp, "c", user, result) for user, result in (
-                ("ann", "allow"), ("ann", "deny"), ("ann", "ignore"), ("bob", "allow"), ("", "allow"))] == [0] + [0x86] * 4
+            logins = ("ann", "allow"), ("ann", "deny"), ("ann", "ignore"), ("bob", "allow"), ("", "allow")
+            assert [connect_code(hub.tcp, "c", *login) for login in logins] == [0] + [0x86] * 4
         service.shutdown()
 
 

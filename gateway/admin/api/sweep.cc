@@ -10,62 +10,65 @@
 #include "gateway/http/system.h"
 
 namespace causeway::api {
+namespace {
+
+using LatestFirst = std::multimap<std::uint64_t, const control::Document*, std::greater<>>;
+
+struct Candidates {
+    LatestFirst ended;           // by their ends
+    LatestFirst ended_sign_ins;  // the same
+    LatestFirst of_user;         // by their revisions
+};
+
+Candidates candidates_of(const registry::Directory& directory, std::uint64_t now_s,
+                         std::string_view user) {
+    const control::Documents& all = *directory.documents();
+    Candidates found;
+    const auto add = [&all](LatestFirst& to, std::string_view kind, const std::string& name,
+                            std::uint64_t end_s) {
+        if (const auto held = all.find({std::string(kind), name}); held != all.end()) {
+            to.emplace(end_s != 0 ? end_s : held->second.revision, &held->second);
+        }
+    };
+    for (const auto& [id, token] : directory.tokens().all()) {
+        if (token.expires_s != 0 && token.expires_s <= now_s) {
+            add(token.user.empty() ? found.ended : found.ended_sign_ins, access::kTokenDocuments,
+                id, token.expires_s);
+        } else if (!user.empty() && token.user == user) {
+            add(found.of_user, access::kTokenDocuments, id, 0);
+        }
+    }
+    for (const auth::Ban& ban : directory.catalogue()->bans) {
+        if (ban.until_s != 0 && ban.until_s <= now_s) {
+            add(found.ended, registry::kBanDocuments, registry::name_of(ban), ban.until_s);
+        }
+    }
+    return found;
+}
+
+}  // namespace
 
 std::vector<control::DeleteDocument> documents_to_sweep(const registry::Directory& directory,
                                                         std::uint64_t now_s,
                                                         std::string_view user) {
     constexpr std::size_t kAtOnceMax = 64;
-    using Latest = std::multimap<std::uint64_t, const control::Document*, std::greater<>>;
     std::vector<control::DeleteDocument> going;
-    const auto drop = [&going](const control::Document& document) {
-        if (going.size() < kAtOnceMax) {
-            going.push_back({document.kind, document.name, document.revision});
+    const auto keep_only = [&going](const LatestFirst& some, std::size_t count_max) {
+        std::size_t count = 0;
+        std::size_t bytes = 0;
+        for (const auto& one : some) {
+            const control::Document& document = *one.second;
+            bytes += document.text.size();
+            if ((++count > count_max || bytes > kEndedDocumentsBytesMax) &&
+                going.size() < kAtOnceMax) {
+                going.push_back({document.kind, document.name, document.revision});
+            }
         }
     };
-    const control::Documents& all = *directory.documents();
-    Latest ended;
-    Latest of_user;
-    for (const auto& [id, token] : directory.tokens().all()) {
-        const bool has_ended = token.expires_s != 0 && token.expires_s <= now_s;
-        if (!has_ended && (user.empty() || token.user != user)) {
-            continue;
-        }
-        const auto found = all.find({std::string(access::kTokenDocuments), id});
-        if (found == all.end()) {
-            continue;
-        }
-        const control::Document& document = found->second;
-        if (!has_ended) {
-            of_user.emplace(document.revision, &document);
-        } else if (token.user.empty()) {
-            ended.emplace(token.expires_s, &document);
-        } else {
-            drop(document);
-        }
-    }
-    for (const auth::Ban& ban : directory.catalogue()->bans) {
-        const auto found =
-            ban.until_s != 0 && ban.until_s <= now_s
-                ? all.find({std::string(registry::kBanDocuments), registry::name_of(ban)})
-                : all.end();
-        if (found != all.end()) {
-            ended.emplace(ban.until_s, &found->second);
-        }
-    }
-    std::size_t count = 0;
-    for (const auto& one : of_user) {
-        if (++count >= kSignInsOfUserMax) {
-            drop(*one.second);
-        }
-    }
-    count = 0;
-    std::size_t bytes = 0;
-    for (const auto& one : ended) {
-        bytes += one.second->text.size();
-        if (++count > kEndedDocumentsMax || bytes > kEndedDocumentsBytesMax) {
-            drop(*one.second);
-        }
-    }
+    const Candidates candidates = candidates_of(directory, now_s, user);
+    keep_only(candidates.of_user, kSignInsOfUserMax - 1);
+    keep_only(candidates.ended, kEndedDocumentsMax);
+    keep_only(candidates.ended_sign_ins, 0);
     return going;
 }
 

@@ -42,7 +42,7 @@ std::size_t size_of_shared_levels(const std::string& a, const std::string& b, st
     };
     std::size_t size = std::min({most, a.size(), b.size()});
     while (size != 0 && !(begins_level(a, size) && begins_level(b, size) &&
-                          a.ends_with(std::string_view(b).substr(b.size() - size)))) {
+                          a.ends_with(std::string_view{b}.substr(b.size() - size)))) {
         --size;
     }
     return size;
