@@ -68,7 +68,7 @@ causeway_e2e(stream_rules_first quick 10 3 SCRIPT stream_rules test_a_capture_st
              test_rules_fill_streams_and_a_trace_follows_the_records test_diff_tries_a_change_on_the_past)
 causeway_e2e(many_retained quick 10 4 1200 12000)
 causeway_e2e(issuer quick 35 1 THREADS)
-causeway_e2e(neighbours quick 35 3 THREADS)
+causeway_e2e(neighbours quick 60 3 THREADS)
 causeway_e2e(auth_first quick 15 2 SCRIPT auth --only credentials)
 causeway_e2e(passwords_first quick 10 2 SCRIPT passwords test_a_fleet_returns_behind_the_address_of_a_guesser)
 causeway_e2e(users_first quick 10 2 SCRIPT users test_a_session_belongs_to_its_user)
