@@ -133,7 +133,6 @@ class Comparison:
         self.topics_of, self.filters_of = topics_of, filters_of
         self.connect, self.await_offline = connect, await_offline
         self.online, self.known, self.wills = {}, [], set()
-        self.got_live = set()  # of the hub: device, topic and payload
         self.tally, self.number, self.log = collections.Counter(), 0, collections.deque(maxlen=12)
 
     def run(self, steps):
@@ -170,7 +169,7 @@ class Comparison:
             # mosquitto sends a 5.0 client a copy for each subscription.
             wanted = set(old.got)
             try:
-                while len(set(self.sift(device, new, wanted))) < len(wanted):
+                while len(set(new.got)) < len(wanted):
                     new.read()
             except TimeoutError:
                 pass
@@ -180,16 +179,6 @@ class Comparison:
             self.tally["retained"] += sum(message.retain for message in wanted)
             old.got.clear()
             new.got.clear()
-
-    def sift(self, device, client, wanted=()):
-        """What the client got from the hub, without the retained copies of what it has had live.
-
-        The hub may still be looking through the retained messages for an earlier step, though all that match have come.
-        """
-        self.got_live.update((device, *message[:2]) for message in client.got if not message.retain)
-        client.got[:] = [message for message in client.got
-                         if not message.retain or message in wanted or (device, *message[:2]) not in self.got_live]
-        return client.got
 
     def any_online(self):
         return self.random.choice(list(self.online))
@@ -260,7 +249,7 @@ class Comparison:
         old, new = self.online.pop(device)
         for client in (old, new):
             client.leave(with_will)
-        self.same(f"what {device} got last", [], self.sift(device, new))
+        self.same(f"what {device} got last", [], new.got)
         self.await_offline(device.client_id)
         self.tally["will"] += with_will and device in self.wills
         self.wills.discard(device)
