@@ -44,7 +44,11 @@ std::size_t bytes_of(const RuleVersion& rules) {
     return bytes;
 }
 
-bool sound(const RuleVersion& rules) {
+bool sound(const RuleVersion& rules, std::uint32_t level) {
+    if (level < kLevelOfHigherLimits &&
+        (rules.files.size() > kEarlierRuleFilesMax || bytes_of(rules) > kEarlierRuleBytesMax)) {
+        return false;
+    }
     std::set<std::string_view> names;
     const bool files = std::all_of(rules.files.begin(), rules.files.end(), [&](const auto& file) {
         return !file.name.empty() && file.name.size() <= kAddressBytesMax &&
@@ -422,7 +426,7 @@ Outcome Machine::on(const SetMembers& command) {
 }
 
 Outcome Machine::on(const PutRules& command) {
-    if (!sound(command.rules)) {
+    if (!sound(command.rules, model_.level)) {
         return refuse(Code::kInvalid);
     }
     const std::uint64_t newest = model_.rules.empty() ? 0 : model_.rules.back().version;
@@ -465,7 +469,7 @@ Outcome Machine::on(const ResealRules& command) {
         if (held.version == command.version) {
             RuleVersion again = held;
             again.files = command.files;
-            if (again.files.size() != held.files.size() || !sound(again)) {
+            if (again.files.size() != held.files.size() || !sound(again, model_.level)) {
                 return refuse(Code::kInvalid);
             }
             held = std::move(again);
@@ -522,7 +526,7 @@ Outcome Machine::on(const DeleteDocument& command) {
     if (command.expected != kAnyDocument && command.expected != found->second.revision) {
         return {.code = Code::kStale, .node = {}, .version = found->second.revision};
     }
-    model_.documents.erase(found);
+    model_.documents.erase({command.kind, command.name});
     ++model_.documents_revision;
     return {};
 }
@@ -537,7 +541,8 @@ Outcome Machine::on(const Adopt& command) {
     if (model_.campus.role != CampusRole::kSecond || !inner) {
         return refuse(Code::kInvalid);
     }
-    if (const auto* put = std::get_if<PutRules>(&*inner); put != nullptr && sound(put->rules)) {
+    if (const auto* put = std::get_if<PutRules>(&*inner);
+        put != nullptr && sound(put->rules, model_.level)) {
         adopt(put->rules);
         return {};
     }

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/control/documents.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
 #include "core/message/slots.h"
@@ -39,8 +40,11 @@ inline constexpr std::size_t kAddressBytesMax = 256;
 inline constexpr std::size_t kUuidBytes = 16;
 inline constexpr std::size_t kRemovedNodesMax = 256;  // Remembered; the oldest are forgotten.
 // One version fits one log entry; all versions together fit one snapshot.
-inline constexpr std::size_t kRuleFilesMax = 64;
-inline constexpr std::size_t kRuleBytesMax = 512U << 10;
+inline constexpr std::size_t kRuleFilesMax = 1'000;
+inline constexpr std::size_t kRuleBytesMax = 1U << 20;
+// The same below kLevelOfHigherLimits.
+inline constexpr std::size_t kEarlierRuleFilesMax = 64;
+inline constexpr std::size_t kEarlierRuleBytesMax = 512U << 10;
 inline constexpr std::size_t kRuleVersionsMax = 16;
 inline constexpr std::size_t kRuleBytesAllMax = 4U << 20;
 inline constexpr std::size_t kCommentBytesMax = 1024;
@@ -96,20 +100,6 @@ struct RuleVersion {
     std::string extra;
     bool operator==(const RuleVersion&) const = default;
 };
-
-// A named text that the control group does not look into: whoever proposes it has checked it
-// (gateway/access/auth, gateway/admin/api). Kind and name are 1 to kNameBytesMax bytes without
-// spaces.
-struct Document {
-    std::string kind;
-    std::string name;
-    std::uint64_t revision = 0;  // no document ever had it before
-    std::string text;
-    std::string extra;
-    bool operator==(const Document&) const = default;
-};
-// By kind and name.
-using Documents = std::map<std::pair<std::string, std::string>, Document>;
 
 struct RemovedNode {
     std::string uuid;

@@ -1,6 +1,5 @@
 #include "cluster/members/sealed_control.h"
 
-#include <algorithm>
 #include <fstream>
 #include <sstream>
 #include <utility>
@@ -31,9 +30,14 @@ void seal_rule_files(const keyring::Keyring& keys, std::uint64_t version,
     }
 }
 
-void open_documents(const keyring::Keyring& keys, control::Documents& documents) {
-    for (auto& [key, document] : documents) {
-        if (keyring::is_sealed(document.text)) {
+// Effect: `opened`, which is `before` with its secrets open, becomes the same for `stored`.
+void open_changes(const keyring::Keyring& keys, const control::Documents& before,
+                  const control::Documents& stored, control::Documents& opened) {
+    for (const auto& key : stored.changed_since(before)) {
+        if (const auto found = stored.find(key); found == stored.end()) {
+            opened.erase(key);
+        } else if (control::Document& document = opened[key] = found->second;
+                   keyring::is_sealed(document.text)) {
             keys.open(place_of_document(document.kind, document.name), document.text);
         }
     }
@@ -82,7 +86,8 @@ void open_secrets(const keyring::Keyring& keys, control::RuleVersion& rules) {
 }
 
 void open_secrets(const keyring::Keyring& keys, control::Model& model) {
-    open_documents(keys, model.documents);
+    const control::Documents stored = std::exchange(model.documents, {});
+    open_changes(keys, {}, stored, model.documents);
     for (control::RuleVersion& rules : model.rules) {
         open_secrets(keys, rules);
     }
@@ -90,13 +95,23 @@ void open_secrets(const keyring::Keyring& keys, control::Model& model) {
 
 std::shared_ptr<const control::Documents> with_open_secrets(
     const keyring::Keyring& keys, std::shared_ptr<const control::Documents> documents) {
-    if (std::none_of(documents->begin(), documents->end(),
-                     [](const auto& one) { return keyring::is_sealed(one.second.text); })) {
-        return documents;
+    // All watchers on a loop ask at every change, so the thread keeps its last answer.
+    struct Last {
+        std::vector<std::string> key_ids;
+        std::shared_ptr<const control::Documents> stored = std::make_shared<control::Documents>();
+        std::shared_ptr<const control::Documents> opened = stored;
+    };
+    thread_local Last last;
+    if (auto key_ids = keys.given(); key_ids != last.key_ids) {
+        last = Last{std::move(key_ids)};
     }
-    auto opened = std::make_shared<control::Documents>(*documents);
-    open_documents(keys, *opened);
-    return opened;
+    if (documents != last.stored) {
+        auto opened = std::make_shared<control::Documents>(*last.opened);
+        open_changes(keys, *last.stored, *documents, *opened);
+        last.stored = std::move(documents);
+        last.opened = std::move(opened);
+    }
+    return last.opened;
 }
 
 Result<std::vector<control::Command>> commands_to_seal(const keyring::Keyring& keys,

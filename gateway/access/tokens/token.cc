@@ -314,7 +314,10 @@ std::string hash_of(std::string_view text) { return to_hex(crypto::sha256(text))
 
 bool is_token_id(std::string_view text) { return is_hex(text, kTokenIdBytes); }
 
-void Tokens::add(Token token) { tokens_[token.id] = std::move(token); }
+void Tokens::add(Token token) {
+    auto& held = tokens_[token.id];
+    held = std::make_shared<const Token>(std::move(token));
+}
 
 const Token* Tokens::find(std::string_view text, std::uint64_t now_s) const {
     const std::size_t head = kPrefix.size() + kTokenIdBytes;
@@ -327,14 +330,14 @@ const Token* Tokens::find(std::string_view text, std::uint64_t now_s) const {
     if (found == tokens_.end()) {
         return nullptr;
     }
-    const Token& token = found->second;
+    const Token& token = *found->second;
     const bool lasts = is_live(token, now_s);
     return crypto::equal_secrets(hash_of(text), token.sha256) && lasts ? &token : nullptr;
 }
 
 const Token* Tokens::live(const std::string& id, std::uint64_t now_s) const {
     const auto found = tokens_.find(id);
-    return found != tokens_.end() && is_live(found->second, now_s) ? &found->second : nullptr;
+    return found != tokens_.end() && is_live(*found->second, now_s) ? found->second.get() : nullptr;
 }
 
 const Token* Tokens::signer(const std::string& id, std::uint64_t now_s) const {

@@ -106,21 +106,24 @@ Result<Token> parse_token(std::string_view json);
 [[nodiscard]] std::string hash_of(std::string_view text);
 [[nodiscard]] bool is_token_id(std::string_view text);
 
-// All tokens at one time.
+// All tokens at one time. Copies share them.
 class Tokens {
 public:
+    using ById = absl::flat_hash_map<std::string, std::shared_ptr<const Token>>;
+
     // Effect: adds one; a later one with its id replaces it.
     void add(Token token);
+    void erase(const std::string& id) { tokens_.erase(id); }
     // The token whose text this is, unless it has expired. Compares in constant time. Null: none.
     [[nodiscard]] const Token* find(std::string_view text, std::uint64_t now_s) const;
     // The same by its id, for who has shown the text before.
     [[nodiscard]] const Token* live(const std::string& id, std::uint64_t now_s) const;
     // The same by the id of one that has a secret for SQS. The caller checks the signature.
     [[nodiscard]] const Token* signer(const std::string& id, std::uint64_t now_s) const;
-    [[nodiscard]] const absl::flat_hash_map<std::string, Token>& all() const { return tokens_; }
+    [[nodiscard]] const ById& all() const { return tokens_; }
 
 private:
-    absl::flat_hash_map<std::string, Token> tokens_;
+    ById tokens_;
 };
 
 }  // namespace causeway::access

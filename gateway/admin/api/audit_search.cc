@@ -156,7 +156,7 @@ private:
         const auto& tokens = directory_.tokens().all();
         const auto token = tokens.find(who.substr(who.find(':') + 1));
         if (who.starts_with("token:") && token != tokens.end()) {
-            record["who_name"] = token->second.description;
+            record["who_name"] = token->second->description;
         }
         return record;
     }

@@ -30,7 +30,8 @@ Candidates candidates_of(const registry::Directory& directory, std::uint64_t now
             to.emplace(end_s != 0 ? end_s : held->second.revision, &held->second);
         }
     };
-    for (const auto& [id, token] : directory.tokens().all()) {
+    for (const auto& [id, held] : directory.tokens().all()) {
+        const access::Token& token = *held;
         if (token.expires_s != 0 && token.expires_s <= now_s) {
             add(token.user.empty() ? found.ended : found.ended_sign_ins, access::kTokenDocuments,
                 id, token.expires_s);

@@ -1,21 +1,31 @@
 #include "gateway/admin/registry/directory.h"
 
+#include <algorithm>
+
+#include "core/base/concat.h"
 #include "gateway/admin/registry/ban.h"
 #include "gateway/admin/registry/loop_registry.h"
 
 namespace causeway::registry {
 namespace {
 
-// No two documents ever have the same revision.
-std::vector<std::uint64_t> revisions_read(const control::Documents& documents) {
-    std::vector<std::uint64_t> revisions;
-    for (const auto& [key, document] : documents) {
-        if (key.first == kProductDocuments || key.first == kBanDocuments ||
-            key.first == access::kTokenDocuments) {
-            revisions.push_back(document.revision);
-        }
+bool is_of_catalogue(const control::Documents::key_type& key) {
+    const std::string& kind = key.first;
+    return kind == kProductDocuments || kind == kBanDocuments || kind == auth::kQuotaDocuments;
+}
+
+// `known` was made of the documents `before`, and may be null.
+Result<std::shared_ptr<const auth::Quota>> read_quota(const auth::Catalogue* known,
+                                                      const control::Documents& before,
+                                                      const control::Document& document) {
+    const auto old = before.find({document.kind, document.name});
+    if (known != nullptr && old != before.end() && old->second.revision == document.revision &&
+        known->quotas.contains(document.name)) {
+        return known->quotas.at(document.name);
     }
-    return revisions;
+    return auth::parse_quota(document.text).map([](auth::Quota quota) {
+        return std::make_shared<const auth::Quota>(std::move(quota));
+    });
 }
 
 }  // namespace
@@ -33,26 +43,47 @@ Directory::Read Directory::read_product(const control::Document& document, std::
     return {document.revision, std::make_shared<const auth::Product>(std::move(*product))};
 }
 
-const access::Token* Directory::unchanged_token(const control::Document& document) const {
-    const auto known = tokens_->all().find(document.name);
-    if (known == tokens_->all().end()) {
-        return nullptr;
+void Directory::read_tokens(const control::Documents& before,
+                            const std::vector<control::Documents::key_type>& changed,
+                            std::vector<std::string>& problems) {
+    std::shared_ptr<access::Tokens> tokens;
+    for (const auto& key : changed) {
+        if (key.first != access::kTokenDocuments) {
+            continue;
+        }
+        tokens = tokens != nullptr ? tokens : std::make_shared<access::Tokens>(*tokens_);
+        tokens->erase(key.second);
+        token_bytes_ -= before.contains(key) ? before.at(key).text.size() : 0;
+        if (!documents_->contains(key)) {
+            continue;
+        }
+        const std::string& text = documents_->at(key).text;
+        token_bytes_ += text.size();
+        if (auto token = access::parse_token(text)) {
+            tokens->add(std::move(*token));
+        } else {
+            problems.push_back(concat(key.first, " ", key.second, ": ", token.error().message));
+        }
     }
-    const auto before = documents_->find({document.kind, document.name});
-    return before != documents_->end() && before->second.revision == document.revision
-               ? &known->second
-               : nullptr;
+    if (tokens != nullptr) {
+        tokens_ = std::move(tokens);
+    }
+    const std::lock_guard lock(mutex_);
+    shared_tokens_ = tokens_;
 }
 
 std::vector<std::string> Directory::update(
     const std::shared_ptr<const control::Documents>& documents) {
-    if (documents_ && revisions_read(*documents_) == revisions_read(*documents)) {
-        documents_ = documents;
-        return {};
-    }
+    const auto before = documents_ != nullptr ? documents_ : std::make_shared<control::Documents>();
+    const auto changed = documents->changed_since(*before);
+    documents_ = documents;
     std::vector<std::string> problems;
+    read_tokens(*before, changed, problems);
+    // A new catalogue has every connection checked again.
+    if (catalogue_ != nullptr && std::ranges::none_of(changed, is_of_catalogue)) {
+        return problems;
+    }
     auto catalogue = std::make_shared<auth::Catalogue>();
-    access::Tokens tokens;
     std::map<std::string, Read> products;
     for (const auto& [key, document] : *documents) {
         const auto& [kind, name] = key;
@@ -74,21 +105,13 @@ std::vector<std::string> Directory::update(
             } else {
                 refuse(ban.error().message);
             }
-        } else if (kind == access::kTokenDocuments) {
-            if (const access::Token* known = unchanged_token(document)) {
-                tokens.add(*known);
-            } else if (auto token = access::parse_token(document.text)) {
-                tokens.add(std::move(*token));
+        } else if (kind == auth::kQuotaDocuments) {
+            if (auto quota = read_quota(catalogue_.get(), *before, document)) {
+                catalogue->quotas.emplace((*quota)->owner, *quota);
             } else {
-                refuse(token.error().message);
+                refuse(quota.error().message);
             }
         }
-    }
-    documents_ = documents;
-    tokens_ = std::make_shared<const access::Tokens>(std::move(tokens));
-    {
-        const std::lock_guard lock(mutex_);
-        shared_tokens_ = tokens_;
     }
     products_ = std::move(products);
     hand_out(std::move(catalogue));

@@ -31,7 +31,7 @@ public:
     // `keys` opens the records of devices, and must outlive all registries.
     explicit Directory(const keyring::Keyring& keys) : keys_(&keys) {}
 
-    // Effect: takes the documents over; every registry is told if a product, ban or token has
+    // Effect: takes the documents over; every registry is told if the catalogue has
     // changed. Returns a line for each that this version cannot read: it counts as absent.
     std::vector<std::string> update(const std::shared_ptr<const control::Documents>& documents);
 
@@ -47,6 +47,8 @@ public:
     [[nodiscard]] std::shared_ptr<const control::Documents> documents() const { return documents_; }
     [[nodiscard]] std::shared_ptr<const auth::Catalogue> catalogue() const { return catalogue_; }
     [[nodiscard]] const access::Tokens& tokens() const { return *tokens_; }
+    // Of the documents of all tokens, also of those that have ended.
+    [[nodiscard]] std::size_t token_bytes() const { return token_bytes_; }
     // Any thread. A token that update() has taken away is in none that is got afterwards. Null
     // before the first update().
     [[nodiscard]] std::shared_ptr<const access::Tokens> shared_tokens() const {
@@ -76,13 +78,16 @@ private:
     void hand_out(std::shared_ptr<auth::Catalogue> catalogue);
     // `why`: filled when the document was read and could not be; told once.
     [[nodiscard]] Read read_product(const control::Document& document, std::string& why) const;
-    // Null: it has to be read.
-    [[nodiscard]] const access::Token* unchanged_token(const control::Document& document) const;
+    // Effect: brings the tokens from `before` to documents_, which differ in the keys `changed`.
+    void read_tokens(const control::Documents& before,
+                     const std::vector<control::Documents::key_type>& changed,
+                     std::vector<std::string>& problems);
 
     const keyring::Keyring* keys_ = nullptr;
     std::shared_ptr<const control::Documents> documents_;
     std::shared_ptr<const auth::Catalogue> catalogue_;
     std::shared_ptr<const access::Tokens> tokens_ = std::make_shared<access::Tokens>();
+    std::size_t token_bytes_ = 0;
     mutable std::mutex mutex_;  // of the next, and of changing catalogue_
     std::shared_ptr<const access::Tokens> shared_tokens_;
     std::map<std::string, Read> products_;  // unchanged ones are not read again

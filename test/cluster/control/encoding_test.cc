@@ -3,6 +3,7 @@
 
 #include "cluster/control/fields.h"
 #include "cluster/control/machine.h"
+#include "core/message/level.h"
 #include "test/cluster/control/field_writer.h"
 #include "test/cluster/control/support.h"
 
@@ -123,7 +124,7 @@ TEST(ControlEncoding, DamagedSnapshotsChangeNothing) {
 TEST(ControlEncoding, TheFullestModelFitsItsSnapshot) {
     Rig rig;
     auto creation = create(kCoreNodesMax, kSetsMax);
-    creation.level = kLevelOfManyGateways;
+    creation.level = kLevelOfHigherLimits;
     ASSERT_EQ(rig.code(creation), Code::kOk);
     for (std::uint64_t number = 1; number <= kNodesMax; ++number) {
         NewNode large = node(number, {.gateway = true, .core = number <= kCoreNodesMax});

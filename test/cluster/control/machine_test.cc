@@ -211,7 +211,7 @@ TEST(ControlMachine, OldVersionsGoButNeverTheActiveOne) {
 
 TEST(ControlMachine, VersionsAreBoundedInBytesToo) {
     Rig rig = created();
-    const std::string large(kRuleBytesMax - 100, 'r');
+    const std::string large(kEarlierRuleBytesMax - 100, 'r');
     for (std::uint64_t version = 1; version <= 12; ++version) {
         EXPECT_EQ(rig.code(rules(version, large)), Code::kOk);
     }
@@ -221,6 +221,26 @@ TEST(ControlMachine, VersionsAreBoundedInBytesToo) {
     PutRules many = rules(13);
     many.rules.files.push_back(many.rules.files[0]);
     EXPECT_EQ(rig.code(many), Code::kInvalid) << "two files of one name";
+}
+
+TEST(ControlMachine, LargerVersionsWaitForTheirLevel) {
+    const auto of_files = [](std::uint64_t version, std::size_t count) {
+        PutRules put = rules(version);
+        while (put.rules.files.size() < count) {
+            put.rules.files.push_back({std::to_string(put.rules.files.size()), "[]"});
+        }
+        return put;
+    };
+    Rig rig = created();
+    rig.apply(RaiseLevel{kLevelOfHigherLimits - 1, true});
+    EXPECT_EQ(rig.code(of_files(1, 65)), Code::kInvalid);
+    EXPECT_EQ(rig.code(of_files(1, 64)), Code::kOk);
+    rig.apply(RaiseLevel{kLevelOfHigherLimits, true});
+    EXPECT_EQ(rig.code(of_files(2, 1'001)), Code::kInvalid);
+    EXPECT_EQ(rig.code(of_files(2, 1'000)), Code::kOk);
+    EXPECT_EQ(rig.code(rules(3, std::string(kRuleBytesMax, 'r'))), Code::kInvalid);
+    EXPECT_EQ(rig.code(rules(3, std::string(kRuleBytesMax - 100, 'r'))), Code::kOk);
+    EXPECT_TRUE(Machine().restore(rig.machine.snapshot()));
 }
 
 TEST(ControlMachine, NodesHaveLimits) {

@@ -1,0 +1,87 @@
+// The named documents of the control group. Every change makes a new copy of the model, so copies
+// share their documents, and a reader can ask what differs between two of them. Pure; a copy
+// belongs to one thread, or is not changed.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <iterator>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace causeway::control {
+
+// A named text that the control group does not look into: whoever proposes it has checked it
+// (gateway/access/auth, gateway/admin/api). Kind and name are 1 to kNameBytesMax bytes without
+// spaces.
+struct Document {
+    std::string kind;
+    std::string name;
+    std::uint64_t revision = 0;  // no document ever had it before
+    std::string text;
+    std::string extra;
+    bool operator==(const Document&) const = default;
+};
+
+// Sorted by kind and name. What has the name of a function of std::map does the same, but every
+// change invalidates all iterators.
+class Documents {
+public:
+    using key_type = std::pair<std::string, std::string>;  // NOLINT(readability-identifier-naming)
+    using mapped_type = Document;                          // NOLINT(readability-identifier-naming)
+    using value_type = std::pair<key_type, Document>;      // NOLINT(readability-identifier-naming)
+
+    class Iterator {
+    public:
+        // NOLINTBEGIN(readability-identifier-naming): the standard library asks for these names.
+        using iterator_category = std::forward_iterator_tag;
+        using value_type = Documents::value_type;
+        using difference_type = std::ptrdiff_t;
+        using pointer = const value_type*;
+        using reference = const value_type&;
+        // NOLINTEND(readability-identifier-naming)
+
+        Iterator() = default;
+        explicit Iterator(const std::shared_ptr<const value_type>* at) : at_(at) {}
+        reference operator*() const { return **at_; }
+        pointer operator->() const { return at_->get(); }
+        Iterator& operator++() {
+            ++at_;
+            return *this;
+        }
+        Iterator operator++(int) { return Iterator(at_++); }
+        bool operator==(const Iterator&) const = default;
+
+    private:
+        const std::shared_ptr<const value_type>* at_ = nullptr;
+    };
+
+    [[nodiscard]] Iterator begin() const { return Iterator(entries_.data()); }
+    [[nodiscard]] Iterator end() const { return Iterator(entries_.data() + entries_.size()); }
+    [[nodiscard]] std::size_t size() const { return entries_.size(); }
+    [[nodiscard]] bool empty() const { return entries_.empty(); }
+    [[nodiscard]] Iterator lower_bound(const key_type& key) const;
+    [[nodiscard]] Iterator find(const key_type& key) const;
+    [[nodiscard]] bool contains(const key_type& key) const { return find(key) != end(); }
+    // Precondition: the document is there.
+    [[nodiscard]] const Document& at(const key_type& key) const;
+
+    // The document, which no copy shares. Change it before this object is used again.
+    Document& operator[](const key_type& key);
+    std::pair<Iterator, bool> emplace(key_type key, Document document);
+    void erase(const key_type& key);
+
+    // The keys that only one of the two has, or whose documents differ, ascending. Documents that
+    // the two share are not read.
+    [[nodiscard]] std::vector<key_type> changed_since(const Documents& before) const;
+    bool operator==(const Documents& other) const { return changed_since(other).empty(); }
+
+private:
+    [[nodiscard]] std::size_t index_of(const key_type& key) const;
+
+    std::vector<std::shared_ptr<const value_type>> entries_;
+};
+
+}  // namespace causeway::control
