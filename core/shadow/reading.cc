@@ -194,7 +194,7 @@ Document read_document(std::string_view json) {
         document.why = "the request must be a JSON object in UTF-8, with numbers of 64 bits";
     }
     if (is_too_large) {
-        document.why = "a request has at most 64 KiB, and a shadow 16 KiB";
+        document.why = "a request has at most 256 KiB, and a shadow 64 KiB";
     }
     document.status = document.why.empty() ? 0 : is_too_large ? 413 : 400;
     return document;

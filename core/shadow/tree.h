@@ -10,8 +10,10 @@
 
 namespace causeway::shadow {
 
-inline constexpr std::size_t kStateBytesMax = 16U << 10;  // of both parts, as compact JSON
-inline constexpr int kLevelsMax = 8;                      // of objects and arrays in one part
+// Of both parts, as compact JSON. The second holds below kLevelOfHigherLimits.
+inline constexpr std::size_t kStateBytesMax = 64U << 10;
+inline constexpr std::size_t kEarlierStateBytesMax = 16U << 10;
+inline constexpr int kLevelsMax = 8;  // of objects and arrays in one part
 inline constexpr std::string_view kDesired = "desired";
 inline constexpr std::string_view kReported = "reported";
 

@@ -131,6 +131,11 @@ void FleetRequest::answer(shadow::Answer given) {
     error["error"] = error.value("message", "") + (given.status == 409 && error.contains("version")
                                                        ? ", which is " + error["version"].dump()
                                                        : "");
+    if (error.value("message", "").starts_with("the state would have") &&
+        api.catalogue()->level < kLevelOfHigherLimits) {
+        error["error"] = error.value("message", "") + "; " +
+                         needs_level("a shadow above 16 KiB", kLevelOfHigherLimits);
+    }
     error.erase("message");
     respond(ok(error, given.status));
 }

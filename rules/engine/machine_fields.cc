@@ -90,16 +90,21 @@ Value registry(Machine& machine, Field field, std::span<const sql::Segment> path
     if (field != Field::kDevice || path[0].name != "tags" || !machine.message().registry.device) {
         return {};
     }
-    constexpr std::size_t kTagsMax = 16;
-    auto* members = machine.arena().make<Member>(kTagsMax);
-    if (members == nullptr) {
-        return out_of_memory(machine);
-    }
+    constexpr std::size_t kTagsMax = 50;
     std::size_t count = 0;
     for (ByteReader in(machine.message().registry.tags); !in.at_end() && count < kTagsMax;
          ++count) {
-        members[count].key = in.string();
-        members[count].value = Value::string(in.string());
+        static_cast<void>(in.string());
+        static_cast<void>(in.string());
+    }
+    auto* members = machine.arena().make<Member>(count + 1);  // never of size 0
+    if (members == nullptr) {
+        return out_of_memory(machine);
+    }
+    ByteReader in(machine.message().registry.tags);
+    for (Member& member : std::span(members, count)) {
+        member.key = in.string();
+        member.value = Value::string(in.string());
     }
     return walk(Value::object({members, count}), path.subspan(1));
 }

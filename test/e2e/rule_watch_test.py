@@ -149,7 +149,7 @@ def test_what_an_editor_needs():
     ratio, spare = node.post("/v1/rules/explain", {"files": draft, "message": message, "all": True})[1]["rules"]
     assert (ratio["verdict"], spare["verdict"]) == ("no_result", "no_match")
     assert [part["value"] for part in ratio["parts"][1:3]] == ["false", "3"], ratio
-    assert node.post("/v1/rules/check", {"files": [{"name": "big.json", "text": "[]" + " " * 600_000}]})[0] == 413
+    assert node.post("/v1/rules/check", {"files": [{"name": "big.json", "text": "[]" + " " * 1_100_000}]})[0] == 413
     stale = {"files": draft, "base": 7}
     assert until("an answer", lambda: (status := node.send("PUT", "/v1/rules", stale)[0]) != 503 and status) == 409
 

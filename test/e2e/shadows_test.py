@@ -161,6 +161,23 @@ def test_nobody_speaks_for_another():
                                                            [403, 403, 200, 403]]
 
 
+def test_a_full_shadow_of_small_values_passes_every_door():
+    state = {f"{n:04x}": 1 for n in range(7280)}
+    assert 65536 - 9 < len(json.dumps({"desired": state}, separators=(",", ":"))) <= 65536
+    with fleet({"id": "r", "sql": "SELECT VALUE payload FROM 'thermo/d1/up'",
+                "actions": [{"shadow": {"device": "thermo/d2", "part": "desired"}}]}) as hub:
+        device = Device(hub, "d1", "$shadow/update/documents")
+        for version in 1, 2:
+            assert desire(hub, **state)[0] == 200
+            current = device.heard()[1]["current"]
+            assert (current["version"], current["state"]) == (version, {"desired": state})
+        device.say("up", state)
+        written = wait_until("the rule", lambda: hub.get("/v1/devices/thermo/d2/shadow")[1].get("state"))
+        assert written["desired"] == state
+        request = b'{"state": {"desired": null}}'
+        assert [hub.send("PATCH", f"{D1}/shadow", request.ljust(size))[0] for size in (262145, 262144)] == [413, 200]
+
+
 def nested(levels):
     return {"k": nested(levels - 1)} if levels else 1
 
@@ -168,10 +185,11 @@ def nested(levels):
 def test_limits_at_their_size():
     with fleet() as hub:
         device = asking(hub)
-        room = 16384 - len('{"reported":{"a":""}}')
+        room = 65536 - len('{"reported":{"a":""}}')
         assert device.ask("update", reported(a="x" * (room + 1)))["code"] == 413
         assert device.ask("update", reported(a="x" * room))["version"] == 1
         assert desire(hub, b=1)[0] == 413
+        assert len(hub.read(f"{D1}/shadow")["state"]["reported"]["a"]) == room
         assert device.ask("update", {"state": {"reported": nested(8) | {"a": None}}})["version"] == 2
         for bad in ({"state": {"reported": nested(9)}}, {"state": {"reported": [1]}}, b"\xff", b"[" * 100_000, {}):
             assert device.ask("update", bad)["code"] in (400, 413), bad

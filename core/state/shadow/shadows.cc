@@ -6,6 +6,7 @@
 
 #include "core/base/concat.h"
 #include "core/base/seeded_bug.h"
+#include "core/message/level.h"
 #include "core/shadow/topics.h"
 #include "core/shadow/tree.h"
 
@@ -53,11 +54,15 @@ shadow::Answer Shadows::perform(const shadow::Request& request,
         return shadow::rejection(409, kOtherVersion, stamp, &before);
     }
     const std::string state = shadow::merged(before.state, update.change, stamp.time_s);
-    if (const std::size_t bytes = shadow::json_size(state); bytes > shadow::kStateBytesMax) {
+    // A rejection is stored in inboxes, so below the level its words are those of older programs.
+    const std::size_t bytes_max = context_.since(kLevelOfHigherLimits)
+                                      ? shadow::kStateBytesMax
+                                      : shadow::kEarlierStateBytesMax;
+    if (const std::size_t bytes = shadow::json_size(state); bytes > bytes_max) {
         return shadow::rejection(
-            413, concat("the state would have ", bytes, " bytes, and may have 16384"), stamp);
+            413, concat("the state would have ", bytes, " bytes, and may have ", bytes_max), stamp);
     }
-    if (state.size() > before.state.size() && !table_.has_room(state.size())) {
+    if (state.size() > before.state.size() && !table_.has_room(state.size(), request.subject)) {
         return shadow::rejection(507, "the set has no room for more shadows", stamp);
     }
     const auto version = has_row || request.name.empty() ? std::optional(before.version)

@@ -19,7 +19,8 @@ inline constexpr std::size_t kNameBytesMax = 64;
 inline constexpr std::size_t kDeviceNameBytesMax = 128;
 inline constexpr std::size_t kDeviceJsonBytesMax = std::size_t{64} * 1024;
 inline constexpr std::size_t kLiveCredentialsMax = 2;
-inline constexpr std::size_t kTagsMax = 16;
+inline constexpr std::size_t kTagsMax = 50;
+inline constexpr std::size_t kEarlierTagsMax = 16;  // below kLevelOfHigherLimits
 
 // A name of a product or of a tag: 1 to 64 of [A-Za-z0-9_.:-].
 [[nodiscard]] bool is_name(std::string_view name);

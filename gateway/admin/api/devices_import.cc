@@ -157,7 +157,7 @@ void DevicesApi::submit(const std::shared_ptr<Import>& import, std::string_view 
         import->add_failure(number, key, fault);
         return;
     }
-    if (const std::string early = key_below_level(key, directory_.level()); !early.empty()) {
+    if (const std::string early = device_below_level(*device, directory_.level()); !early.empty()) {
         import->add_failure(number, key, early);
         return;
     }

@@ -65,7 +65,8 @@ bool DevicesApi::complete(const std::shared_ptr<Replacement>& replacement, auth:
 void DevicesApi::replace(const std::shared_ptr<Replacement>& replacement) {
     const std::string key = replacement->device.key();
     replacement->secret.clear();
-    if (const std::string early = key_below_level(key, directory_.level()); !early.empty()) {
+    if (const std::string early = device_below_level(replacement->device, directory_.level());
+        !early.empty()) {
         replacement->done(*replacement, error(409, early));
         return;
     }

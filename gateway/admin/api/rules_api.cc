@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/concat.h"
 #include "gateway/admin/api/documents_api.h"
 #include "gateway/admin/api/rule_notes.h"
 #include "gateway/admin/api/rules_trial.h"
@@ -17,7 +18,7 @@ constexpr std::uint64_t kVersionMax = ~std::uint64_t{0} >> 1U;
 // The files of {"files": [{"name": …, "text": …}]}; nullopt: something else.
 std::optional<std::vector<control::RuleFile>> files_of(const Json& json) {
     const auto found = json.find("files");
-    if (found == json.end() || !found->is_array() || found->size() > control::kRuleFilesMax) {
+    if (found == json.end() || !found->is_array()) {
         return std::nullopt;
     }
     std::vector<control::RuleFile> files;
@@ -59,18 +60,34 @@ Json set_of(const rules::RuleSet* set, bool sql) {
                 {"decoders", decoders}};
 }
 
-// `bytes`: of what goes with the files.
-std::optional<io::HttpResponse> too_large(const std::vector<control::RuleFile>& files,
-                                          std::size_t bytes) {
+std::size_t bytes_of(const std::vector<control::RuleFile>& files) {
+    std::size_t bytes = 0;
     for (const control::RuleFile& file : files) {
         bytes += file.name.size() + file.text.size();
     }
-    if (bytes <= control::kRuleBytesMax) {
+    return bytes;
+}
+
+// `bytes`: of what goes with the files.
+std::optional<io::HttpResponse> too_large(const std::vector<control::RuleFile>& files,
+                                          std::size_t bytes) {
+    bytes += bytes_of(files);
+    if (bytes <= control::kRuleBytesMax && files.size() <= control::kRuleFilesMax) {
         return std::nullopt;
     }
-    return error(413, "a version of rules holds at most " +
-                          std::to_string(control::kRuleBytesMax >> 10U) + " KiB, this one " +
-                          std::to_string(bytes >> 10U) + " KiB; rules_dir has no such limit");
+    return error(413, concat("a version of rules holds at most ", control::kRuleFilesMax,
+                             " files and ", control::kRuleBytesMax >> 10U, " KiB, this one ",
+                             files.size(), " and ", bytes >> 10U,
+                             " KiB; rules_dir has no such limit"));
+}
+
+// Empty: a cluster at this level can hold the version.
+std::string size_below_level(const control::RuleVersion& rules, std::uint32_t level) {
+    const bool fits = rules.files.size() <= control::kEarlierRuleFilesMax &&
+                      bytes_of(rules.files) + rules.comment.size() <= control::kEarlierRuleBytesMax;
+    return fits || level >= kLevelOfHigherLimits
+               ? ""
+               : needs_level("a version of more than 64 files or 512 KiB", kLevelOfHigherLimits);
 }
 
 }  // namespace
@@ -261,6 +278,11 @@ void RulesApi::put(Call& call, const Json& body) {
                 responder.respond(
                     error(409, "version " + std::to_string(view.model.active_rules) +
                                    " has become active meanwhile; make your change to that one"));
+                return;
+            }
+            if (const auto early = size_below_level(command.rules, view.model.level);
+                !early.empty()) {
+                responder.respond(error(409, early));
                 return;
             }
             const auto sources = sources_of(command.rules.files);

@@ -158,7 +158,7 @@ Compiled chosen(const Json& body, const std::shared_ptr<const rules::RuleSet>& a
     }
     std::vector<rules::SourceFile> files;
     if (!body["files"].is_array() || body["files"].size() > control::kRuleFilesMax) {
-        return {nullptr, error(400, "files is an array of {name, text}")};
+        return {nullptr, error(400, "files is an array of up to 1000 {name, text}")};
     }
     for (const auto& file : body["files"]) {
         if (!file.is_object() || file.size() != 2 || !file.contains("name") ||

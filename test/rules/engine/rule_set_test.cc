@@ -88,5 +88,20 @@ TEST(RuleSet, DiagnosticsAreBounded) {
     EXPECT_EQ(set.error().size(), kDiagnosticsMax);
 }
 
+// The rule before them is never compiled, or its mistake would be among the errors.
+TEST(RuleSet, AFileOfThreeMillionNumbersIsRefusedAtItsFirstErrors) {
+    std::string text = R"([{"id": "first", "sql": "SELECT"})";
+    for (int i = 0; i < 3'000'000; ++i) {
+        text += ",0";
+    }
+    const SourceFile file{"f", text + "]"};
+    const auto set = RuleSet::compile({&file, 1});
+    ASSERT_FALSE(set);
+    ASSERT_EQ(set.error().size(), kDiagnosticsMax);
+    for (const auto& error : set.error()) {
+        EXPECT_NE(to_string(error).find("a rule, sink or queue"), std::string::npos);
+    }
+}
+
 }  // namespace
 }  // namespace causeway::rules
