@@ -1,4 +1,4 @@
-"""Devices and operators log in with Keycloak, across a rotation of its keys and an outage.
+"""Devices without a record, and operators, log in with Keycloak, across a rotation of its keys and an outage.
 
 Usage: keycloak_test.py PROGRAM FOLDER [--screenshots FOLDER]
 """
@@ -176,6 +176,5 @@ if __name__ == "__main__":
             for name in REALM, "other":
                 KEYCLOAK.admin("POST", "", realm(name, f"http://127.0.0.1:{port}"))
             with make_hub(options.program, port) as HUB:
-                assert HUB.send("PUT", "/v1/products/sensors", {"auth": ["jwt"]})[0] == 201
-                assert HUB.send("PUT", "/v1/devices/sensors/d1", {})[0] == 200
+                assert HUB.send("PUT", "/v1/products/sensors", {"auth": ["jwt"], "outside_logins": True})[0] == 201
                 run_tests([test for name, test in list(globals().items()) if name.startswith("test_")])

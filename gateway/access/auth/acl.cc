@@ -37,6 +37,23 @@ std::uint64_t front_bytes(std::string_view text) {
     return word;
 }
 
+// The filter of the topics that both match. Precondition: filters_overlap().
+std::string common_filter(std::string_view left, std::string_view right) {
+    std::string both;
+    for (std::size_t a = 0, b = 0; a <= left.size() && b <= right.size();) {
+        const std::string_view x = level_of(left, a);
+        const std::string_view y = level_of(right, b);
+        both += a == 0 ? "" : "/";
+        if (x == "#" || y == "#") {
+            return both.append(x == "#" ? right.substr(b) : left.substr(a));
+        }
+        both += x == "+" ? y : x;
+        a += x.size() + 1;
+        b += y.size() + 1;
+    }
+    return both;
+}
+
 }  // namespace
 
 // A wildcard in the first level does not stand for a name that begins with "$" [MQTT-4.7.2-1].
@@ -103,6 +120,14 @@ std::shared_ptr<const Policy> Policy::compile(std::span<const List> lists, Mode 
             }
         }
     }
+    return policy;
+}
+
+std::shared_ptr<const Policy> Policy::within(std::shared_ptr<const Policy> outer, List list) {
+    auto policy = std::make_shared<Policy>(*compile({&list, 1}, outer->mode_));
+    policy->used_ |= outer->used_;
+    policy->used_by_deny_ |= outer->used_by_deny_;
+    policy->outer_ = std::move(outer);
     return policy;
 }
 
@@ -329,14 +354,31 @@ std::shared_ptr<const Policy> Policy::narrowed(const Values& values) const {
     auto policy = std::make_shared<Policy>(*this);
     policy->publish_ = narrowed(publish_, values);
     policy->subscribe_ = narrowed(subscribe_, values);
+    policy->outer_ = outer_ == nullptr ? nullptr : outer_->narrowed(values);
     return policy;
+}
+
+void Policy::append_outer_rules(const Values& values, std::uint8_t qos, std::string_view topics,
+                                std::string& filter) const {
+    for (const Rule& rule : outer_->subscribe_.rules) {
+        const auto own = (rule.qos & qos) == 0 ? std::nullopt : outer_->expand(rule, values);
+        if (const std::string both =
+                own && filters_overlap(*own, topics) ? common_filter(*own, topics) : "";
+            !both.empty()) {
+            append_read_rule(rule.allow, static_cast<std::uint8_t>(rule.qos & qos), both, filter);
+        }
+    }
 }
 
 std::string Policy::read_filter(const Values& values) const {
     std::string filter;
     for (const Rule& rule : subscribe_.rules) {
         if (const auto topics = expand(rule, values)) {
-            append_read_rule(rule.allow, rule.qos, *topics, filter);
+            // Where this rule allows, the outer ones decide, and without one the answer is no.
+            if (rule.allow && outer_ != nullptr) {
+                append_outer_rules(values, rule.qos, *topics, filter);
+            }
+            append_read_rule(rule.allow && outer_ == nullptr, rule.qos, *topics, filter);
         }
         if (filter.size() > kReadFilterBytesMax) {
             return {};
@@ -364,7 +406,7 @@ bool Policy::may_publish(const Values& values, std::string_view topic, std::uint
         allowed = rule.allow;
         return true;
     });
-    return allowed;
+    return allowed && (outer_ == nullptr || outer_->may_publish(values, topic, qos, retain));
 }
 
 // What is delivered at one QoS may be of a subscription at that or a higher one, and is not told
@@ -377,7 +419,7 @@ bool Policy::may_receive(const Values& values, std::string_view topic, std::uint
         open &= static_cast<std::uint8_t>(~rule.qos);
         return allowed || open == 0;
     });
-    return allowed;
+    return allowed && (outer_ == nullptr || outer_->may_receive(values, topic, qos));
 }
 
 bool Policy::may_subscribe(const Values& values, std::string_view filter, std::uint8_t qos) const {
@@ -388,7 +430,7 @@ bool Policy::may_subscribe(const Values& values, std::string_view filter, std::u
         }
         const auto own = expand(rule, values);
         if (own && (rule.allow ? filter_covers(*own, filter) : filters_overlap(*own, filter))) {
-            return rule.allow;
+            return rule.allow && (outer_ == nullptr || outer_->may_subscribe(values, filter, qos));
         }
     }
     return false;

@@ -43,6 +43,9 @@ public:
     // Precondition: each template is one (check_topic_template()).
     static std::shared_ptr<const Policy> compile(std::span<const List> lists,
                                                  Mode mode = Mode::kStrict);
+    // Allows what both `outer` and the list allow, in the mode of `outer`. Preconditions: as for
+    // compile(), which has made `outer`.
+    static std::shared_ptr<const Policy> within(std::shared_ptr<const Policy> outer, List list);
     [[nodiscard]] Mode mode() const { return mode_; }
     // For values that do not bind; it allows nothing by them. An "allow" that uses one is left
     // out. A "deny" takes it as the text that it is, is left out if the value is missing, and
@@ -117,9 +120,13 @@ private:
     template <typename Decides>
     void for_matching(const Rules& of, const Values& values, std::string_view topic,
                       Decides decides) const;
+    // Appends the rules of outer_ to a read filter, as far as they concern these topics and QoS.
+    void append_outer_rules(const Values& values, std::uint8_t qos, std::string_view topics,
+                            std::string& filter) const;
     // nullopt: it needs a value that is not there.
     [[nodiscard]] std::optional<std::string> expand(const Rule& rule, const Values& values) const;
 
+    std::shared_ptr<const Policy> outer_;  // must allow it too; null: there is none
     Rules publish_;
     Rules subscribe_;
     std::vector<Piece> pieces_;

@@ -75,6 +75,7 @@ tl::expected<Claim, Denial> jwt_claim(std::string_view token, const Settings& se
     claim.device_key = std::move(claims->device_key);
     claim.expires_s = claims->expires_s + settings.jwt.leeway_s;
     claim.token_key = std::move(claims->key);
+    claim.token_claims = std::move(claims->json);
     return claim;
 }
 
@@ -140,7 +141,7 @@ std::string_view name(Denial denial) {
         "none",       "no_credentials", "method",      "bad_credentials",
         "expired",    "unknown_device", "disabled",    "scheme_not_allowed",
         "client_id",  "not_bound",      "banned",      "struck_out",
-        "flapping",   "product_full",   "device_full", "busy",
+        "flapping",   "product_full",   "device_full", "node_share", "busy",
         "unavailable"};
     return kNames[static_cast<std::size_t>(denial)];
 }

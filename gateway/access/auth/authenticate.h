@@ -42,10 +42,11 @@ enum class Denial : std::uint8_t {
     kFlapping,     // too many connections of the client
     kProductFull,  // connections_max
     kDeviceFull,   // too many connections beside its own
+    kNodeShare,    // the node is nearly full, and its owner has most
     kBusy,         // too many passwords wait to be checked
     kUnavailable,  // the registry or the HTTP callback does not answer
 };
-inline constexpr std::size_t kDenials = 17;
+inline constexpr std::size_t kDenials = 18;
 // For metrics and the log: "bad_credentials".
 [[nodiscard]] std::string_view name(Denial denial);
 // It is a sign of guessing: counts against the address and the identity.
@@ -80,6 +81,7 @@ struct Claim {
     std::optional<HmacLogin> hmac;
     std::optional<ScramFirst> scram;
     std::string token_key;           // kJwt: the mark of the key that signed it
+    std::string token_claims;        // kJwt: all of them, as JSON
     bool certificate_names = false;  // kX509: the certificate itself, not the client
     bool other_client_id = false;    // kHmac: what was signed was signed for another
     bool user = false;               // its product is the one that the listener names
@@ -93,7 +95,7 @@ struct Proof {
     std::string subject;     // kX509: of the certificate
     bool certificate_names = false;
     bool user = false;
-    bool unregistered = false;  // it has no record, and came by any_certificate
+    bool unregistered = false;  // it has no record, and its product needs none
 };
 
 // The first scheme of the listener whose credentials are shown decides; no other is tried after it.

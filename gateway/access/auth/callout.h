@@ -24,6 +24,7 @@ struct CalloutAnswer {
     enum class Result : std::uint8_t { kAllow, kDeny, kUnavailable };
     Result result = Result::kUnavailable;
     std::string device_key;  // kAllow; empty: the user name is that of the device
+    std::string json{};      // kAllow: the whole answer, if it may bring something (brought.h)
 };
 
 class Callout {

@@ -14,8 +14,6 @@ using Json = nlohmann::json;
 namespace {
 
 constexpr std::uint8_t kRecordVersion = 1;
-constexpr std::size_t kTagKeyBytesMax = 64;
-constexpr std::size_t kTagValueBytesMax = 256;
 constexpr std::size_t kSubjectBytesMax = 1024;
 constexpr std::size_t kClientIdBytesMax = 256;
 
@@ -51,29 +49,6 @@ void read_passwords(ObjectReader& reader, Device& out, std::string* clear) {
                      "is a hash already: put it into the list passwords, or into a table's column "
                      "password_hash");
     }
-}
-
-std::string read_tags(ObjectReader& reader, Device& out) {
-    const Json* tags = reader.take("tags");
-    if (tags == nullptr) {
-        return "";
-    }
-    if (!tags->is_object() || tags->size() > kTagsMax) {
-        return "tags: must be an object of at most " + std::to_string(kTagsMax) + " strings";
-    }
-    ObjectReader each(*tags, "tags");
-    for (const auto& [key, ignored] : tags->items()) {
-        if (key.empty() || key.size() > kTagKeyBytesMax || !is_name(key)) {
-            return "tags: a key must be 1 to 64 of [A-Za-z0-9_.:-]";
-        }
-        if (!ignored.is_string()) {
-            return "tags." + key + ": must be a string";
-        }
-        std::string value;
-        each.text(key.c_str(), kTagValueBytesMax, value);
-        out.tags.emplace_back(key, std::move(value));
-    }
-    return each.done();
 }
 
 void put(ByteWriter& writer, const std::vector<Credential>& credentials) {
@@ -176,7 +151,9 @@ Result<Device> parse_device(std::string_view text, std::string* clear_password) 
         read_device_limits(inner, device.limits);
         reader.adopt(inner.done());
     }
-    reader.adopt(read_tags(reader, device));
+    if (const Json* tags = reader.take("tags")) {
+        reader.adopt(read_tags(*tags, device.tags));
+    }
     if (std::string fault = reader.done(); !fault.empty()) {
         return fail(std::move(fault));
     }

@@ -14,6 +14,7 @@ namespace {
 constexpr std::uint64_t kSecondsMax = std::uint64_t{1} << 40;
 constexpr std::size_t kSecretBytesMin = 16;
 constexpr std::size_t kSecretBytesMax = 256;
+constexpr std::size_t kTagValueBytesMax = 256;
 
 bool has_control(std::string_view text) {
     return std::any_of(text.begin(), text.end(),
@@ -81,6 +82,19 @@ std::string read_permission(const Json& json, const std::string& path, Permissio
 }
 
 }  // namespace
+
+const Json* claim_at(const Json& object, const std::string& path) {
+    if (const auto whole = object.find(path); whole != object.end()) {
+        return &*whole;
+    }
+    for (std::size_t dot = path.find('.'); dot != std::string::npos;
+         dot = path.find('.', dot + 1)) {
+        if (const auto inner = object.find(path.substr(0, dot)); inner != object.end()) {
+            return claim_at(*inner, path.substr(dot + 1));
+        }
+    }
+    return nullptr;
+}
 
 ObjectReader::ObjectReader(const Json& json, std::string path)
     : json_(json), path_(std::move(path)) {
@@ -237,6 +251,23 @@ std::string read_permissions(const Json& json, const std::string& path,
         }
     }
     return "";
+}
+
+std::string read_tags(const Json& json, std::vector<std::pair<std::string, std::string>>& out) {
+    if (!json.is_object() || json.size() > kTagsMax) {
+        return "tags: must be an object of at most " + std::to_string(kTagsMax) + " strings";
+    }
+    ObjectReader each(json, "tags");
+    for (const auto& [key, value] : json.items()) {
+        if (!is_name(key)) {
+            return "tags: a key must be 1 to 64 of [A-Za-z0-9_.:-]";
+        }
+        if (!value.is_string()) {
+            return "tags." + key + ": must be a string";
+        }
+        each.text(key.c_str(), kTagValueBytesMax, out.emplace_back(key, "").second);
+    }
+    return each.done();
 }
 
 std::string read_device_limits(ObjectReader& reader, DeviceLimits& out) {

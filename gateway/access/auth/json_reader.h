@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <nlohmann/json.hpp>
@@ -20,6 +21,10 @@ inline std::string text_of(const nlohmann::json& object, const char* key) {
     const auto found = object.find(key);
     return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
 }
+
+// The member at a path such as "realm_access.roles"; null: there is none. Names with dots exist
+// too, such as URLs and the ids of clients.
+[[nodiscard]] const nlohmann::json* claim_at(const nlohmann::json& object, const std::string& path);
 
 class ObjectReader {
 public:
@@ -54,6 +59,8 @@ std::string read_credentials(ObjectReader& reader, const char* key, CredentialCh
                              std::vector<Credential>& out);
 std::string read_permissions(const nlohmann::json& json, const std::string& path,
                              std::vector<Permission>& out);
+std::string read_tags(const nlohmann::json& json,
+                      std::vector<std::pair<std::string, std::string>>& out);
 std::string read_device_limits(ObjectReader& reader, DeviceLimits& out);
 [[nodiscard]] std::string_view check_secret(std::string_view value);
 

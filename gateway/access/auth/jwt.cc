@@ -125,6 +125,14 @@ std::optional<JwtFault> check_claims(const Json& claims, const JwtPolicy& policy
     return std::nullopt;
 }
 
+// Empty: the claim names no device.
+std::string key_named(const std::string& claim, const Naming& naming) {
+    if (parse_device_key(claim)) {
+        return claim;
+    }
+    return naming.product.empty() ? std::string() : naming.key_of(claim);
+}
+
 }  // namespace
 
 bool looks_like_jwt(std::string_view text) {
@@ -163,14 +171,21 @@ tl::expected<JwtClaims, JwtFault> verify_jwt(std::string_view token, const Jwks&
                                              const JwtPolicy& policy, std::uint64_t now_s,
                                              const Naming& naming) {
     auto claims = read_jwt(token, keys, policy, now_s);
-    if (!claims || parse_device_key(claims->device_key)) {
+    if (!claims) {
         return claims;
     }
-    claims->device_key = naming.product.empty() ? "" : naming.key_of(claims->device_key);
+    claims->device_key = key_named(claims->device_key, naming);
     if (claims->device_key.empty()) {
         return tl::unexpected(JwtFault::kDevice);
     }
     return claims;
+}
+
+std::string device_of_refused(std::string_view token, JwtFault fault, const JwtPolicy& policy,
+                              const Naming& naming) {
+    const auto parts = fault < JwtFault::kExpired ? std::nullopt : split(token);
+    const auto claims = parts ? object_of(parts->claims) : std::nullopt;
+    return claims ? key_named(text_of(*claims, policy.claim.c_str()), naming) : std::string();
 }
 
 }  // namespace causeway::auth

@@ -37,7 +37,7 @@ enum class JwtFault : std::uint8_t {
     kAlgorithm,  // none, an unknown one, or not that of the key
     kKey,        // no such key
     kSignature,
-    kExpired,   // or without an end
+    kExpired,   // or without an end; from here on the signature is good
     kLifetime,  // it ends too late
     kNotYet,
     kIssuer,
@@ -55,7 +55,11 @@ inline constexpr std::size_t kJwtFaults = 10;
                                                            const JwtPolicy& policy,
                                                            std::uint64_t now_s,
                                                            const Naming& naming = {});
-// The same for a token that need not name a device. `device_key` is the claim as it stands.
+// For the log: the device that a token names which verify_jwt() has refused with `fault`. Empty: it
+// names none, or its signature was not found good.
+[[nodiscard]] std::string device_of_refused(std::string_view token, JwtFault fault,
+                                            const JwtPolicy& policy, const Naming& naming);
+// Like verify_jwt(), for a token that need not name a device. `device_key` is the claim itself.
 [[nodiscard]] tl::expected<JwtClaims, JwtFault> read_jwt(std::string_view token, const Jwks& keys,
                                                          const JwtPolicy& policy,
                                                          std::uint64_t now_s);

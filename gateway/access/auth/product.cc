@@ -15,6 +15,7 @@ namespace {
 constexpr std::array<std::string_view, kSchemes> kSchemeNames = {"x509", "psk",  "hmac", "password",
                                                                  "jwt",  "http", "scram"};
 constexpr std::size_t kDescriptionBytesMax = 1024;
+constexpr std::size_t kClaimBytesMax = 256;
 
 std::string read_schemes(ObjectReader& reader, SchemeSet& out) {
     reader.require("auth");
@@ -51,7 +52,9 @@ std::string read_limits(const Json& json, ProductLimits& out) {
     reader.number("inflight_bytes_max", out.inflight_bytes_max);
     reader.number("coap_idle_s", out.coap_idle_s);
     reader.flag("refuse_when_full", out.refuse_when_full);
-    reader.number("sessions_max", out.sessions_max);
+    if (reader.take("sessions_max") != nullptr) {
+        reader.number("sessions_max", out.sessions_max.emplace());
+    }
     read_device_limits(reader, out.device);
     return reader.done();
 }
@@ -73,6 +76,19 @@ void read_features(ObjectReader& reader, shadow::Features& out) {
     }
     out.devices_set_desired = out.dialect == shadow::Dialect::kAws;
     reader.flag("devices_set_desired", out.devices_set_desired);
+}
+
+// Only what is set, because programs up to 1.17 refuse these keys.
+void write_outside_logins(const Product& product, Json& json) {
+    if (product.outside_logins) {
+        json["outside_logins"] = true;
+    }
+    if (!product.permissions_claim.empty()) {
+        json["permissions_claim"] = product.permissions_claim;
+    }
+    if (!product.tags_claim.empty()) {
+        json["tags_claim"] = product.tags_claim;
+    }
 }
 
 // Only what is on, because older programs refuse these keys.
@@ -124,6 +140,9 @@ Result<Product> parse_product(std::string_view text) {
     reader.adopt(read_schemes(reader, product.auth));
     reader.flag("any_client_id", product.any_client_id);
     reader.flag("any_certificate", product.any_certificate);
+    reader.flag("outside_logins", product.outside_logins);
+    reader.text("permissions_claim", kClaimBytesMax, product.permissions_claim);
+    reader.text("tags_claim", kClaimBytesMax, product.tags_claim);
     reader.flag("filter_deliveries", product.filter_deliveries);
     reader.flag("standby", product.standby);
     read_features(reader, product.features);
@@ -167,6 +186,7 @@ std::string to_json(const Product& product, Secrets secrets) {
     if (product.standby) {
         json["standby"] = true;
     }
+    write_outside_logins(product, json);
     write_features(product.features, json);
     if (!product.permissions.empty()) {
         json["permissions"] = json_of(product.permissions);
@@ -185,8 +205,8 @@ std::string to_json(const Product& product, Secrets secrets) {
     if (product.limits.inflight_bytes_max != 0) {  // programs up to 1.4.1 refuse the key
         json["limits"]["inflight_bytes_max"] = product.limits.inflight_bytes_max;
     }
-    if (product.limits.sessions_max != kUserSessionsDefault) {
-        json["limits"]["sessions_max"] = product.limits.sessions_max;
+    if (product.limits.sessions_max) {
+        json["limits"]["sessions_max"] = *product.limits.sessions_max;
     }
     if (product.registration != Registration{}) {
         json["registration"] = {

@@ -47,7 +47,9 @@ struct ProductLimits {
     std::uint32_t inflight_bytes_max = 0;  // unacknowledged by one connection; 0: it sets none
     std::uint32_t coap_idle_s = 0;         // for which a silent client is kept; 0: the default
     bool refuse_when_full = false;         // a full inbox refuses publishers, and drops nothing
-    std::uint32_t sessions_max = kUserSessionsDefault;  // of one user in one set; 0: no limit
+    // In one set, of a user or of a device with any_client_id; 0: no limit. Unless it is set, a
+    // user has kUserSessionsDefault and a device no limit.
+    std::optional<std::uint32_t> sessions_max;
 
     friend bool operator==(const ProductLimits&, const ProductLimits&) = default;
 };
@@ -71,6 +73,11 @@ struct Product {
     bool any_client_id = false;
     // A user whose certificate names it needs no record (docs/users.md).
     bool any_certificate = false;
+    // Nor does a client that a token or the login service names (docs/identity-providers.md).
+    bool outside_logins = false;
+    // The claims in which a token brings them (brought.h); empty: it brings none.
+    std::string permissions_claim;
+    std::string tags_claim;
     // Every SUBSCRIBE is granted, and the permissions decide on each message instead.
     bool filter_deliveries = false;
     // Its devices go on publishing at QoS 1 while a set has no leader (docs/standby.md).
@@ -80,6 +87,12 @@ struct Product {
     ProductLimits limits;
     Registration registration;
 
+    // `certified_user`: the client is a user, and its certificate names it.
+    [[nodiscard]] bool needs_no_record(Scheme scheme, bool certified_user) const {
+        return scheme == Scheme::kJwt || scheme == Scheme::kHttp
+                   ? outside_logins
+                   : any_certificate && certified_user;
+    }
     friend bool operator==(const Product&, const Product&) = default;
 };
 

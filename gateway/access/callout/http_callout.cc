@@ -56,6 +56,10 @@ CalloutAnswer read_answer(const std::string& body) {
         answer.result = CalloutAnswer::Result::kAllow;
         answer.device_key = json["device"].get<std::string>();
     }
+    if (answer.result == CalloutAnswer::Result::kAllow &&
+        (json.contains("acl") || json.contains("client_attrs") || json.contains("expire_at"))) {
+        answer.json = body;
+    }
     return answer;
 }
 

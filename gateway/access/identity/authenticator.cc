@@ -128,7 +128,9 @@ Verdict Authenticator::step(std::uint64_t nonce, const std::shared_ptr<Attempt>&
     if (auto verdict = ask_workers(nonce, attempt, presented)) {
         return std::move(*verdict);
     }
-    memberships_.note_user(*attempt, listener);
+    if (const auto [denial, why] = memberships_.note_login(*attempt, listener); !why.empty()) {
+        return deny(denial, presented, attempt->claim.device_key, 0, why);
+    }
     if (attempt->claim.user && registry_->catalogue()->level < kLevelOfUsers) {
         return deny(Denial::kUnavailable, presented, {}, 0, auth::kWhyUsersNeedLevel);
     }
@@ -191,9 +193,14 @@ std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presen
         if (claim.error() == Denial::kNone && (listener.anonymous || presented.known)) {
             return grant_nobody(presented, listener);
         }
+        std::string& named = attempt.claim.device_key;
+        if (token) {
+            named = auth::device_of_refused(text(presented.password), *token,
+                                            options_.settings->jwt, naming);
+        }
         const bool nothing = claim.error() == Denial::kNone;
         return deny(nothing ? Denial::kNoCredentials : claim.error(), presented,
-                    text(presented.user_name), 0,
+                    named.empty() ? text(presented.user_name) : named, 0,
                     token ? auth::explain(*token) : std::string_view{});
     }
     attempt.claim = std::move(*claim);
@@ -433,7 +440,7 @@ Verdict Authenticator::grant(Attempt& attempt, const auth::Presented& presented,
             memberships_.admit_as(attempt, presented, listener, std::move(credential), verdict);
         if (after_proof != Denial::kNone && !scram) {
             const bool full =
-                after_proof == Denial::kProductFull || after_proof == Denial::kDeviceFull;
+                after_proof == Denial::kProductFull || after_proof == Denial::kDeviceFull || after_proof == Denial::kNodeShare;
             return deny(after_proof, presented, attempt.claim.device_key,
                         full ? std::uint64_t{kBusyRetryS} * 1000 : 0);
         }
@@ -474,7 +481,8 @@ Verdict Authenticator::grant_nobody(const auth::Presented& presented,
     Verdict verdict;
     verdict.kind = Verdict::Kind::kGrant;
     const Denial denial = memberships_.admit_nobody(presented, listener, verdict.grant);
-    return denial != Denial::kNone ? deny(denial, presented, {}) : std::move(verdict);
+    const std::uint64_t retry_ms = denial == Denial::kNodeShare ? std::uint64_t{kBusyRetryS} * 1000 : 0;
+    return denial != Denial::kNone ? deny(denial, presented, {}, retry_ms) : std::move(verdict);
 }
 
 // --- pre-shared keys ----------------------------------------------------------------------------

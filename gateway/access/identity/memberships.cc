@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "core/io/descriptors.h"
 #include "core/message/device_facts.h"
 
 namespace causeway::identity {
@@ -29,39 +30,75 @@ std::vector<auth::Permission> own_topics(const shadow::Features& features) {
     return {own};
 }
 
-}  // namespace
-
-void Memberships::note_user(Attempt& attempt, const auth::ListenerPolicy& listener) const {
-    auth::Claim& claim = attempt.claim;
-    const std::string_view key = claim.device_key;
-    claim.user = !listener.product.empty() && key.substr(0, key.find('/')) == listener.product;
-    attempt.unregistered = false;
-    if (claim.user && claim.certificate_names && attempt.lookup &&
-        attempt.lookup->status == auth::DeviceLookup::Status::kNone) {
-        attempt.lookup->device = stand_in(key);
-        attempt.unregistered = true;
-    }
-}
-
-std::shared_ptr<const auth::Device> Memberships::stand_in(std::string_view device_key) const {
+// The record of a client that has none. Null: the key is no device's.
+std::shared_ptr<const auth::Device> stand_in(std::string_view device_key,
+                                             const auth::Brought* brought) {
     const auto key = auth::parse_device_key(device_key);
-    const auto product = key ? registry_->catalogue()->product(key->product) : nullptr;
-    if (!key || product == nullptr || !product->any_certificate) {
+    if (!key) {
         return nullptr;
     }
     auto device = std::make_shared<auth::Device>();
     device->product = key->product;
     device->name = key->name;
+    if (brought != nullptr) {
+        device->tags = brought->tags;
+    }
     return device;
 }
 
+// A whole fleet may share one device's login, so only users have a limit by default.
+std::uint32_t sessions_max_of(const auth::Product& product, bool user, std::uint32_t level) {
+    if (user) {
+        return product.limits.sessions_max.value_or(auth::kUserSessionsDefault);
+    }
+    return product.any_client_id && level >= kLevelOfOwners
+               ? product.limits.sessions_max.value_or(0)
+               : 0;
+}
+
+}  // namespace
+
+std::pair<Denial, std::string_view> Memberships::note_login(
+    Attempt& attempt, const auth::ListenerPolicy& listener) const {
+    auth::Claim& claim = attempt.claim;
+    const std::string_view key = claim.device_key;
+    const std::string_view product_name = key.substr(0, key.find('/'));
+    claim.user = !listener.product.empty() && product_name == listener.product;
+    attempt.unregistered = false;
+    const auto product = registry_->catalogue()->product(product_name);
+    if (product == nullptr) {
+        return {};
+    }
+    if (auth::reads_login(*product, claim.scheme)) {
+        auto brought = auth::read_brought(
+            *product, claim.scheme, attempt.answer ? attempt.answer->json : claim.token_claims);
+        if (!brought) {
+            return {Denial::kBadCredentials, brought.error()};
+        }
+        claim.expires_s = brought->expires_s.value_or(claim.expires_s);
+        if (brought->expires_s && claim.expires_s <= now_s()) {
+            return {Denial::kExpired, "`expire_at` from auth.http_url has passed"};
+        }
+        attempt.brought = std::make_unique<const auth::Brought>(std::move(*brought));
+    }
+    if (attempt.lookup && attempt.lookup->status == auth::DeviceLookup::Status::kNone) {
+        attempt.unregistered =
+            product->needs_no_record(claim.scheme, claim.user && claim.certificate_names);
+        attempt.lookup->device =
+            attempt.unregistered ? stand_in(key, attempt.brought.get()) : nullptr;
+    }
+    return {};
+}
+
+// recheck() then asks whether the product still needs no record.
 std::shared_ptr<const auth::Device> Memberships::device_for(
     Membership& membership, std::string_view device_key,
-    std::shared_ptr<const auth::Device> found) const {
+    std::shared_ptr<const auth::Device> found) {
     auth::Proof& proof = membership.proof;
     proof.unregistered = found == nullptr;
-    if (found == nullptr && proof.user && proof.certificate_names) {
-        return stand_in(device_key);
+    if (found == nullptr &&
+        (membership.brought != nullptr || (proof.user && proof.certificate_names))) {
+        return stand_in(device_key, membership.brought.get());
     }
     return found;
 }
@@ -86,6 +123,7 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
     membership->host = presented.host;
     const bool own = !device.permissions.empty() || device.limits != auth::DeviceLimits{};
     membership->own = own ? attempt.lookup->device : nullptr;
+    membership->brought = std::move(attempt.brought);
     membership->product = product;
     membership->listener = listener.permissions;
     auth::Subject subject;
@@ -103,7 +141,8 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
     verdict.grant.user = proof.user;
     verdict.grant.refuse_when_full = product->limits.refuse_when_full;
     verdict.grant.own_id = auth::is_own_client_id(proof.client_id, device);
-    verdict.grant.sessions_max = proof.user ? product->limits.sessions_max : 0;
+    verdict.grant.sessions_max =
+        sessions_max_of(*product, proof.user, registry_->catalogue()->level);
     if (registry_->catalogue()->level >= kLevelOfOffers) {
         verdict.grant.incarnation =
             proof.unregistered ? kUnregistered : std::max(device.incarnation, kUnnumbered);
@@ -134,9 +173,8 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
 
 Denial Memberships::enter(const Entrant& entrant, Places& places) {
     const std::string product = entrant.device_key.substr(0, entrant.device_key.find('/'));
-    places.of_product = counts_.enter(product, entrant.most);
-    if (!places.of_product) {
-        return Denial::kProductFull;
+    if (const Denial full = enter_owner(product, entrant.most, places.of_product); full != Denial::kNone) {
+        return full;
     }
     if (entrant.further) {
         places.further = counts_.enter_further(entrant.device_key, entrant.client_id);
@@ -145,8 +183,60 @@ Denial Memberships::enter(const Entrant& entrant, Places& places) {
     return Denial::kNone;
 }
 
+Denial Memberships::enter_owner(const std::string& owner, std::uint32_t most,
+                                ProductCounts::Place& place) {
+    const auto catalogue = known_catalogue();
+    const auth::Quota* quota = catalogue == nullptr ? nullptr : catalogue->quota(owner);
+    if (quota != nullptr && quota->connections_max != 0) {
+        most = most == 0 ? quota->connections_max : std::min(most, quota->connections_max);
+    }
+    place = owner.starts_with('@') ? counts_.enter_token(owner, most, ProductCounts::Kind::kClient)
+                                   : counts_.enter(owner, most);
+    if (!place) {
+        return Denial::kProductFull;
+    }
+    if (!has_place(place.beside())) {
+        place = {};
+        return Denial::kNodeShare;
+    }
+    return Denial::kNone;
+}
+
+bool Memberships::has_place_for_nobody() const {
+    const std::uint64_t open = counts_.open();
+    return has_place(open - std::min(open, counts_.total(ProductCounts::Kind::kClient) + 1));
+}
+
+// Nothing is kept where no second owner can come. The connection that asks is open already, and has
+// its descriptor.
+bool Memberships::has_place(std::uint64_t own) const {
+    const auto catalogue = known_catalogue();
+    if (options_.connections_max == 0 || own == 0 ||
+        (!options_.admits_tokens && (catalogue == nullptr || catalogue->products.size() < 2))) {
+        return true;
+    }
+    const auto others_of = [](std::uint64_t used) { return used - std::min<std::uint64_t>(used, 1); };
+    const io::ClientDescriptors files = io::client_descriptors();
+    return has_fair_place(options_.connections_max, others_of(counts_.open()), own) &&
+           has_fair_place(files.capacity, others_of(files.used), own);
+}
+
+const auth::Catalogue* Memberships::rate_quotas() {
+    if (auto catalogue = known_catalogue(); catalogue != nullptr && catalogue != quotas_) {
+        has_rate_quotas_ = std::ranges::any_of(catalogue->quotas, [](const auto& one) {
+            return !one.first.starts_with('@') &&
+                   (one.second->publish_rate_max != 0 || one.second->publish_bytes_rate_max != 0);
+        });
+        quotas_ = std::move(catalogue);
+    }
+    return has_rate_quotas_ ? quotas_.get() : nullptr;
+}
+
 Denial Memberships::admit_nobody(const auth::Presented& presented,
                                  const auth::ListenerPolicy& listener, Grant& grant) {
+    if (!has_place_for_nobody()) {
+        return Denial::kNodeShare;
+    }
     const auto& permissions = listener.of_others();
     if (permissions == nullptr && listener.anonymous) {
         return Denial::kNone;
@@ -171,6 +261,13 @@ Denial Memberships::admit_nobody(const auth::Presented& presented,
 }
 
 std::shared_ptr<const auth::Policy> Memberships::policy_for(const Membership& membership) {
+    const auth::Brought* brought = membership.brought.get();
+    return brought != nullptr && brought->permissions
+               ? auth::Policy::within(given_policy(membership), *brought->permissions)
+               : given_policy(membership);
+}
+
+std::shared_ptr<const auth::Policy> Memberships::given_policy(const Membership& membership) {
     using Mode = auth::Policy::Mode;
     const auth::Device* own = membership.own.get();
     const auth::Product& product = *membership.product;
@@ -248,7 +345,9 @@ Memberships::Rights Memberships::recheck(Membership& membership, std::string_vie
     if (auth::find_ban(*catalogue, membership.host, proof.client_id, device_key, now_s()) !=
         nullptr) {
         rights.denial = Denial::kBanned;
-    } else if (product == nullptr || (proof.unregistered && !product->any_certificate)) {
+    } else if (product == nullptr ||
+               (proof.unregistered &&
+                !product->needs_no_record(proof.scheme, proof.user && proof.certificate_names))) {
         rights.denial = Denial::kUnknownDevice;
     } else if (!product->enabled || (device != nullptr && !device->enabled)) {
         rights.denial = Denial::kDisabled;

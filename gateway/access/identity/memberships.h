@@ -29,13 +29,15 @@ public:
     void set_registry(auth::Registry* registry) { registry_ = registry; }
     void on_catalogue_changed() { policies_.clear(); }
 
-    // Effect: notes in the claim whether the client is a user, and gives a stand-in device to a
-    // user that needs no record. Precondition: the registry has answered.
-    void note_user(Attempt& attempt, const auth::ListenerPolicy& listener) const;
-    // The device record that governs a connection: `found`, or a stand-in for a user; null: none.
-    [[nodiscard]] std::shared_ptr<const auth::Device> device_for(
+    // Effect: notes whether the client is a user and what its login brings, and gives a stand-in
+    // device to a client that needs no record. Returns why its login cannot be taken, with a static
+    // text, or kNone. Precondition: the registry has answered.
+    std::pair<auth::Denial, std::string_view> note_login(
+        Attempt& attempt, const auth::ListenerPolicy& listener) const;
+    // The device record that governs a connection: `found`, or a stand-in; null: none.
+    [[nodiscard]] static std::shared_ptr<const auth::Device> device_for(
         Membership& membership, std::string_view device_key,
-        std::shared_ptr<const auth::Device> found) const;
+        std::shared_ptr<const auth::Device> found);
     // Puts the rights of an admitted device into `verdict`, or returns why it is refused.
     auth::Denial admit_as(Attempt& attempt, const auth::Presented& presented,
                           const auth::ListenerPolicy& listener, std::string credential,
@@ -45,6 +47,17 @@ public:
                               const auth::ListenerPolicy& listener, Grant& grant);
     // Effect: counts the connection against its product and device, or returns which one is full.
     auth::Denial enter(const Entrant& entrant, Places& places);
+    // The same for a product or a token alone. `most` is a limit beside its quota; 0: none.
+    auth::Denial enter_owner(const std::string& owner, std::uint32_t most,
+                             ProductCounts::Place& place);
+    // Whether those without an owner, which share the node as one, may keep one more connection.
+    [[nodiscard]] bool has_place_for_nobody() const;
+    // Effect: notes how many connections this loop has. Returns those of the node.
+    std::uint64_t count_open(std::uint64_t of_loop) {
+        return counts_.count_open(std::exchange(open_, of_loop), of_loop);
+    }
+    // The catalogue if a product has a quota of rates, and else null. It lives until the next call.
+    const auth::Catalogue* rate_quotas();
 
     // A session's rights after a recheck. With a null policy the session must end.
     struct Rights {
@@ -76,13 +89,15 @@ public:
     [[nodiscard]] std::uint64_t now_s() const;
 
 private:
+    // `own` is what an owner has beside the connection that asks.
+    [[nodiscard]] bool has_place(std::uint64_t own) const;
     // Converts seconds since 1970 to monotonic time; 0 stays 0.
     [[nodiscard]] MonoMs time_of(std::uint64_t until_s) const;
     // When the connection's token, certificate or credential first expires; 0: never.
     [[nodiscard]] MonoMs end_of(const Membership& membership) const;
     [[nodiscard]] std::shared_ptr<const auth::Policy> policy_for(const Membership& membership);
-    // An empty record for a user that its certificate names; null: the product asks for a real one.
-    [[nodiscard]] std::shared_ptr<const auth::Device> stand_in(std::string_view device_key) const;
+    // The same without what its login has brought.
+    [[nodiscard]] std::shared_ptr<const auth::Policy> given_policy(const Membership& membership);
     struct Compiled {
         std::shared_ptr<const auth::Product> product;
         std::shared_ptr<const auth::Policy> policy;
@@ -93,6 +108,9 @@ private:
     ProductCounts& counts_;
     AuthStatus& status_;
     auth::Registry* registry_ = nullptr;
+    std::uint64_t open_ = 0;
+    std::shared_ptr<const auth::Catalogue> quotas_;  // as rate_quotas() has last seen it
+    bool has_rate_quotas_ = false;
     // By product and listener; dropped when products change.
     absl::btree_map<std::tuple<std::string, const void*, auth::Policy::Mode>, Compiled> policies_;
 };

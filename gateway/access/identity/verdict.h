@@ -13,6 +13,7 @@
 #include "core/base/time.h"
 #include "gateway/access/auth/acl.h"
 #include "gateway/access/auth/authenticate.h"
+#include "gateway/access/auth/brought.h"
 #include "gateway/access/auth/callout.h"
 #include "gateway/access/auth/registry.h"
 #include "gateway/access/auth/scram.h"
@@ -64,6 +65,7 @@ struct Membership {
     std::uint64_t expires_s = 0;              // of a token or certificate
     std::uint64_t until_s = 0;                // of the credential
     std::shared_ptr<const auth::Device> own;  // its record, if it has permissions or limits itself
+    std::unique_ptr<const auth::Brought> brought;  // null: its product read nothing of its login
     std::shared_ptr<const auth::Product> product;
     std::shared_ptr<const std::vector<auth::Permission>> listener;
     Places places;
@@ -91,6 +93,7 @@ struct Attempt {
     bool unregistered = false;            // the device of `lookup` stands in for a record
     std::uint64_t generation = 0;         // of the registry, at the lookup
     std::optional<auth::CalloutAnswer> answer;
+    std::unique_ptr<const auth::Brought> brought;  // as in Membership
     std::optional<auth::DeviceLookup> lookup;
     std::optional<std::string> password;  // the hash that the password matches; empty: none
     PasswordAttempt login;

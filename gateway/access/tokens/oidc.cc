@@ -54,23 +54,9 @@ tl::expected<Verified, OidcRefusal> verified(std::string_view token, const std::
     return Verified{Claims::parse(read->json, nullptr, false), read->expires_s + checks.leeway_s};
 }
 
-// Null: there is none. Names with dots exist too, such as URLs and the ids of clients.
-const Claims* claim_at(const Claims& object, const std::string& path) {
-    if (const auto whole = object.find(path); whole != object.end()) {
-        return &*whole;
-    }
-    for (std::size_t dot = path.find('.'); dot != std::string::npos;
-         dot = path.find('.', dot + 1)) {
-        if (const auto inner = object.find(path.substr(0, dot)); inner != object.end()) {
-            return claim_at(*inner, path.substr(dot + 1));
-        }
-    }
-    return nullptr;
-}
-
 // The highest that the claims give.
 std::optional<Role> role_in(const Claims& claims, const OidcPolicy& policy) {
-    const Claims* values = claim_at(claims, policy.role_claim);
+    const Claims* values = auth::claim_at(claims, policy.role_claim);
     std::optional<Role> highest;
     if (values == nullptr || values->is_object()) {
         return highest;
@@ -86,7 +72,7 @@ std::optional<Role> role_in(const Claims& claims, const OidcPolicy& policy) {
 }
 
 Vouched operator_of(const Verified& token, std::optional<Role> role, const OidcPolicy& policy) {
-    const Claims* named = claim_at(token.claims, policy.name_claim);
+    const Claims* named = auth::claim_at(token.claims, policy.name_claim);
     const std::string name = named != nullptr && named->is_string()
                                  ? named->get<std::string>()
                                  : auth::text_of(token.claims, "sub");

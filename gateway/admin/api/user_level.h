@@ -33,7 +33,18 @@ inline std::string key_below_level(std::string_view device_key, std::uint32_t le
         level);
 }
 
+inline std::string device_below_level(const auth::Device& device, std::uint32_t level) {
+    return device.tags.size() > auth::kEarlierTagsMax && level < kLevelOfHigherLimits
+               ? needs_level("a device with more than 16 tags", kLevelOfHigherLimits)
+               : key_below_level(device.key(), level);
+}
+
 inline std::string product_below_level(const auth::Product& product, std::uint32_t level) {
+    if ((product.outside_logins || !product.permissions_claim.empty() ||
+         !product.tags_claim.empty()) &&
+        level < kLevelOfOutsideLogins) {
+        return needs_level("a product with outside_logins or claims", kLevelOfOutsideLogins);
+    }
     if (product.features != shadow::Features() && level < kLevelOfShadows) {
         return needs_level("a product with shadows or commands", kLevelOfShadows);
     }
@@ -50,9 +61,7 @@ inline std::string product_below_level(const auth::Product& product, std::uint32
         return below_user_level(product.any_certificate ? "any_certificate" : "filter_deliveries",
                                 level);
     }
-    return below_user_level(
-        product.limits.sessions_max == auth::kUserSessionsDefault ? "" : "limits.sessions_max",
-        level);
+    return below_user_level(product.limits.sessions_max ? "limits.sessions_max" : "", level);
 }
 
 inline std::string token_below_level(const access::Token& token, std::uint32_t level) {

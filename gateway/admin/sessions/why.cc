@@ -193,7 +193,7 @@ private:
                        "run `causeway device enable " + key_for_shell(device_) + "`");
         }
         if (known_.device.status == Status::kNone && !product->any_certificate &&
-            (last_ == nullptr || last_->cause == Cause::kPsk)) {
+            !product->outside_logins && (last_ == nullptr || last_->cause == Cause::kPsk)) {
             return say(
                 "unknown_device", "is not connected, and no such device is registered",
                 "check the name, or run `causeway device add " + key_for_shell(device_) + "`");

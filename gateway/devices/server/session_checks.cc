@@ -26,7 +26,9 @@ void SessionChecks::check_trust(std::uint64_t nonce) {
 void SessionChecks::check_catalogue(std::uint64_t nonce) {
     Connection& connection = *connections_.find_open(nonce);
     if (const identity::Membership* membership = connection.channel().membership()) {
-        if (memberships_.stale(*membership, device_of(connection))) {
+        // One that is not read may be waiting for a quota that has changed.
+        const bool waits = connection.session().online() && !connection.session().takes_packets();
+        if (waits || memberships_.stale(*membership, device_of(connection))) {
             apply_rights(connection, nullptr);
         }
     } else if (connection.channel().identified()) {
@@ -61,7 +63,8 @@ void SessionChecks::check_device(std::uint64_t nonce, std::shared_ptr<const auth
         return;
     }
     if (identity::Membership* membership = connection->channel().membership()) {
-        device = memberships_.device_for(*membership, device_of(*connection), std::move(device));
+        device = identity::Memberships::device_for(*membership, device_of(*connection),
+                                                   std::move(device));
     }
     if (device == nullptr) {
         memberships_.count_closed();
@@ -87,7 +90,8 @@ void SessionChecks::apply_rights(Connection& connection,
     }
     follow_product(connection);
     connections_.step(connection, [&](auto& session, auto& out) {
-        session.set_rates(rights.limits.publish_rate_max, rights.limits.publish_bytes_rate_max);
+        session.set_rates(rights.limits.publish_rate_max, rights.limits.publish_bytes_rate_max,
+                          out);
         if (!facts.empty()) {
             session.set_device(std::move(facts));
         }

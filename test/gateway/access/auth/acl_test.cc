@@ -239,6 +239,38 @@ std::vector<std::string> all(const std::vector<std::string>& levels, bool filter
     return out;
 }
 
+TEST(AclProperty, APolicyWithinAnotherAllowsWhatBothDo) {
+    const auto filters = all({"a", "", "$s", "${clientid}", "+", "#"}, true);
+    const auto topics = all({"a", "b", "", "$s"}, false);
+    const auto seed = std::random_device()();
+    SCOPED_TRACE(seed);
+    std::mt19937 random(seed);
+    const auto draw = [&] {
+        std::vector<Permission> rules;
+        while (rules.size() < 12) {
+            rules.push_back(rule(random() % 4 != 0, {filters[random() % filters.size()]}));
+        }
+        return rules;
+    };
+    for (int round = 0; round < 300; ++round) {
+        const Subject subject{"", round % 4 == 0 ? "+" : "b", "", ""};
+        const auto inner = draw();
+        const auto outer = draw();
+        const Policy::List lists[] = {outer};
+        const auto both = Access::bind(
+            Policy::within(Policy::compile(lists, Policy::Mode::kFiltering), inner), subject);
+        const auto one = filtering(inner, subject);
+        const auto other = filtering(outer, subject);
+        const std::string readable = both->read_filter();
+        for (const std::string& topic : topics) {
+            const bool may = one->may_receive(topic, 0) && other->may_receive(topic, 0);
+            ASSERT_EQ(both->may_receive(topic, 0), may) << topic;
+            ASSERT_EQ(both->may_publish(topic, 0, false), may) << topic;
+            ASSERT_EQ(read_filter_passes(readable, topic, 0), may) << topic;
+        }
+    }
+}
+
 TEST(AclProperty, CoverAndOverlapAgreeWithEveryTopic) {
     const auto filters = all({"a", "b", "", "$s", "+", "#"}, true);
     auto topics = all({"a", "b", "", "$s", "c"}, false);

@@ -21,7 +21,7 @@ Product sample() {
         {true, true, false, 0b111, std::nullopt, {"${product}/${device}/up/#"}},
         {true, false, true, 0b011, std::nullopt, {"${product}/${device}/down/+"}},
         {false, true, true, 0b111, true, {"#"}}};
-    product.limits = {100, {10, 4096}, 2048};
+    product.limits = {100, {10, 4096}, 2048, 0, false, kUserSessionsDefault};
     product.registration = {true, true, {{"0123456789abcdef", 5}}};
     return product;
 }
