@@ -77,6 +77,33 @@ bool has_spare_descriptors(std::size_t count) {
     return spare;
 }
 
+// The kernel gives out the lowest free number. So while high ones are free, many are. Else the free
+// ones are counted from below. The first would not do: a socket that changes its loop leaves a gap.
+ClientDescriptors client_descriptors() {
+    constexpr int kGapsMax = 64;
+    const int end = std::max(descriptor_plan().shared_end - kept_from_clients(), 0);
+    const auto capacity = static_cast<std::uint64_t>(end);
+    if (::fcntl(end - end / 16, F_GETFD) < 0 && ::fcntl(end - end / 8, F_GETFD) < 0) {
+        return {capacity, 0};
+    }
+    const int lowest = ::eventfd(0, EFD_CLOEXEC);
+    if (lowest < 0) {
+        return {capacity, capacity};
+    }
+    int gaps = 0;
+    int gap = lowest;
+    while (gap < end && gaps < kGapsMax) {
+        ++gaps;
+        const int next = ::fcntl(lowest, F_DUPFD_CLOEXEC, gap + 1);
+        gap = next < 0 ? end : next;
+        if (next >= 0) {
+            ::close(next);
+        }
+    }
+    ::close(lowest);
+    return {capacity, static_cast<std::uint64_t>(std::min(gap, end) - gaps)};
+}
+
 int place_socket(int socket, SocketUse use) {
     DescriptorPlan& plan = descriptor_plan();
     const auto [begin, end] = plan.bands.at(static_cast<std::size_t>(use));

@@ -45,6 +45,13 @@ void keep_from_clients(int count);
 // Whether `count` more descriptors could be opened, and leave half of the band of files free.
 [[nodiscard]] bool has_spare_descriptors(std::size_t count);
 
+// How many descriptors clients can have, and how many of them are in use at least.
+struct ClientDescriptors {
+    std::uint64_t capacity = 0;
+    std::uint64_t used = 0;
+};
+[[nodiscard]] ClientDescriptors client_descriptors();
+
 // Returns `socket` if it may stay where it is, a duplicate of it in the band of its use, or -1 if
 // it is refused. `socket` stays open in any case.
 [[nodiscard]] int place_socket(int socket, SocketUse use);

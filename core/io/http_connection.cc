@@ -5,6 +5,7 @@
 #include <openssl/x509.h>
 
 #include <ctime>
+#include <functional>
 #include <utility>
 
 #include "core/base/check.h"
@@ -26,6 +27,11 @@ bool peer_ended(const TlsSession& tls, std::int64_t now_s) {
     std::time_t now = now_s;
     // 0: its end cannot be read.
     return certificate != nullptr && X509_cmp_time(X509_get0_notAfter(certificate), &now) <= 0;
+}
+
+// A signature of AWS has its key before the first slash, and the rest differs in each request.
+std::size_t sender_of(std::string_view authorization) {
+    return std::hash<std::string_view>{}(authorization.substr(0, authorization.find('/')));
 }
 
 }  // namespace
@@ -59,7 +65,8 @@ std::unique_ptr<HttpParcel> HttpConnection::pack() {
     }
     TcpStream::loosen(std::move(stream_), host_.options().use, leaving_->stream);
     leaving_->input = std::move(input_);
-    leaving_->held_bytes = std::exchange(held_bytes_, 0);
+    leaving_->held = std::exchange(held_, {});
+    leaving_->kept = std::move(kept_);
     leaving_->head_only = head_only_;
     leaving_->peer_ended = peer_ended_;
     leaving_->ending = ending_;
@@ -69,7 +76,8 @@ std::unique_ptr<HttpParcel> HttpConnection::pack() {
 void HttpConnection::unpack(HttpParcel& parcel) {
     stream_->start(*this, std::move(parcel.stream.tls));
     input_ = std::move(parcel.input);
-    held_bytes_ = parcel.held_bytes;
+    held_ = parcel.held;
+    kept_ = std::move(parcel.kept);
     keep_alive_ = parcel.request.keep_alive;
     head_only_ = parcel.head_only;
     peer_ended_ = parcel.peer_ended;
@@ -103,7 +111,12 @@ void HttpConnection::process() {
         }
         const std::size_t before = input_.size();
         const HttpParser::Status status = parser_->parse(input_);
-        if (!hold(held_bytes_ + before - input_.size())) {
+        const std::size_t bytes = held_.bytes + before - input_.size();
+        if (const std::size_t sender = sender_of(parser_->authorization()); sender != held_.sender) {
+            release();
+            held_.sender = sender;
+        }
+        if (!hold(bytes)) {
             HttpResponse busy = http_error(503, "too many requests are under way");
             busy.headers.emplace_back("Retry-After", "1");
             refuse(std::move(busy));
@@ -137,8 +150,8 @@ void HttpConnection::process() {
 }
 
 bool HttpConnection::hold(std::size_t bytes) {
-    const bool held = host_.hold(held_bytes_, bytes);
-    held_bytes_ = held ? bytes : held_bytes_;
+    const bool held = host_.hold(held_.sender, held_.bytes, bytes);
+    held_.bytes = held ? bytes : held_.bytes;
     return held;
 }
 
@@ -224,6 +237,7 @@ void HttpConnection::answer(HttpResponse response) {
         response = exchange_->objection().value_or(std::move(response));
     }
     exchange_.reset();
+    kept_.of_request.reset();
     idle_since_ = boot_ms();
     release();
     const bool keep_alive = keep_alive_ && !response.close && !ending_;
@@ -347,6 +361,7 @@ void HttpConnection::done() {
     host_.timers().cancel(timer_);
     timer_ = {};
     release();
+    kept_ = {};
     if (!std::exchange(retired_, true)) {
         host_.retire(slot_);
     }

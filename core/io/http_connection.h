@@ -26,12 +26,19 @@ struct HttpExchange {
     std::uint64_t began_us = 0;
 };
 
+// The bytes of a request that count against the server's limit.
+struct HttpHeld {
+    std::size_t bytes = 0;
+    std::size_t sender = 0;  // A hash of its credentials.
+};
+
 // A connection on its way to another loop, with the request that is to be answered there.
 struct HttpParcel {
     LooseStream stream;
     HttpRequest request;
     std::string input;
-    std::size_t held_bytes = 0;
+    HttpHeld held;
+    HttpKept kept;
     bool head_only = false;
     bool peer_ended = false;
     bool ending = false;
@@ -50,7 +57,7 @@ public:
     [[nodiscard]] virtual LoopTimers& timers() = 0;
     // Effect: the bytes of requests that a connection holds count for it. False, without effect:
     // they would be too many for the server.
-    virtual bool hold(std::size_t before, std::size_t now) = 0;
+    virtual bool hold(std::size_t sender, std::size_t before, std::size_t now) = 0;
     // Seconds since 1970.
     [[nodiscard]] virtual std::int64_t now_s() const = 0;
 };
@@ -82,6 +89,7 @@ public:
     void begin_stream(HttpResponse head);
     bool write(std::string_view bytes);
     [[nodiscard]] std::size_t unsent_bytes() const { return stream_->queued_bytes(); }
+    [[nodiscard]] HttpKept& kept() { return kept_; }
 
     void on_open(Stream& stream) override;
     void on_bytes(Stream& stream, std::string_view bytes) override;
@@ -110,7 +118,8 @@ private:
     std::unique_ptr<HttpParser> parser_;      // Only while a request is coming in.
     std::shared_ptr<HttpExchange> exchange_;  // Only while a request is being answered.
     std::unique_ptr<HttpParcel> leaving_;     // Only while a request waits for pack().
-    std::size_t held_bytes_ = 0;              // Of the request coming in or being answered.
+    HttpHeld held_;              // Of the request coming in or being answered.
+    HttpKept kept_;
     MonoMs idle_since_;
     TimerWheel::Id timer_;
     std::uint32_t slot_;

@@ -111,6 +111,11 @@ bool HttpParser::take_expects_continue() {
     return equals_ignoring_case(std::string_view(expect.data(), expect.size()), "100-continue");
 }
 
+std::string_view HttpParser::authorization() const {
+    const auto value = state_->beast.get()[http::field::authorization];
+    return {value.data(), value.size()};
+}
+
 bool HttpParser::started() const { return state_->started; }
 
 }  // namespace causeway::io

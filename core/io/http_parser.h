@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "core/io/http_message.h"
 
@@ -43,6 +44,8 @@ public:
     // True once per request: the header is complete and the peer waits for «100 Continue» before it
     // sends the body.
     bool take_expects_continue();
+    // The header Authorization; empty: none has come so far. Not after take().
+    [[nodiscard]] std::string_view authorization() const;
     // Some bytes of a request have come.
     [[nodiscard]] bool started() const;
 

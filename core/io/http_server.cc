@@ -2,6 +2,7 @@
 #include "core/io/http_server.h"
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <map>
 #include <utility>
@@ -103,11 +104,17 @@ void HttpResponder::unless(Objection objection) {
     }
 }
 
+HttpKept* HttpResponder::kept() const {
+    const bool connected = exchange_ != nullptr && exchange_->connection != nullptr;
+    return connected ? &exchange_->connection->kept() : nullptr;
+}
+
 struct HttpServer::State final : HttpHost {
     // Of all servers beside each other, with what is on its way between them.
     struct Totals {
         std::atomic<std::size_t> connections{0};
         std::atomic<std::size_t> requests_bytes{0};
+        std::array<std::atomic<std::size_t>, 4'096> senders_bytes{};  // the same, by a hash
         std::vector<State*> beside;  // All but the one that listens. Fixed before the loops run.
     };
 
@@ -120,14 +127,7 @@ struct HttpServer::State final : HttpHost {
           wake(loop, [] {}) {}
 
     void handle(HttpRequest request, HttpResponder responder, std::string_view peer) override {
-        if (!std::exchange(turns_away, false)) {
-            handler(std::move(request), std::move(responder), peer);
-            return;
-        }
-        HttpResponse busy = http_error(503, "too many connections are open");
-        busy.headers.emplace_back("Retry-After", "1");
-        busy.close = true;
-        responder.respond(std::move(busy));
+        handler(std::move(request), std::move(responder), peer);
     }
     bool passes_on(const HttpRequest& request, std::uint32_t slot) override {
         const HttpServer* other = choose ? choose(request) : nullptr;
@@ -146,15 +146,7 @@ struct HttpServer::State final : HttpHost {
     }
     [[nodiscard]] const HttpServerOptions& options() const override { return server_options; }
     [[nodiscard]] LoopTimers& timers() override { return wheel; }
-    bool hold(std::size_t before, std::size_t now) override {
-        if (now <= before) {
-            totals->requests_bytes -= before - now;
-        } else if ((totals->requests_bytes += now - before) > server_options.requests_bytes_max) {
-            totals->requests_bytes -= now - before;
-            return false;
-        }
-        return true;
-    }
+    bool hold(std::size_t sender, std::size_t before, std::size_t now) override;
     [[nodiscard]] std::int64_t now_s() const override {
         const auto ms = server_options.wall_ms ? server_options.wall_ms() : clock.wall_ms();
         return static_cast<std::int64_t>(ms / 1000);
@@ -181,7 +173,6 @@ struct HttpServer::State final : HttpHost {
     Timer wake;
     std::map<std::uint32_t, State*> leaving;  // by slot
     bool newly_leaving = false;
-    bool turns_away = false;  // the request that is being taken in
     MonoMs room_sought_at = 0;
     std::atomic<bool> asked_for_room{false};
     std::vector<std::unique_ptr<HttpConnection>> slots;
@@ -189,6 +180,22 @@ struct HttpServer::State final : HttpHost {
     std::vector<std::unique_ptr<HttpConnection>> retired;
     std::unique_ptr<TcpListener> listener;
 };
+
+// The rule is that of docs/owners.md. A difference below zero wraps around, and so subtracts.
+bool HttpServer::State::hold(std::size_t sender, std::size_t before, std::size_t now) {
+    if (now == before) {
+        return true;
+    }
+    auto& of_sender = totals->senders_bytes.at(sender % totals->senders_bytes.size());
+    const std::size_t own = of_sender += now - before;
+    const std::size_t all = totals->requests_bytes += now - before;
+    if (now < before || all - (all - std::min(all, own)) / 9 <= server_options.requests_bytes_max) {
+        return true;
+    }
+    of_sender -= now - before;
+    totals->requests_bytes -= now - before;
+    return false;
+}
 
 // Returns how many it has closed.
 std::size_t HttpServer::State::close_idle(std::size_t count, MonoMs idle_ms) {
@@ -298,11 +305,10 @@ void HttpServer::State::take_in(HttpParcel& parcel, const ssl_ctx_st* tls) {
     parcel.ending = parcel.ending || tls != server_options.tls.get();
     if (StreamPtr stream = TcpStream::adopt(loop, parcel.stream)) {
         make_room();
-        turns_away = listener == nullptr && excess() != 0;
         add(std::move(stream)).unpack(parcel);
     } else {
         --totals->connections;
-        totals->requests_bytes -= parcel.held_bytes;
+        hold(parcel.held.sender, parcel.held.bytes, 0);
     }
 }
 

@@ -28,6 +28,12 @@ struct HttpExchange;
 // A stream takes nothing more while its client leaves so much unread.
 inline constexpr std::size_t kStreamUnsentBytesMax = std::size_t{1} << 20;
 
+// What handlers leave with a connection. It may end on any loop.
+struct HttpKept {
+    std::shared_ptr<void> of_connection;  // until the connection ends
+    std::shared_ptr<void> of_request;     // until the request is answered
+};
+
 // The one answer owed to a request. Move it to wherever the answer is made, on the same loop; it
 // may outlive the client and the server. Destroyed unused it answers 500.
 class HttpResponder {
@@ -59,6 +65,8 @@ public:
     // What it returns is sent in the place of the answer, and the client then counts as gone.
     using Objection = absl::AnyInvocable<std::optional<HttpResponse>()>;
     void unless(Objection objection);
+    // Null: the request has no connection, or not any more.
+    [[nodiscard]] HttpKept* kept() const;
 
     // Effect: sends the head of an answer whose body is all that is written until the responder
     // ends, and the connection with it. It is gone() at once after a HEAD, and later when the
@@ -79,13 +87,14 @@ struct HttpServerOptions {
     std::shared_ptr<ssl_ctx_st> tls;
     HttpLimits limits;
     std::size_t connections_max = 1024;         // One more is answered 503 and closed.
-    // So many more are let in, for requests that are not passed on to a server beside this one.
-    // Above connections_max, those that have been idle for longest are then closed.
+    // So many more are let in. Above connections_max, those that have been idle for longest are
+    // then closed.
     std::size_t connections_spare = 0;
     SocketUse use = SocketUse::kClient;         // One without a descriptor for this is closed.
     std::uint32_t request_timeout_ms = 30'000;  // From its first byte to its last: 408.
     std::uint32_t idle_timeout_ms = 75'000;     // Between requests, and for a stalled response.
     // Of all requests, from their first byte until they are answered: who brings more gets 503.
+    // What requests with other credentials hold counts at 8/9, so one client cannot take all.
     std::size_t requests_bytes_max = std::size_t{64} << 20;
     std::function<std::uint64_t()> wall_ms{};  // Since 1970; none: the system's clock.
 };

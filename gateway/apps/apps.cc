@@ -14,7 +14,7 @@ Apps::Apps(io::Loop& loop, Submitter& submitter, const AppParts& parts, Routes& 
                    [this] { return fleet_.catalogue()->level; }},
       fleet_{sets_, streams_.news, parts.authorizer, parts.keys, parts.catalogue},
       messages_(
-          submitter, marking_, routes,
+          submitter, marking_, parts.authorizer, routes,
           [this](std::string_view product) { return fleet_.catalogue()->features_of(product); }),
       timer_(loop, [this] { sets_.on_timer(); }),
       hook_(loop.at_turn_end([this] { end_turn(); })) {

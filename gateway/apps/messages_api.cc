@@ -9,6 +9,7 @@
 #include "core/message/output.h"
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"
+#include "core/message/usage.h"
 #include "gateway/apps/publish_options.h"
 #include "gateway/http/json_body.h"
 #include "gateway/queues/api/marking.h"
@@ -19,7 +20,7 @@ namespace {
 io::HttpResponse refusal_of(ResultCode code) {
     switch (code) {
         case ResultCode::kQuotaExceeded:
-            return error(507, "quota exceeded: the queue or the disk is full");
+            return error(507, std::string("quota exceeded: the queue or the disk is full").append(kSeeUsage));
         default:
             return error(503, "the core did not take the request: try again");
     }
@@ -39,9 +40,9 @@ Publish publish_of(const PublishOptions& options) {
 
 }  // namespace
 
-MessagesApi::MessagesApi(Submitter& submitter, Marking& marking, Routes& routes,
+MessagesApi::MessagesApi(Submitter& submitter, Marking& marking, Authorizer& authorizer, Routes& routes,
                          shadow::FeaturesOf features_of)
-    : submitter_(submitter), marking_(marking), features_of_(std::move(features_of)) {
+    : submitter_(submitter), marking_(marking), authorizer_(authorizer), features_of_(std::move(features_of)) {
     routes.add(
         "api.md",
         {{"POST /v1/publish",
@@ -100,18 +101,32 @@ void MessagesApi::publish(Call& call) {
         responder.respond(error(403, "the token's topics do not allow this one"));
         return;
     }
-    const GroupId set = submitter_.home(name);
-    if (!submitter_.available(set)) {
+    if (!submitter_.available(submitter_.home(name))) {
         marking_.answered(mark, "HTTP 503: the set has no leader", trace::Outcome::kFailed);
         io::HttpResponse busy = error(503, "the set has no leader: try again");
         busy.headers.emplace_back("Retry-After", "1");
         responder.respond(std::move(busy));
         return;
     }
+    if (const auto wait_s = authorizer_.pay(call.loop, call.who, {1, name.size() + payload->size()})) {
+        marking_.answered(mark, "HTTP 429", trace::Outcome::kFailed);
+        responder.respond(Error::too_fast().response(wait_s));
+        return;
+    }
     Publish command = publish_of(*options);
+    // The leader names a device as the holder. Older programs skip the tag.
+    const std::string holder = command.device.empty() ? owner_for_caller(call.who.id) : "";
+    command.holder = holder;
     command.topic = name;
     command.body = message;
     command.retain = retain.get<bool>();
+    submit(command, mark, std::move(responder));
+}
+
+void MessagesApi::submit(const Publish& command, const std::optional<trace::Mark>& mark,
+                         io::HttpResponder responder) {
+    const std::string_view name = command.topic;
+    const GroupId set = submitter_.home(name);
     std::string bytes;
     encode(CommandHeader{}, command, bytes);
     const std::uint64_t ask = next_ask_++;

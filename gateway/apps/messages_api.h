@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 
 #include <absl/container/flat_hash_map.h>
@@ -11,7 +12,7 @@
 #include "core/message/submitter.h"
 #include "core/shadow/topics.h"
 #include "core/trace/trace.h"
-#include "gateway/http/routes.h"
+#include "gateway/http/authorizer.h"
 
 namespace causeway::api {
 
@@ -22,7 +23,7 @@ public:
     static constexpr std::uint32_t kSlot = ~2U;  // in the tags of its commands
 
     // Effect: `routes` gets its row. All must outlive it.
-    MessagesApi(Submitter& submitter, Marking& marking, Routes& routes,
+    MessagesApi(Submitter& submitter, Marking& marking, Authorizer& authorizer, Routes& routes,
                 shadow::FeaturesOf features_of);
 
     // Of the commands it submitted; another's are ignored.
@@ -41,11 +42,14 @@ private:
     };
 
     void publish(Call& call);
+    void submit(const Publish& command, const std::optional<trace::Mark>& mark,
+                io::HttpResponder responder);
     void conclude(std::uint64_t ask, io::HttpResponse response, trace::Outcome outcome);
     void give_up(std::uint64_t ask);
 
     Submitter& submitter_;
     Marking& marking_;
+    Authorizer& authorizer_;
     shadow::FeaturesOf features_of_;
     // Bounded by the server's connections.
     absl::flat_hash_map<std::uint64_t, io::HttpResponder> pending_;

@@ -143,6 +143,8 @@ void SetClient::on_result_lost(const CommandTag& tag, bool sent) {
     finish(tag.token, std::nullopt, {}, sent);
 }
 
+bool SetClient::reads_crowded() const { return reads_.size() >= kWaitingReadsMax / 2; }
+
 void SetClient::read(Where where, RecordQuery query, Records::Take take) {
     if (reads_.size() >= kWaitingReadsMax) {
         after(0, [told = std::move(take)]() mutable { told(nullptr); });

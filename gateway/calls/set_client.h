@@ -107,6 +107,8 @@ public:
 
     // `take` gets null if the set does not answer.
     void read(Where where, RecordQuery query, Records::Take take);
+    // Whether half as many reads wait as may. The rest is for requests that need only a few.
+    [[nodiscard]] bool reads_crowded() const;
     // As read(), but decodes the answer with `decode(std::string_view, View&)`.
     template <typename View>
     void read_view(Where where, std::string record_key, Tell<View> tell) {

@@ -6,7 +6,9 @@
 #include <string>
 #include <string_view>
 
+#include "gateway/access/auth/rate_book.h"
 #include "gateway/http/aws/signature.h"
+#include "gateway/http/error.h"
 #include "gateway/http/routes.h"
 
 namespace causeway::api {
@@ -30,6 +32,16 @@ public:
                                 std::string_view peer, std::string why) = 0;
     // For a long poll. Effect: it is answered with 401 if the caller's token ends meanwhile.
     virtual void end_with_token(io::HttpResponder& responder, const access::Principal& who) = 0;
+    // Effect: the request and its connection count for the caller. admit() does this itself. An
+    // error says that the caller has too many, and the answer should close the connection.
+    virtual std::optional<Error> take_place(io::Loop& loop, io::HttpResponder& responder,
+                                            const access::Principal& who) = 0;
+    // Effect: charges what the caller publishes, sends or appends against the rates of its quota.
+    // Returns 0, or the seconds that it must wait. Then nothing is charged, and nothing may be
+    // done.
+    virtual std::uint64_t pay(io::Loop& loop, const access::Principal& who, auth::Traffic sent) = 0;
+    // The owner of what the caller makes. Empty below kLevelOfOwners.
+    [[nodiscard]] virtual std::string holder_for(const access::Principal& who) const = 0;
     [[nodiscard]] virtual bool tls() const = 0;
 };
 

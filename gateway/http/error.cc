@@ -35,6 +35,19 @@ void Error::put(std::string_view before, std::string& out) const {
     out.push_back('}');
 }
 
+Error Error::too_fast() {
+    return {429, "too_many",
+            "nothing was done: the caller is above publish_rate or publish_bytes_rate of "
+            "its quota; try again later"};
+}
+
+io::HttpResponse Error::response(std::uint64_t retry_after_s) const {
+    io::HttpResponse answer = response();
+    std::erase_if(answer.headers, [](const auto& one) { return one.first == "Retry-After"; });
+    answer.headers.emplace_back("Retry-After", std::to_string(retry_after_s));
+    return answer;
+}
+
 io::HttpResponse Error::response() const {
     std::string body;
     put("{", body);

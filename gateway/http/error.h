@@ -20,11 +20,19 @@ struct Error {
     [[nodiscard]] static Error of(CallError error, std::uint32_t level);
     // `name` has another revision than the request expects.
     [[nodiscard]] static Error conflict(std::string_view name);
+    // The caller is above a rate of its quota.
+    [[nodiscard]] static Error too_fast();
 
     [[nodiscard]] io::HttpResponse response() const;
+    // The same with a Retry-After.
+    [[nodiscard]] io::HttpResponse response(std::uint64_t retry_after_s) const;
     // Appends `before`, the members "error" and "code", and the brace that ends their object.
     void put(std::string_view before, std::string& out) const;
 };
+
+// The end of the text of an error that an owner's share or quota can cause too.
+inline constexpr std::string_view kSeeUsage =
+    "; or its owner has reached its share or quota: see causeway usage";
 
 // A response for a body that is JSON already.
 [[nodiscard]] io::HttpResponse json_answer(std::string body, int status = 200);

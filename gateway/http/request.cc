@@ -50,6 +50,14 @@ void Request::audit(std::function<void()> then) {
                        });
 }
 
+bool Request::pay(auth::Traffic sent) {
+    const std::uint64_t wait_s = authorizer_.pay(loop_, who, sent);
+    if (wait_s != 0) {
+        respond(Error::too_fast().response(wait_s));
+    }
+    return wait_s == 0;
+}
+
 void Request::shrink() {
     const io::HttpRequest over = std::exchange(http, {});  // Assigning alone keeps the buffers.
     body_ = {};

@@ -33,6 +33,10 @@ public:
     void audit(std::function<void()> then);
     // See Authorizer::end_with_token().
     void end_with_token() { authorizer_.end_with_token(responder, who); }
+    // See Authorizer::pay(). False: the request is answered.
+    bool pay(auth::Traffic sent);
+    // See Authorizer::holder_for().
+    [[nodiscard]] std::string holder() const { return authorizer_.holder_for(who); }
     // Effect: lets go of the HTTP request, because thousands may wait for their answers.
     void shrink();
 

@@ -33,8 +33,11 @@ std::string_view explain(Denial denial) {
         "it is banned (causeway ban list)",
         "it failed too often and is kept out for a while (auth.failure_out_s)",
         "it comes too often and is kept out for a while (auth.flapping_max)",
-        "its product has as many connections as it may (`connections_max` of the product)",
+        "its product has as many connections as it may (`connections_max` of the product, or its "
+        "quota)",
         "its device has too many connections beside its own",
+        "the node is nearly full, and its owner has most of the connections "
+        "(limits.connections_max)",
         "too many passwords wait to be checked (auth.password_threads)",
         "the device's record or auth.http_url gives no answer",
     };

@@ -44,10 +44,15 @@ constexpr Words kWords[] = {
     {Cause::kFlapping, "flapping", "it connects more often than auth.flapping_max allows",
      "find out why it reconnects, and wait for auth.flapping_out_s"},
     {Cause::kProductFull, "product_full", "its product has as many connections as it may",
-     "raise limits.connections_max of the product"},
+     "raise limits.connections_max of the product, or its quota"},
     {Cause::kDeviceFull, "device_full",
      "its device has too many connections under other client ids",
      "give the device a fixed client id"},
+    {Cause::kNodeShare, "node_share",
+     "the node is nearly full, and its product, or the clients without one, have most of the "
+     "connections",
+     "find out why they are so many, raise limits.connections_max or the limit of open files, or "
+     "add a node"},
     {Cause::kBusy, "busy", "too many passwords waited to be checked",
      "let it try again, or raise auth.password_threads"},
     {Cause::kUnavailable, "unavailable", "the registry or the login service did not answer",
@@ -95,7 +100,7 @@ constexpr Words kWords[] = {
     {Cause::kForeignSession, "foreign_session",
      "the session of its client id belongs to another user or device",
      "give it an id of its own, or end that session with `causeway client end`"},
-    {Cause::kUserFull, "user_full", "its user has as many sessions as it may",
+    {Cause::kUserFull, "user_full", "its user or device has as many sessions as it may",
      "give its clients fixed ids, end unused sessions, or raise limits.sessions_max of the "
      "product"},
     {Cause::kNoLeader, "no_leader", "the node got no answer from the leader of a set",

@@ -32,6 +32,7 @@ enum class Cause : std::uint8_t {
     kFlapping,
     kProductFull,
     kDeviceFull,
+    kNodeShare,
     kBusy,
     kUnavailable,
     // Before a CONNECT.

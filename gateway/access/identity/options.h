@@ -36,6 +36,9 @@ struct AuthOptions {
     // The gateway sets known_logins and delayed_refusals_max.
     std::shared_ptr<KnownLogins> known_logins;
     std::size_t delayed_refusals_max = 0;  // of wrong passwords, on each loop
+    // It also sets these two, by which owners share the node.
+    std::uint64_t connections_max = 0;  // 0: they do not
+    bool admits_tokens = false;         // A listener is for Kafka's clients.
     // Null: there are no devices here, and schemes refuse everybody.
     std::function<std::unique_ptr<auth::Registry>(io::Loop&, Submitter&)> make_registry;
     std::function<std::unique_ptr<auth::Callout>(io::Loop&)> make_callout;  // null: no callback

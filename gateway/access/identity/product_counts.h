@@ -1,8 +1,10 @@
-// How many connections the devices of each product have on this node, and which client ids a device
-// uses beside its own. Shared by the loops; the lock is taken at CONNECT, and at the end of
+// How many connections each owner (core/message/usage.h) has on this node, and which client ids a
+// device uses beside its own. Shared by the loops; the lock is taken at a login, and at the end of
 // connections with those further ids.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <map>
@@ -13,13 +15,32 @@
 
 #include <absl/container/flat_hash_map.h>
 
+#include "core/message/usage.h"
+
 namespace causeway::identity {
 
+// A node's capacity cannot be exceeded, so its reserve is small.
+inline constexpr std::uint64_t kNodeReserveParts = 32;
+
+// Whether an owner with `own` of the `used` places gets another. This is fair_room() with the reserve
+// inside the capacity: an owner that is alone gets 31/32, and one that has nothing gets the last.
+constexpr bool has_fair_place(std::uint64_t capacity, std::uint64_t used, std::uint64_t own) {
+    return fair_room({used * kNodeReserveParts, capacity * (kNodeReserveParts - 1)},
+                     own * kNodeReserveParts, kNodeReserveParts - 1) != 0;
+}
+
 class ProductCounts {
-    using Count = std::atomic<std::uint32_t>;
+    using Total = std::atomic<std::uint64_t>;
+    struct Count {
+        std::atomic<std::uint32_t> own{0};
+        std::shared_ptr<Total> total;
+    };
 
 public:
-    // One connection; counts until it is destroyed.
+    // Each kind is counted apart.
+    enum class Kind : std::uint8_t { kClient, kApiConnection, kApiRequest };
+
+    // One connection or request; counts until it is destroyed. It may outlive the counts.
     class Place {
     public:
         Place() = default;
@@ -31,32 +52,55 @@ public:
         }
         ~Place() {
             if (count_ != nullptr) {
-                count_->fetch_sub(1, std::memory_order_relaxed);
+                --count_->own;
+                --*count_->total;
             }
         }
         explicit operator bool() const { return count_ != nullptr; }
+        // How many other places its owner has. Precondition: it is true.
+        [[nodiscard]] std::uint32_t beside() const { return count_->own - 1; }
 
     private:
         std::shared_ptr<Count> count_;
     };
 
     // False in the result: `max` are there already. 0: any number.
-    Place enter(const std::string& product, std::uint32_t max) {
-        std::shared_ptr<Count> count;
-        {
-            const std::lock_guard lock(mutex_);
-            auto& found = counts_[product];
-            if (found == nullptr) {
-                found = std::make_shared<Count>(0);
-            }
-            count = found;
+    Place enter(const std::string& owner, std::uint32_t max, Kind kind = Kind::kClient) {
+        const std::lock_guard lock(mutex_);
+        Owners& owners = owners_.at(static_cast<std::size_t>(kind));
+        if (owners.counts.size() >= owners.sweep_at) {
+            std::erase_if(owners.counts, [](const auto& one) { return one.second->own == 0; });
+            owners.sweep_at = std::max(kSweepAtMin, 2 * owners.counts.size());
         }
-        if (count->fetch_add(1, std::memory_order_relaxed) >= max && max != 0) {
-            count->fetch_sub(1, std::memory_order_relaxed);
+        std::shared_ptr<Count>& count = owners.counts[owner];
+        if (count == nullptr) {
+            count = std::make_shared<Count>();
+            count->total = owners.total;
+        }
+        if (max != 0 && count->own >= max) {
             return {};
         }
-        return Place(std::move(count));
+        ++count->own;
+        ++*count->total;
+        return Place(count);
     }
+    // As enter(), where `max` is for a token's clients and requests together.
+    Place enter_token(const std::string& owner, std::uint32_t max, Kind kind) {
+        Place place = enter(owner, max, kind);
+        const bool over =
+            place && max != 0 && held(owner, Kind::kClient) + held(owner, Kind::kApiRequest) > max;
+        return over ? Place() : std::move(place);
+    }
+    // The places of all owners.
+    [[nodiscard]] std::uint64_t total(Kind kind) const {
+        return *owners_.at(static_cast<std::size_t>(kind)).total;
+    }
+    // Effect: a loop's clients, with or without an owner, go from `before` to `now`. Returns those
+    // of the node.
+    std::uint64_t count_open(std::uint64_t before, std::uint64_t now) {
+        return before == now ? open() : open_ += now - before;
+    }
+    [[nodiscard]] std::uint64_t open() const { return open_; }
 
     static constexpr std::size_t kFurtherMax = 8;  // client ids of one device
 
@@ -104,8 +148,23 @@ public:
 private:
     using Connections = std::map<std::string, std::uint32_t>;  // by client id
 
-    std::mutex mutex_;  // of all; as many counts_ as there are products that devices came from
-    std::map<std::string, std::shared_ptr<Count>> counts_;
+    static constexpr std::size_t kSweepAtMin = 64;
+    struct Owners {
+        std::map<std::string, std::shared_ptr<Count>> counts;
+        std::shared_ptr<Total> total = std::make_shared<Total>(0);
+        std::size_t sweep_at = kSweepAtMin;  // Owners without a place go at this size.
+    };
+
+    std::uint64_t held(const std::string& owner, Kind kind) {
+        const std::lock_guard lock(mutex_);
+        const auto& counts = owners_.at(static_cast<std::size_t>(kind)).counts;
+        const auto found = counts.find(owner);
+        return found == counts.end() ? 0 : found->second->own.load();
+    }
+
+    std::atomic<std::uint64_t> open_{0};
+    std::mutex mutex_;  // of all below
+    std::array<Owners, 3> owners_;  // by Kind
     absl::flat_hash_map<std::string, Connections> further_;  // by device
     std::uint64_t assigned_ = 0;
 };

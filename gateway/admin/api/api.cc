@@ -81,7 +81,8 @@ Api::Api(io::Loop& loop, const ApiOptions& options, const ApiParts& parts, MoreM
       evaluated_(std::move(rules)),
       lists_(std::make_unique<WholeLists>(loop, parts.node, evaluated_)),
       rules_(std::make_unique<RulesApi>(loop, parts.node, evaluated_, *lists_, parts.routes)),
-      guard_(loop, options.access, parts.directory, parts.log),
+      guard_(loop, options.access, parts.directory, parts.log,
+ {&parts.gateway.counts(), &parts.gateway.rates(), options.connections_max}),
       documents_(std::make_unique<DocumentsApi>(loop, parts.node, parts.directory, records_,
                                                 parts.routes)),
       devices_(std::make_unique<DevicesApi>(parts.directory, records_,
@@ -152,7 +153,7 @@ Result<std::unique_ptr<Api>> Api::open(io::Loop& loop, const ApiOptions& options
     http.connections_max = options.connections_max;
     // Probes and operators get in whatever apps do. Live streams can take 256 of these.
     constexpr std::size_t kSpareConnections = 512;
-    http.connections_spare = kSpareConnections;
+    http.connections_spare = kSpareConnections + CallerShares{.connections_max = options.connections_max}.reserve();
     http.use = io::SocketUse::kApi;
     http.tls = options.tls;
     auto server = io::HttpServer::listen(

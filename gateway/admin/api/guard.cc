@@ -48,6 +48,26 @@ bool is_from_other_page(const io::HttpRequest& request) {
     return is_cross_origin(request) || (site != "none" && site != "same-origin");
 }
 
+const auth::Quota* quota_of_caller(const auth::Catalogue& catalogue, const access::Principal& who) {
+    return catalogue.quotas.empty() ? nullptr : catalogue.quota(owner_for_caller(who.id));
+}
+
+sqs::Or<access::Principal> by_signature(const registry::Directory& directory, const io::HttpRequest& request,
+                                               const sqs::Signature& signature) {
+    const auto tokens = directory.shared_tokens();
+    const access::Token* token = tokens->signer(signature.key_id, now_s());
+    if (token == nullptr) {
+        return sqs::refuse(sqs::kInvalidKey, "the token ", signature.key_id,
+                           " is not known, revoked, expired or made without --sqs");
+    }
+    const sqs::Http http{request.method, request.path, request.query, request.headers,
+                         request.body};
+    if (const auto good = sqs::verify(signature, http, token->sqs_secret, now_s()); !good) {
+        return tl::unexpected(good.error());
+    }
+    return access::principal_of(*token);
+}
+
 audit::Event event_of(const io::HttpRequest& request, std::string who, std::string_view peer) {
     audit::Event event;
     event.who = std::move(who);
@@ -76,11 +96,12 @@ void record_answer(audit::Log& log, audit::Event event, Call& call) {
 }  // namespace
 
 Guard::Guard(io::Loop& loop, AccessOptions options, const registry::Directory& directory,
-             audit::Log* log)
+             audit::Log* log, CallerShares shares)
     : loop_(loop),
       options_(std::move(options)),
       directory_(directory),
       log_(log),
+      shares_(shares),
       refusals_timer_(loop, [this] { record_refusals(loop_.now_ms()); }) {}
 
 // What was counted is not lost with the process.
@@ -173,7 +194,7 @@ std::optional<access::SignIn> Guard::unseal(std::string_view sealed) const {
     const auto& tokens = directory_.tokens().all();
     const auto token = tokens.find(std::string(sealed.substr(0, access::kTokenIdBytes)));
     auto sign_in = access::unseal(
-        sealed, token == tokens.end() ? options_.local_token_sha256 : token->second.sha256,
+        sealed, token == tokens.end() ? options_.local_token_sha256 : token->second->sha256,
         now_s());
     return sign_in && by_token(sign_in->token) && !sign_outs_.has(*sign_in) ? sign_in
                                                                             : std::nullopt;
@@ -203,22 +224,6 @@ std::optional<access::Principal> Guard::recognize(const io::HttpRequest& request
     return std::move(*who);
 }
 
-sqs::Or<access::Principal> Guard::by_signature(const io::HttpRequest& request,
-                                               const sqs::Signature& signature) const {
-    const auto tokens = directory_.shared_tokens();
-    const access::Token* token = tokens->signer(signature.key_id, now_s());
-    if (token == nullptr) {
-        return sqs::refuse(sqs::kInvalidKey, "the token ", signature.key_id,
-                           " is not known, revoked, expired or made without --sqs");
-    }
-    const sqs::Http http{request.method, request.path, request.query, request.headers,
-                         request.body};
-    if (const auto good = sqs::verify(signature, http, token->sqs_secret, now_s()); !good) {
-        return tl::unexpected(good.error());
-    }
-    return access::principal_of(*token);
-}
-
 sqs::Or<access::Principal> Guard::recognize_signed(
     const io::HttpRequest& request, const sqs::Or<std::optional<sqs::Signature>>& signature,
     std::string_view peer) {
@@ -229,7 +234,7 @@ sqs::Or<access::Principal> Guard::recognize_signed(
                                "the control group has not spoken yet: try again");
         }
         auto signer =
-            signature ? by_signature(request, **signature) : tl::unexpected(signature.error());
+            signature ? by_signature(directory_, request, **signature) : tl::unexpected(signature.error());
         if (!signer) {
             note({401, signer.error().text, ""}, request, peer);
         }
@@ -309,6 +314,10 @@ void Guard::admit_as(tl::expected<access::Principal, Refusal> known, Call call, 
     }
     if (!why.empty()) {
         refuse({403, std::move(why), who.id}, call.request, call.responder, call.peer);
+    } else if (const auto full = take_place(call.loop, call.responder, who)) {
+        io::HttpResponse response = full->response(1);
+        response.close = true;
+        call.responder.respond(std::move(response));
     } else if (right.change) {
         change(std::move(call), std::move(go));
     } else {
@@ -348,6 +357,40 @@ void Guard::end_with_token(io::HttpResponder& responder, const access::Principal
         return lasts ? std::nullopt
                      : std::optional(error(401, "the token was revoked or has expired meanwhile"));
     });
+}
+
+// What the main thread answers has the spare connections.
+std::optional<Error> Guard::take_place(io::Loop& loop, io::HttpResponder& responder,
+                                       const access::Principal& who) {
+    io::HttpKept* kept = shares_.counts == nullptr ? nullptr : responder.kept();
+    if (kept == nullptr) {
+        return std::nullopt;
+    }
+    if (auto full = &loop == &loop_ ? std::nullopt : shares_.count_connection(who.id, *kept)) {
+        return full;
+    }
+    const auto catalogue = directory_.shared_catalogue();
+    return shares_.count_request(quota_of_caller(*catalogue, who), *kept);
+}
+
+std::uint64_t Guard::pay(io::Loop& loop, const access::Principal& who, auth::Traffic sent) {
+    const auto catalogue = directory_.shared_catalogue();
+    const auth::Quota* quota = quota_of_caller(*catalogue, who);
+    if (quota == nullptr || shares_.rates == nullptr) {
+        return 0;
+    }
+    const MonoMs wait_ms = shares_.rates->pay_within(quota, {}, loop.now_ms());
+    if (wait_ms == 0) {
+        shares_.rates->pay_within(quota, sent, loop.now_ms());
+    }
+    return (wait_ms + 999) / 1000;
+}
+
+std::string Guard::holder_for(const access::Principal& who) const {
+    const bool known = directory_.shared_tokens() != nullptr;  // and with them the level
+    return known && directory_.shared_catalogue()->level >= kLevelOfOwners
+               ? owner_for_caller(who.id)
+               : std::string();
 }
 
 RefusedCounters Guard::refused() const {

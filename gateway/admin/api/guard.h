@@ -18,6 +18,7 @@
 #include "gateway/access/tokens/oidc.h"
 #include "gateway/access/tokens/permit.h"
 #include "gateway/access/tokens/sign_in.h"
+#include "gateway/admin/api/caller_shares.h"
 #include "gateway/admin/api/refusals.h"
 #include "gateway/admin/audit/log.h"
 #include "gateway/admin/registry/directory.h"
@@ -47,7 +48,7 @@ class Guard final : public Authorizer {
 public:
     // `log` may be null: nothing is recorded. All must outlive it, and no loop runs after its end.
     Guard(io::Loop& loop, AccessOptions options, const registry::Directory& directory,
-          audit::Log* log);
+          audit::Log* log, CallerShares shares = {});
     ~Guard() override;
     Guard(const Guard&) = delete;
     Guard& operator=(const Guard&) = delete;
@@ -61,6 +62,10 @@ public:
     void note_forbidden(const io::HttpRequest& request, const access::Principal& who,
                         std::string_view peer, std::string why) override;
     void end_with_token(io::HttpResponder& responder, const access::Principal& who) override;
+    std::optional<Error> take_place(io::Loop& loop, io::HttpResponder& responder,
+                                    const access::Principal& who) override;
+    std::uint64_t pay(io::Loop& loop, const access::Principal& who, auth::Traffic sent) override;
+    [[nodiscard]] std::string holder_for(const access::Principal& who) const override;
     [[nodiscard]] bool tls() const override { return options_.tls; }
 
     [[nodiscard]] const AccessOptions& options() const { return options_; }
@@ -107,8 +112,6 @@ private:
     [[nodiscard]] tl::expected<access::Principal, Refusal> by_token(std::string_view text) const;
     [[nodiscard]] tl::expected<access::Principal, Refusal> by_loopback(
         const io::HttpRequest& request, std::string_view peer) const;
-    [[nodiscard]] sqs::Or<access::Principal> by_signature(const io::HttpRequest& request,
-                                                          const sqs::Signature& signature) const;
     void refuse(const Refusal& refusal, const io::HttpRequest& request,
                 io::HttpResponder& responder, std::string_view peer);
     void note(const Refusal& refusal, const io::HttpRequest& request, std::string_view peer);
@@ -119,6 +122,7 @@ private:
     AccessOptions options_;
     const registry::Directory& directory_;
     audit::Log* log_;
+    CallerShares shares_;
     access::SignOuts sign_outs_;
     mutable std::mutex mutex_;  // of the next two
     RefusedCounters refused_;

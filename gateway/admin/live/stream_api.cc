@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "core/message/usage.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/live/figures.h"
 
@@ -75,11 +76,14 @@ void StreamApi::handle(api::Call& call) {
 
 bool StreamApi::has_room_for(const access::Principal& who) const {
     const bool app = who.role == access::Role::kApp;
-    const auto alike = std::count_if(streams_.begin(), streams_.end(), [&](const auto& one) {
-        return app ? one.second.who.role == who.role : one.second.who.id == who.id;
-    });
+    std::size_t own = 0;
+    std::size_t of_apps = 0;
+    for (const auto& [id, stream] : streams_) {
+        own += stream.who.id == who.id ? 1 : 0;
+        of_apps += stream.who.role == access::Role::kApp ? 1 : 0;
+    }
     return streams_.size() < kStreamsMax &&
-           static_cast<std::size_t>(alike) < (app ? kStreamsOfAppsMax : kStreamsOfOneMax);
+           (app ? fair_room({of_apps, kStreamsOfAppsMax}, own) != 0 : own < kStreamsOfOneMax);
 }
 
 void StreamApi::open(Stream opened) {

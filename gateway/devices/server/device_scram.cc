@@ -32,6 +32,7 @@ mqtt::ReasonCode reason_of(Denial denial) {
             return ReasonCode::kConnectionRateExceeded;
         case Denial::kProductFull:
         case Denial::kDeviceFull:
+        case Denial::kNodeShare:
         case Denial::kBusy:
             return ReasonCode::kQuotaExceeded;
         case Denial::kUnavailable:

@@ -68,7 +68,9 @@ Result<std::unique_ptr<Gateway>> Gateway::open(const GatewayOptions& options,
     shard_options.auth.known_logins =
         std::make_shared<identity::KnownLogins>(identity::Authenticator::random_text());
     shard_options.limits.rates = &gateway->rates_;
-    shard_options.connections_max = std::max(1U, options.shard.connections_max / options.loops);
+    shard_options.auth.connections_max = options.shard.connections_max;
+    shard_options.auth.admits_tokens = std::ranges::any_of(
+        options.listeners, [](const ListenerOptions& one) { return one.of_driver.has_value(); });
     AdmissionOptions& admission = shard_options.admission;
     admission.half_open_max = std::max(1U, admission.half_open_max / options.loops);
     // They count as half open, and must leave room for others.

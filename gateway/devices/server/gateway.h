@@ -34,6 +34,9 @@ public:
     [[nodiscard]] const std::vector<std::uint16_t>& ports() const { return ports_; }
     // Each may be used only in a task that is posted to its loop.
     [[nodiscard]] const std::vector<std::unique_ptr<Shard>>& shards() const { return shards_; }
+    // What owners hold at this node, and have used of their rates. Any thread.
+    [[nodiscard]] identity::ProductCounts& counts() { return counts_; }
+    [[nodiscard]] auth::RateBook& rates() { return rates_; }
     void start();
     // Effect: new clients are refused, and those that are there stay. Any thread.
     void close_listeners();

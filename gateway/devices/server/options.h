@@ -19,7 +19,7 @@ using ListenerTls = transport::ListenerTls;
 
 struct ShardOptions {
     session::Limits limits;
-    std::uint32_t connections_max = 1'000'000;  // of this loop
+    std::uint32_t connections_max = 1'000'000;  // of all loops together
     // The longest that the first clients wait in the kernel for the core to take their CONNECTs.
     std::uint32_t core_wait_ms = 2'000;
     std::uint32_t output_bytes_max = 8U << 20;  // answers may exceed it by half
@@ -33,7 +33,7 @@ struct ShardOptions {
 
 struct GatewayOptions {
     std::uint32_t loops = 1;
-    // connections_max, half_open_max and accept_rate_max are of the whole gateway.
+    // half_open_max and accept_rate_max are of the whole gateway.
     ShardOptions shard;
     std::vector<ListenerOptions> listeners;
     std::uint32_t listen_backlog = 4096;  // of the listeners in the configuration

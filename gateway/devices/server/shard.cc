@@ -1,9 +1,19 @@
 #include "gateway/devices/server/shard.h"
 
+#include <algorithm>
+
 #include "core/io/clock.h"
 #include "core/message/body.h"
 
 namespace causeway::net {
+namespace {
+
+// One whose CLOSE is held back has no socket, and its device may be the one that asks for a place.
+std::uint64_t with_socket(std::uint64_t connections, const Submitter& submitter) {
+    return connections - std::min<std::uint64_t>(connections, submitter.pacing().closes);
+}
+
+}  // namespace
 
 Shard::Shard(const ShardOptions& options, identity::SlowWorkers& workers,
              identity::ProductCounts& counts, identity::PskChoices& choices,
@@ -47,6 +57,7 @@ void Shard::attach(const MakeSubmitter& make_submitter) {
     submitter_ = make_submitter(loop_, *this);
     guest_.submitter = submitter_.get();
     authenticator_.attach(*submitter_);
+    options_.limits.quotas = memberships().rate_quotas();
     connections_.attach(*submitter_);
     queues_.attach(*submitter_, connections_);
     hook_ = loop_.at_turn_end([this] { end_turn(); });
@@ -72,6 +83,7 @@ void Shard::end_turn() {
     queues_.end_turn();
     submitter_->flush();
     trimmer_.end_turn();
+    memberships().count_open(with_socket(connection_count(), *submitter_));
 }
 
 void Shard::set_tls(std::size_t listener, const ListenerTls& tls, bool recheck) {
@@ -97,10 +109,9 @@ void Shard::accept(io::AnyStreamPtr stream, const transport::Listener& listener,
     }
 }
 
-// One whose CLOSE is held back has no socket, and its device may be the one that asks.
 void Shard::let_in(transport::Lobby::Guest guest) {
-    if (connection_count() >= options_.connections_max &&
-        connection_count() >= options_.connections_max + submitter_->pacing().closes) {
+    if (memberships().count_open(with_socket(connection_count(), *submitter_) + 1) >
+        options_.connections_max) {
         refuse(guest, history::Cause::kNodeFull);
         return;
     }
@@ -152,6 +163,7 @@ void Shard::on_attempt(std::uint64_t nonce) {
 
 void Shard::on_released() {
     trimmer_.count();
+    memberships().count_open(with_socket(connection_count(), *submitter_));
     if (!connections_.reads() && connection_count() == 0) {
         grace_.start(0);
     }

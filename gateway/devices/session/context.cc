@@ -13,7 +13,7 @@ bool Extras::idle() const {
     return aliases.empty() && sent_aliases.empty() && held == nullptr && subscribes.empty() &&
            unsubscribes.empty() && consumer == nullptr && shared.empty() && receiving.empty() &&
            assigned_client_id.empty() && auth_method.empty() && exchange == nullptr &&
-           paid.latest_us() == 0 && traced.empty();
+           paid.latest_ns() == 0 && traced.empty();
 }
 
 Extras& Context::extras() {

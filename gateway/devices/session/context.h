@@ -14,13 +14,13 @@
 #include "core/base/check.h"
 #include "core/message/session_queues.h"
 #include "gateway/access/auth/acl.h"
+#include "gateway/access/auth/rate_book.h"
 #include "gateway/devices/mqtt/encode.h"
 #include "gateway/devices/session/authentication.h"
 #include "gateway/devices/session/inbound.h"
 #include "gateway/devices/session/offers.h"
 #include "gateway/devices/session/outbound.h"
 #include "gateway/devices/session/queue_flight.h"
-#include "gateway/devices/session/rate_book.h"
 #include "gateway/devices/session/timers.h"
 #include "gateway/devices/session/turn.h"
 
@@ -135,7 +135,7 @@ struct Extras {
     std::unique_ptr<AuthExchange> exchange;
     std::vector<Traced> traced;
     std::uint8_t auth_steps = 0;
-    RateTimes paid;  // of a client that has no account in the RateBook
+    auth::RateTimes paid;  // of a client that has no account in the RateBook
 
     [[nodiscard]] bool idle() const;
 };

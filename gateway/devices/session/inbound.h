@@ -43,8 +43,10 @@ public:
     std::uint32_t end() { return std::exchange(unanswered_, 0); }
 
     // Charges publishes against the client's rate limits. With none, it only holds a client that is
-    // above them by what its device has sent on other connections.
+    // above them by what its device or product has sent on other connections.
     void pay(Context& c, std::uint64_t publishes, std::uint64_t bytes, Effects& out);
+    // Effect: a held client waits no longer than its present rates ask.
+    void shorten_hold(Context& c, Effects& out);
 
 private:
     bool resolve_alias(Context& c, const mqtt::Publish& packet, std::string_view& topic,

@@ -5,6 +5,7 @@
 #include "core/base/seeded_bug.h"
 #include "core/message/body.h"
 #include "core/message/topic.h"
+#include "gateway/access/auth/registry.h"
 #include "gateway/devices/session/parts.h"
 
 namespace causeway::session {
@@ -27,6 +28,32 @@ std::uint64_t rate_account_of(const Context& c, std::uint32_t rate, std::uint32_
     const std::uint64_t device = hash64(access->device_key(), (std::uint64_t{rate} << 32U | bytes_rate) ^ c.admission->incarnation);
     const bool alone = c.admission->own_id || c.admission->ends_with_connection;
     return (alone ? device : hash64(c.client_id, device)) | 1U;
+}
+
+// Effect: charges the client, or its device, and its product. Returns how long it must wait.
+MonoMs charge(Context& c, auth::Traffic sent) {
+    const auto lower = [](std::uint32_t a, std::uint32_t b) {
+        return a == 0 || b == 0 ? std::max(a, b) : std::min(a, b);
+    };
+    const std::uint32_t rate =
+        lower(c.limits->publish_rate_max, c.admission ? c.admission->publish_rate_max : 0);
+    const std::uint32_t bytes_rate = lower(c.limits->publish_bytes_rate_max,
+                                           c.admission ? c.admission->publish_bytes_rate_max : 0);
+    const MonoMs now = c.timers.last_packet_at();
+    MonoMs wait_ms = 0;
+    if (rate != 0 || bytes_rate != 0) {
+        const auto cost = auth::RateTimes::cost_of(sent, {rate, bytes_rate});
+        if (const std::uint64_t account = rate_account_of(c, rate, bytes_rate); account != 0) {
+            wait_ms = c.limits->rates->pay(account, cost, now);
+        } else if (sent.messages != 0 || c.inbound.held_until() != 0) {
+            wait_ms = c.extras().paid.pay(cost, now);
+        }
+    }
+    if (c.limits->quotas != nullptr && c.access() != nullptr) {
+        const auth::Quota* quota = c.limits->quotas->quota(owner_in(c.access()->device_key()));
+        wait_ms = std::max(wait_ms, c.limits->rates->pay_within(quota, sent, now));
+    }
+    return wait_ms;
 }
 
 }  // namespace
@@ -148,30 +175,21 @@ void Inbound::deny_publish(Context& c, const mqtt::Publish& packet, Effects& out
 // Each publish moves the time by which all of them are paid for at the allowed rate; a client more
 // than a second ahead of its payments is not read until it is back.
 void Inbound::pay(Context& c, std::uint64_t publishes, std::uint64_t bytes, Effects& out) {
-    constexpr std::uint64_t kSecondUs = 1'000'000;
-    const auto lower = [](std::uint32_t a, std::uint32_t b) {
-        return a == 0 || b == 0 ? std::max(a, b) : std::min(a, b);
-    };
-    const std::uint32_t rate =
-        lower(c.limits->publish_rate_max, c.admission ? c.admission->publish_rate_max : 0);
-    const std::uint32_t bytes_rate = lower(c.limits->publish_bytes_rate_max,
-                                           c.admission ? c.admission->publish_bytes_rate_max : 0);
-    if (rate == 0 && bytes_rate == 0) {
+    if (c.limits->publish_rate_max == 0 && c.limits->publish_bytes_rate_max == 0 &&
+        (!c.admission || (c.admission->publish_rate_max == 0 &&
+                          c.admission->publish_bytes_rate_max == 0 && c.limits->quotas == nullptr))) {
         return;
     }
-    const std::uint64_t now_us = c.timers.last_packet_at() * 1000;
-    const RateTimes cost{rate == 0 ? 0 : publishes * kSecondUs / rate,
-                         bytes_rate == 0 ? 0 : bytes * kSecondUs / bytes_rate};
-    std::uint64_t ahead_us = 0;
-    if (const std::uint64_t account = rate_account_of(c, rate, bytes_rate); account != 0) {
-        ahead_us = c.limits->rates->pay(account, cost, now_us) - now_us;
-    } else if (publishes != 0) {
-        c.extras().paid.pay(cost, now_us);
-        ahead_us = c.extras().paid.latest_us() - now_us;
-    }
-    if (ahead_us > kSecondUs) {
+    if (const MonoMs wait_ms = charge(c, {publishes, bytes}); wait_ms != 0) {
         ++c.counters->limits.publish_rate;
-        held_until_ = c.timers.last_packet_at() + (ahead_us - kSecondUs + 999) / 1000;
+        held_until_ = c.timers.last_packet_at() + wait_ms;
+        out.deadline_changed = true;
+    }
+}
+
+void Inbound::shorten_hold(Context& c, Effects& out) {
+    if (held_until_ != 0) {
+        held_until_ = std::min(held_until_, c.timers.last_packet_at() + 1 + charge(c, {}));
         out.deadline_changed = true;
     }
 }

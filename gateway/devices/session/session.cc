@@ -224,10 +224,11 @@ void Session::set_expiry(MonoMs expires_at, Effects& out) {
     }
 }
 
-void Session::set_rates(std::uint32_t publishes, std::uint32_t bytes) {
+void Session::set_rates(std::uint32_t publishes, std::uint32_t bytes, Effects& out) {
     if (context_.admission) {
         context_.admission->publish_rate_max = publishes;
         context_.admission->publish_bytes_rate_max = bytes;
+        context_.inbound.shorten_hold(context_, out);
     }
 }
 

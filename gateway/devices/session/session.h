@@ -113,8 +113,8 @@ public:
     }
     // When its credentials end from now on; 0: they do not.
     void set_expiry(MonoMs expires_at, Effects& out);
-    // Other rates of the client's own; 0: none.
-    void set_rates(std::uint32_t publishes, std::uint32_t bytes);
+    // Other rates of the client's own; 0: none. Call it too when its product's quota has changed.
+    void set_rates(std::uint32_t publishes, std::uint32_t bytes, Effects& out);
     // The bytes that it may have unacknowledged from now on. With 0 the window adapts
     // (byte_window.h), unless the client has named a Receive Maximum. Once it is online.
     void limit_inflight(std::uint32_t bytes_max) {

@@ -21,10 +21,14 @@
 #include "gateway/devices/mqtt/packet.h"
 #include "gateway/devices/mqtt/reason_code.h"
 
+namespace causeway::auth {
+class RateBook;
+struct Catalogue;
+}
+
 namespace causeway::session {
 
 class AuthMethods;
-class RateBook;
 using history::Cause;
 
 // The limits and offers of a listener; shared by its sessions.
@@ -46,7 +50,9 @@ struct Limits {
     // Of one client, a second, 0: any. Beyond it the client is not read for a while.
     std::uint32_t publish_rate_max = 0;
     std::uint32_t publish_bytes_rate_max = 0;  // topic and payload
-    RateBook* rates = nullptr;                 // null: each connection has rates of its own
+    auth::RateBook* rates = nullptr;           // null: each connection has rates of its own
+    // Null: no product has a quota of rates. Else `rates` is not null either.
+    const auth::Catalogue* quotas = nullptr;
     // A 3.1.1 client that publishes at QoS 1 or 2 where it may not is closed; else it is
     // acknowledged and nothing is done («MQTT 3.1.1» §3.3.5).
     bool close_denied = true;

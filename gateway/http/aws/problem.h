@@ -47,6 +47,7 @@ inline constexpr Code kNoResource{"ResourceNotFoundException", 404};
 inline constexpr Code kOverLimit{"OverLimit", 403};
 inline constexpr Code kQueueExists{"QueueNameExists", 400, "QueueAlreadyExists"};
 inline constexpr Code kRequestExpired{"RequestExpired"};
+inline constexpr Code kThrottled{"RequestThrottled", 429};
 inline constexpr Code kTooManyEntries{"TooManyEntriesInBatchRequest", 400,
                                       "AWS.SimpleQueueService.TooManyEntriesInBatchRequest"};
 inline constexpr Code kUnavailable{"ServiceUnavailable", 503};

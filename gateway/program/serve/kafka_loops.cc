@@ -52,6 +52,7 @@ kafka::DriverOptions kafka_options(const Config& config, const KafkaLoops::Parts
     options.login_timeout_ms = MonoMs{limits.connect_timeout_s} * 1000;
     options.idle_timeout_ms = MonoMs{config.kafka_idle_timeout_s} * 1000;
     options.tokens = [&directory = parts.directory] { return directory.shared_tokens(); };
+    options.rates = &parts.gateway.rates();
     options.audit = [&log = parts.log](const kafka::Administered& what) {
         log.append({what.who, what.host, "KAFKA " + what.api, 202, 0, {{"name", what.name}}},
                    [](std::uint64_t) {});
@@ -100,6 +101,7 @@ std::string KafkaLoops::metrics() const {
         sum.kept_out += one.kept_out;
         sum.timed_out += one.timed_out;
         sum.token_ended += one.token_ended;
+        sum.too_many += one.too_many;
     }
     std::string text;
     const auto head = [&text](const std::string& name, const char* help) {
@@ -124,7 +126,7 @@ std::string KafkaLoops::metrics() const {
          {std::pair("login", done.logins_refused), std::pair("address", sum.kept_out),
           std::pair("token", sum.token_ended), std::pair("timeout", sum.timed_out),
           std::pair("bad_request", done.bad_requests), std::pair("unanswered", done.unanswered),
-          std::pair("slow", done.slow_closed)}) {
+          std::pair("slow", done.slow_closed), std::pair("too_many", sum.too_many)}) {
         absl::StrAppend(&text, "causeway_kafka_closed_total{reason=\"", reason, "\"} ", value,
                         "\n");
     }

@@ -203,6 +203,9 @@ void describe(const QueueRequestPtr& request) {
         json["changed_at_ms"] = found.revision.changed_at;
         json["oldest_sent_at_ms"] = found.oldest_sent_at;
         json["counts"] = counts_json(found.counts);
+        if (!found.settings.holder.empty()) {
+            json["charged_to"] = found.settings.holder;
+        }
         json["missing_sets"] = Json::array();
         for (const GroupId set : found.missing) {
             json["missing_sets"].push_back(set.value());
@@ -227,7 +230,8 @@ void define(const QueueRequestPtr& request) {
         change->request->client.catalog.change(
             change->request->queue,
             [change](queues::Definition& definition) { return change->edit(definition); },
-            [change](const queues::Definition& stored) { change->answer(stored); });
+            [change](const queues::Definition& stored) { change->answer(stored); },
+            change->request->holder());
     };
     if (request->http.method == "PUT" && !any_name) {
         request->find_similar(begin);

@@ -71,6 +71,9 @@ Error queue_error(mq::Fault fault, std::string_view queue) {
     if (const std::size_t at = told.text.find('@'); at != std::string::npos) {
         told.text.replace(at, 1, queue);
     }
+    if (fault == mq::Fault::kTooMany || fault == mq::Fault::kFull) {
+        told.text += kSeeUsage;
+    }
     return told;
 }
 

@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include "core/queue/sends.h"
 #include "gateway/queues/api/queue_settings.h"
 
 namespace causeway::api {
@@ -23,6 +24,15 @@ bool has_queue_right(const access::Principal& who, std::string_view queue,
     return (by_token && right != queues::kMayManage) || document.allows(who.id, right);
 }
 
+auth::Traffic traffic_of(const mq::Command& command) {
+    auth::Traffic sent;
+    mq::for_each_sent(command, [&sent](std::string_view, const mq::Message& one, std::size_t) {
+        ++sent.messages;
+        sent.bytes += one.body.size();
+    });
+    return sent;
+}
+
 QueueRequest::QueueRequest(const QueuesApi& of, Call& from, QueueOperation asked)
     : Request(of.authorizer, std::move(from)),
       api(of),
@@ -41,6 +51,10 @@ bool QueueRequest::knows(const std::vector<std::string_view>& queues, QueueOpera
         } else {
             missing.emplace(name);
         }
+    }
+    if (missing.size() > 1 && client.sets.reads_crowded()) {
+        refuse({503, "unavailable", "nothing was done: too many look-ups wait already; try again"});
+        return false;
     }
     lookups_ = missing.size();
     for (const std::string& name : missing) {
@@ -133,7 +147,11 @@ mq::Query QueueRequest::query_of(mq::Query::Kind kind) const {
 }
 
 void QueueRequest::call(GroupId set, mq::Action action, queues::Calls::Done done) {
-    const std::uint64_t number = api.marking.call(client.calls, set, {queue, std::move(action)},
+    mq::Command command{queue, std::move(action)};
+    if (const auth::Traffic sent = traffic_of(command); sent.messages != 0 && !pay(sent)) {
+        return;
+    }
+    const std::uint64_t number = api.marking.call(client.calls, set, std::move(command),
                                                   trace_context_of(http), std::move(done));
     if (responder.gone()) {
         client.sets.withdraw(number);

@@ -19,6 +19,9 @@ namespace causeway::api {
 [[nodiscard]] bool has_queue_right(const access::Principal& who, std::string_view queue,
                                    const queues::Document& document, std::uint8_t right);
 
+// The messages that the command sends, and the bytes of their bodies.
+[[nodiscard]] auth::Traffic traffic_of(const mq::Command& command);
+
 class QueueRequest;
 using QueueRequestPtr = std::shared_ptr<QueueRequest>;
 using QueueOperation = void (*)(const QueueRequestPtr& request);
@@ -47,7 +50,8 @@ public:
     void find_similar(absl::AnyInvocable<void(const std::string&)> take);
     [[nodiscard]] mq::Query query_of(mq::Query::Kind kind) const;
 
-    // Effect: the set applies the action, unless the caller leaves during backpressure. call() and
+    // Effect: the set applies the action, unless the caller leaves during backpressure, or is
+    // answered that it is above its rates. call() and
     // await() release the HTTP request, because thousands may wait.
     void call(GroupId set, mq::Action action, queues::Calls::Done done);
     // Effect: calls `operation` when the audit log has the request.

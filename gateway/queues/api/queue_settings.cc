@@ -212,7 +212,7 @@ void read_settings(JsonFields& body, const queues::Document& held, queues::Defin
     keys.emplace_back("revision");
     for (const std::string_view described :
          {"name", "created_at_ms", "changed_at_ms", "declared", "topic", "counts",
-          "oldest_sent_at_ms", "missing_sets"}) {
+          "oldest_sent_at_ms", "missing_sets", "charged_to"}) {
         if (body.names(described)) {
             keys.push_back(described);
         }

@@ -228,6 +228,9 @@ void send(const QueueRequestPtr& request) {
         }
     };
     mq::Send command{std::move(batch.messages)};
+    const bool is_new = request->definition(request->queue).fault == mq::Fault::kNotFound;
+    const std::string holder = is_new ? request->holder() : "";
+    command.holder = holder;
     const GroupId set = request->client.spreader.set_for(
         request->queue, request->definition(request->queue).settings, command);
     request->call(set, std::move(command), std::move(done));

@@ -30,17 +30,19 @@ void decide(const QueueRequestPtr& request, bool commits) {
         return;
     }
     const GroupId set = request->client.sets.home(request->queue);
-    request->call(
-        set, mq::Decide{request->id, commits}, [request, commits](const mq::Answer& answer) {
-            if (request->refuse_fault(answer.fault)) {
-                return;
-            }
-            std::string out = begin_state(*request, commits ? "committed" : "rolled_back");
-            if (commits) {
-                put_all_sent(answer.set, answer.outcomes, out.append(R"(,"results":)"));
-            }
-            request->answer(out + "}");
-        });
+    const std::string holder = request->holder();
+    request->call(set, mq::Decide{request->id, commits, holder},
+                  [request, commits](const mq::Answer& answer) {
+                      if (request->refuse_fault(answer.fault)) {
+                          return;
+                      }
+                      std::string out =
+                          begin_state(*request, commits ? "committed" : "rolled_back");
+                      if (commits) {
+                          put_all_sent(answer.set, answer.outcomes, out.append(R"(,"results":)"));
+                      }
+                      request->answer(out + "}");
+                  });
 }
 
 }  // namespace
@@ -51,7 +53,8 @@ void prepare(const QueueRequestPtr& request) {
     }
     JsonFields body = request->body();
     MessageReader reader;
-    mq::Prepare command{request->id, {}};
+    const std::string holder = request->holder();
+    mq::Prepare command{request->id, {}, holder};
     for (const JsonView& entry : body.list("messages", 1, mq::kBatchMax)) {
         JsonFields fields(entry, item_place("messages", command.messages.size()), request->problem);
         command.messages.push_back(reader.read(fields));

@@ -30,9 +30,13 @@ void send(const SqsCallPtr& call, const Definition& queue, bool fifo) {
     queues::Calls& calls = call->api.client.calls;
     const GroupId set =
         call->api.client.spreader.set_for(call->request.queue, queue.settings, command);
+    mq::Command sent{call->request.queue, std::move(command)};
+    if (const auto wait_s = call->api.authorizer.pay(call->api.loop, call->who, traffic_of(sent))) {
+        call->turn_away(Error::too_fast(), wait_s, false);
+        return;
+    }
     const std::uint64_t id = call->api.marking.call(
-        calls, set, {call->request.queue, std::move(command)}, call->context,
-        [call, fifo](const mq::Answer& answer) {
+        calls, set, std::move(sent), call->context, [call, fifo](const mq::Answer& answer) {
             if (!call->failed(answer.fault)) {
                 call->answer(sqs::entries_result(call->request, fifo, answer.outcomes));
             }
@@ -172,7 +176,8 @@ bool edit(SqsCall& call, Definition& queue) {
 void define(const SqsCallPtr& call) {
     call->api.client.catalog.change(
         call->request.queue, [call](Definition& queue) { return edit(*call, queue); },
-        [call](const Definition& queue) { conclude(*call, queue.fault); });
+        [call](const Definition& queue) { conclude(*call, queue.fault); },
+        call->api.authorizer.holder_for(call->who));
 }
 
 // Calls `then` with a queue to which the request will have messages sent, if the caller may send

@@ -77,6 +77,10 @@ void answer_sqs(const QueuesApi& api, Call& from) {
     call->who = std::move(*who);
     call->context = trace_context_of(http);
     call->request = std::move(*request);
+    if (const auto full = api.authorizer.take_place(api.loop, call->responder, call->who)) {
+        call->turn_away(*full, 1, true);
+        return;
+    }
     call->site.endpoint = api.authorizer.tls() || view.header("X-Forwarded-Proto") == "https"
                               ? "https://"
                               : "http://";
@@ -144,6 +148,15 @@ bool SqsCall::lacks(std::uint8_t right, std::string_view name, const queues::Doc
 void SqsCall::forbid(const std::string& why) {
     api.authorizer.note_forbidden(summary(), who, peer, why);
     answer(sqs::refuse(sqs::kAccessDenied, why));
+}
+
+void SqsCall::turn_away(const Error& why, std::uint64_t retry_after_s, bool closes) {
+    responder.filter([retry_after_s, closes](io::HttpResponse response, io::HttpResponder to) {
+        response.headers.emplace_back("Retry-After", std::to_string(retry_after_s));
+        response.close = closes;
+        to.respond(std::move(response));
+    });
+    answer(sqs::refuse(why.status == 429 ? sqs::kThrottled : sqs::kUnavailable, why.text));
 }
 
 io::HttpRequest SqsCall::summary() const {

@@ -23,6 +23,8 @@ struct SqsCall {
     bool lacks(std::uint8_t right, std::string_view name, const queues::Document& document);
     // Effect: answers, and records the refusal.
     void forbid(const std::string& why);
+    // Effect: answers an error of the authorizer, a 429 or 503, in the form that SDKs retry.
+    void turn_away(const Error& why, std::uint64_t retry_after_s, bool closes);
 
     // A `right` of 0 is the right to look at the queue.
     [[nodiscard]] bool may(std::uint8_t right, std::string_view name,

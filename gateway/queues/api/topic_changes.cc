@@ -40,8 +40,10 @@ void repeat_topic_change(const QueueRequestPtr& asked) {
 
 // Effect: stores the request's topic. If somebody came between, the operation begins again.
 void store_topic(const TopicRequestPtr& request, QueueOperation then) {
+    const std::string holder = request->topic.revision.number == 0 ? request->holder() : "";
     request->client.calls.call(
-        {request->queue, mq::DefineTopic{request->topic.revision.number, request->topic.settings}},
+        {request->queue,
+         mq::DefineTopic{request->topic.revision.number, request->topic.settings, holder}},
         [request, then](const mq::Answer& answer) {
             if (answer.fault == mq::Fault::kConflict && ++request->tries < kTopicChangeTries) {
                 request->load(repeat_topic_change);
@@ -233,7 +235,8 @@ void subscribe_endpoint(const TopicRequestPtr& request, mq::Subscription wanted,
             } else {
                 request->refuse(queue_error(made.fault, own_queue(*request)));
             }
-        });
+        },
+        request->holder());
 }
 
 }  // namespace

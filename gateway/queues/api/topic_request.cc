@@ -52,6 +52,7 @@ bool TopicRequest::refuse_topic_fault(mq::Fault fault) {
         why.text = sentence({"the topic ", queue, " has another revision; read it, and try again"});
     } else if (fault == mq::Fault::kTooMany) {
         why.text = "the set holds " + std::to_string(mq::kTopicsMax) + " topics; delete some";
+        why.text += kSeeUsage;
     }
     refuse(why);
     return true;

@@ -96,6 +96,7 @@ struct Catalog::Change {
     std::string queue;
     Edit edit;
     Known done;
+    std::string holder{};
     Definition definition{};
     int tries = 0;
 
@@ -206,9 +207,9 @@ void Catalog::list(const mq::Query& query, Calls::Seen seen) {
                                std::vector<mq::View> views) mutable { seen(merged(views, max)); });
 }
 
-void Catalog::change(std::string_view queue, Edit edit, Known done) {
-    try_change(
-        std::make_shared<Change>(Change{std::string(queue), std::move(edit), std::move(done)}));
+void Catalog::change(std::string_view queue, Edit edit, Known done, std::string holder) {
+    try_change(std::make_shared<Change>(
+        Change{std::string(queue), std::move(edit), std::move(done), std::move(holder)}));
 }
 
 void Catalog::try_change(const std::shared_ptr<Change>& change) {
@@ -219,6 +220,8 @@ void Catalog::try_change(const std::shared_ptr<Change>& change) {
             change->end(fault);
         } else if (change->edit(change->definition)) {
             change->definition.revision = found.revision;
+            change->definition.settings.holder =
+                fault == mq::Fault::kNotFound ? change->holder : found.settings.holder;
             define(change);
         } else {
             change->end(mq::Fault::kInvalid);

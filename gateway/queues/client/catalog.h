@@ -56,7 +56,8 @@ public:
 
     // Effect: reads, edits and stores the definition, and retries after a concurrent change. `done`
     // comes when the other sets have followed, or after 2 s. Fault kInvalid: `edit` said false.
-    void change(std::string_view queue, Edit edit, Known done);
+    // A new queue gets `holder`, and any other keeps its own.
+    void change(std::string_view queue, Edit edit, Known done, std::string holder = {});
     // Effect: deletes the queue. `done` comes when the other sets have followed, or after 2 s.
     void erase(std::string_view queue, absl::AnyInvocable<void(mq::Fault)> done);
 

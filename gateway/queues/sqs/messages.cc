@@ -323,10 +323,14 @@ Problem problem_of(mq::Fault fault, std::string_view queue) {
         case mq::Fault::kConflict:
             return {kUnavailable, named + " is being changed by others: try again"};
         case mq::Fault::kTooMany:
-            return {kOverLimit, "there are 100000 queues: delete some"};
+            return {kOverLimit,
+                    "there are 100000 queues: delete some; or the caller has reached its share or "
+                    "quota: see causeway usage"};
         case mq::Fault::kFull:
             return {kUnavailable,
-                    named + " is full: consume it, or raise its max_messages or max_bytes"};
+                    named +
+                        " is full: consume it, or raise its max_messages or max_bytes; or its "
+                        "owner has reached its share or quota: see causeway usage"};
         case mq::Fault::kTooLarge:
             return {kInvalidValue, named +
                                        " takes no message above its MaximumMessageSize, and at "

@@ -3,6 +3,7 @@
 #include <map>
 #include <utility>
 
+#include "core/message/usage.h"
 #include "gateway/http/system.h"
 #include "gateway/streams/api/record_json.h"
 #include "gateway/streams/api/stream_request.h"
@@ -21,8 +22,18 @@ struct Appending {
     std::map<std::uint32_t, streaming::Answer> answers{};
 
     Batches read_batches();
+    void release(std::size_t bytes) const;
     void answer();
 };
+
+void Appending::release(std::size_t bytes) const {
+    request->api.appending_bytes -= bytes;
+    const auto own = request->api.appending_of.find(request->who.id);
+    own->second -= bytes;
+    if (own->second == 0) {
+        request->api.appending_of.erase(own);
+    }
+}
 
 Batches Appending::read_batches() {
     const streaming::Settings& settings = request->stream->settings;
@@ -69,7 +80,10 @@ void Appending::answer() {
 }
 
 void append_to_stream(const StreamRequestPtr& request) {
-    if (request->api.appending_bytes >= kAppendingBytesMax) {
+    StreamsApi& api = request->api;
+    const auto own = api.appending_of.find(request->who.id);
+    if (fair_room({api.appending_bytes, kAppendingBytesMax},
+                  own == api.appending_of.end() ? 0 : own->second) == 0) {
         request->refuse(
             {503, "unavailable", "nothing was done: too many records wait already; try again"});
         return;
@@ -80,21 +94,27 @@ void append_to_stream(const StreamRequestPtr& request) {
         return;
     }
     const streaming::Definition& stream = *request->stream;
+    auth::Traffic sent{appending->partition_of_record.size(), 0};
     for (const auto& [index, builder] : batches) {
+        sent.bytes += builder.size();
         if (builder.size() > stream.settings.batch_bytes_max) {
             request->refuse_fault(streaming::Fault::kTooLarge);
             return;
         }
     }
+    if (!request->pay(sent)) {
+        return;
+    }
     request->shrink();
     partitions::Calls& calls = request->client.calls;
     for (auto& [index, builder] : batches) {
         const std::string batch = builder.finish();
-        request->api.appending_bytes += batch.size();
+        api.appending_bytes += batch.size();
+        api.appending_of[request->who.id] += batch.size();
         calls.call(stream.slots[index], streaming::Append{{stream.id, index}, batch},
                    [appending, partition = index, bytes = batch.size(),
                     count = batches.size()](const streaming::Answer& answer) {
-                       appending->request->api.appending_bytes -= bytes;
+                       appending->release(bytes);
                        appending->answers[partition] = answer;
                        if (appending->answers.size() == count) {
                            appending->answer();

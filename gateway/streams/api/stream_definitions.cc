@@ -71,6 +71,9 @@ Json description_json(const StreamRequest& request, const Survey& survey,
     const streaming::Definition& stream = *request.stream;
     Json json = definition_json(request, stream);
     json["counts"] = json_of(partitions::counts_by_stream(survey)[stream.id]);
+    if (!stream.settings.holder.empty()) {
+        json["charged_to"] = stream.settings.holder;
+    }
     json["offsets"] = json["groups"] = Json::array();
     json["missing_sets"] = missing_sets(survey.missing, groups.missing);
     for (std::uint32_t index = 0; index < stream.settings.partitions; ++index) {
@@ -162,6 +165,7 @@ void StreamChange::begin(Fault fault, const StreamPtr& found) {
     } else if (!edit(settings)) {
         answer(Fault::kInvalid, nullptr);
     } else {
+        settings.holder = request->holder();
         request->client.catalog.create(
             request->name, settings, [self = shared_from_this()](Fault made, const StreamPtr& it) {
                 if (made == Fault::kExists && !self->expected) {
@@ -291,8 +295,8 @@ void define(const StreamRequestPtr& request) {
         request->refuse(Error::invalid("the body must be a JSON object with settings"));
         return;
     }
-    for (const char* described : {"name", "id", "revision", "created_at_ms", "declared", "counts",
-                                  "offsets", "groups", "missing_sets"}) {
+    for (const char* described : {"name", "id", "revision", "created_at_ms", "declared",
+                                  "charged_to", "counts", "offsets", "groups", "missing_sets"}) {
         settings.erase(described);
     }
     change->request = request;

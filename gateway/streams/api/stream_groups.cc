@@ -106,7 +106,7 @@ void reset_to(const StreamRequestPtr& request, const std::vector<std::uint32_t>&
         return;
     }
     response.notes = {{"stream", request->name}};
-    request->client.groups.call({request->group, std::move(commit)},
+    request->client.groups.call({request->group, std::move(commit), request->holder()},
                                 [request, response](Fault fault, const auto& answer) {
                                     if (!refuse_for_group(*request, fault, answer.refusal)) {
                                         request->respond(response);

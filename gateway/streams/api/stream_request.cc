@@ -21,11 +21,15 @@ Error stream_error(streaming::Fault fault, std::string_view stream) {
             return Error::invalid(sentence({"this does not fit the settings of ", stream}));
         case F::kTooMany:
             return {507, "too_many",
-                    "the hub has too many streams, partitions, groups or offsets: delete some"};
+                    sentence(
+                        {"the hub has too many streams, partitions, groups or offsets: delete some",
+                         kSeeUsage})};
         case F::kFull:
-            return {507, "full",
-                    "quota exceeded: the streams of a set are at limits.streams_bytes_max; "
-                    "shorten their retention, truncate one, or raise the limit"};
+            return {
+                507, "full",
+                sentence({"quota exceeded: the streams of a set are at limits.streams_bytes_max; "
+                          "shorten their retention, truncate one, or raise the limit",
+                          kSeeUsage})};
         case F::kTooLarge:
             return {413, "too_large",
                     sentence({"the records for one partition exceed max_batch_bytes of ", stream,
@@ -121,6 +125,10 @@ void StreamRequest::locate(const std::vector<std::uint32_t>& indexes, StreamPlac
 
 void StreamRequest::seek(const std::vector<std::uint32_t>& indexes, std::uint64_t time_ms,
                          Located then) {
+    if (indexes.size() > 1 && client.sets.reads_crowded()) {
+        refuse({503, "unavailable", "nothing was done: too many look-ups wait already; try again"});
+        return;
+    }
     const auto search = gather<std::vector<streaming::Offset>>(indexes.size(), std::move(then));
     search->whole.resize(indexes.size());
     for (std::size_t i = 0; i < indexes.size(); ++i) {

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <string>
 
 #include "gateway/http/authorizer.h"
 #include "gateway/streams/client/client.h"
@@ -22,9 +23,10 @@ struct StreamsApi {
 
     // The long polls by the number of their fetch, each with what answers it at once.
     std::map<std::uint64_t, absl::AnyInvocable<void()>> polls{};
-    std::size_t appending_bytes = 0;  // of batches that no set has answered yet
-    std::uint32_t appends = 0;        // records without a key go to the partitions in turn
-    bool stopping = false;            // no read waits any more
+    std::size_t appending_bytes = 0;                    // of batches that no set has answered yet
+    std::map<std::string, std::size_t> appending_of{};  // the same by caller; none has 0
+    std::uint32_t appends = 0;  // records without a key go to the partitions in turn
+    bool stopping = false;      // no read waits any more
 
     // Effect: the long poll is answered soon, unless it has ended by then.
     void end_poll(std::uint64_t fetch);

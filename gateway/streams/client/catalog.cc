@@ -116,6 +116,7 @@ void Catalog::change(std::string_view name, Edit edit, Known done) {
             told(stream ? Fault::kInvalid : fault, nullptr);
             return;
         }
+        settings.holder = stream->settings.holder;
         define({stream->name, stream->revision, std::move(settings)},
                [this, stream, again = std::move(editor), last = std::move(told)](
                    Fault outcome, const StreamPtr& changed) mutable {

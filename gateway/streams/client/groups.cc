@@ -98,6 +98,7 @@ void Groups::take(std::uint64_t id, Fault fault, std::string_view bytes) {
     }
     if (const auto* join = std::get_if<group::Join>(&request.command.what)) {
         request.command.what = group::AwaitJoin{{answer.member, join->who.instance}};
+        request.command.holder.clear();
     } else if (auto* sync = std::get_if<group::Sync>(&request.command.what)) {
         sync->shares.clear();  // only followers wait, and theirs mean nothing
     }

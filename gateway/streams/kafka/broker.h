@@ -4,6 +4,8 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
+#include <string>
 
 #include "gateway/streams/client/client.h"
 #include "gateway/streams/kafka/budgets.h"
@@ -25,8 +27,8 @@ struct Broker {
     partitions::Client& streams;
     Options options;
     Counters counters{};
-    // Set when the hub can hold no more streams, or each refresh of metadata would try again.
-    MonoMs no_creation_until = 0;
+    // By owner. Set when it can have no more streams, or each refresh of metadata would try again.
+    std::map<std::string, MonoMs> no_creation_until{};
     Room room{streams.calls, kLoopBytesMax};
     Turns turns{streams.calls};
 };

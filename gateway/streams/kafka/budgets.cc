@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "core/message/usage.h"
+
 namespace causeway::broker {
 namespace {
 
@@ -16,8 +18,16 @@ std::uint64_t Room::enter(Tenant& tenant) {
     return last_;
 }
 
-bool Room::ask(std::size_t bytes) {
-    const bool fits = *held_ + bytes <= bytes_max_;
+Room::Account Room::account_of(const std::string& owner) {
+    if (!accounts_.contains(owner)) {
+        std::erase_if(accounts_, [](const auto& one) { return one.second.use_count() == 1; });
+        accounts_[owner] = std::make_shared<std::size_t>();
+    }
+    return accounts_[owner];
+}
+
+bool Room::ask(const Share& share, std::size_t bytes) {
+    const bool fits = bytes <= fair_room({*held_, bytes_max_}, *share.account());
     if (!fits && alarm_ == kNoAlarm) {
         alarm_ = calls_.sets.after(kCrowdedEveryMs, [this] { tell_tenants(); });
     }

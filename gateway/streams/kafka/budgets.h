@@ -7,12 +7,14 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <string>
+#include <utility>
 
 #include "gateway/streams/client/calls.h"
 
 namespace causeway::broker {
 
-// The memory budget of a loop for requests and unsent responses.
+// The memory budget of a loop for requests and unsent responses. Owners share it by fair_room().
 class Room {
 public:
     // While memory is short, a client has this long to send a request or to read a response.
@@ -25,19 +27,32 @@ public:
         virtual void on_crowded() = 0;
     };
 
+    // What one owner holds.
+    using Account = std::shared_ptr<std::size_t>;
+
     // Bytes that count against the budget while the Share lives. It may outlive the Room.
     class Share {
     public:
-        explicit Share(const Room& room) : held_(room.held_) {}
+        Share(const Room& room, Account account) : held_(room.held_), own_(std::move(account)) {}
         ~Share() { resize(0); }
         Share(const Share&) = delete;
         Share& operator=(const Share&) = delete;
 
         [[nodiscard]] std::size_t size() const { return size_; }
-        void resize(std::size_t bytes) { *held_ += bytes - std::exchange(size_, bytes); }
+        [[nodiscard]] const Account& account() const { return own_; }
+        void resize(std::size_t bytes) {
+            *own_ += bytes - size_;
+            *held_ += bytes - std::exchange(size_, bytes);
+        }
+        void move_to(Account account) {
+            *own_ -= size_;
+            own_ = std::move(account);
+            *own_ += size_;
+        }
 
     private:
         std::shared_ptr<std::size_t> held_;
+        Account own_;
         std::size_t size_ = 0;
     };
 
@@ -49,8 +64,10 @@ public:
     // Returns a number for leave().
     std::uint64_t enter(Tenant& tenant);
     void leave(std::uint64_t tenant) { tenants_.erase(tenant); }
-    // Whether `bytes` more fit. Effect: if not, all tenants soon get on_crowded().
-    bool ask(std::size_t bytes);
+    Account account_of(const std::string& owner);
+    // Whether `bytes` more fit for the owner of `share`. Effect: if not, all tenants soon get
+    // on_crowded().
+    bool ask(const Share& share, std::size_t bytes);
     [[nodiscard]] std::size_t held_bytes() const { return *held_; }
 
 private:
@@ -59,6 +76,7 @@ private:
     partitions::Calls& calls_;
     std::size_t bytes_max_;
     std::shared_ptr<std::size_t> held_ = std::make_shared<std::size_t>();
+    std::map<std::string, Account> accounts_;
     std::map<std::uint64_t, Tenant*> tenants_;
     std::uint64_t last_ = 0;
     std::size_t rounds_ = 0;

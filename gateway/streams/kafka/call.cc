@@ -15,7 +15,7 @@ Call::Call(Connection& connection, const kafka::Api& api, std::string frame)
       broker_(connection.broker_),
       api_(api),
       frame_(std::move(frame)),
-      share_(broker_.room) {
+      share_(broker_.room, connection.share_.account()) {
     kafka::Reader reader(frame_, {});
     reader(header_);
     body_ = reader.rest();
@@ -23,6 +23,16 @@ Call::Call(Connection& connection, const kafka::Api& api, std::string frame)
 }
 
 std::string Call::host() const { return gone() ? "" : connection_->peer_.host(); }
+
+std::string Call::owner() const { return gone() ? "" : connection_->peer_.owner(); }
+
+std::string Call::holder() const {
+    return !gone() && connection_->peer_.stores_owners() ? owner() : "";
+}
+
+MonoMs Call::pay(std::uint64_t records, std::uint64_t bytes) const {
+    return gone() ? 0 : connection_->peer_.pay(records, bytes);
+}
 
 const Cluster& Call::cluster() const { return connection_->cluster_; }
 

@@ -33,6 +33,13 @@ public:
     [[nodiscard]] bool may(Right right, std::string_view name) const;
     // Whether the client has any right to the stream.
     [[nodiscard]] bool may_see(std::string_view stream) const;
+    // See Peer. owner() and holder() are empty once the call is gone, and holder() also while
+    // commands may not name it.
+    [[nodiscard]] std::string owner() const;
+    [[nodiscard]] std::string holder() const;
+    [[nodiscard]] MonoMs pay(std::uint64_t records, std::uint64_t bytes) const;
+    // See Room::ask().
+    [[nodiscard]] bool ask_room(std::size_t bytes) const { return broker_.room.ask(share_, bytes); }
     // Whether the call's connection has ended, or its answer was written.
     [[nodiscard]] bool gone() const { return connection_ == nullptr; }
 

@@ -33,7 +33,7 @@ Connection::Connection(Broker& broker, const Cluster& cluster, Peer& peer, bool 
       cluster_(cluster),
       peer_(peer),
       tenancy_(broker.room.enter(*this)),
-      share_(broker.room),
+      share_(broker.room, broker.room.account_of({})),
       anonymous_(anonymous) {}
 
 Connection::~Connection() { stop(); }
@@ -133,7 +133,7 @@ bool Connection::open_frame() {
         close(Ending::kTooLarge, why_too_large(*size, logged_in()));
         return false;
     }
-    if ((*size > kOwnBytesMax || !calls_.empty()) && !broker_.room.ask(*size)) {
+    if ((*size > kOwnBytesMax || !calls_.empty()) && !broker_.room.ask(share_, *size)) {
         return false;
     }
     frames_.open();
@@ -334,6 +334,7 @@ tl::expected<void, std::string> Connection::log_in(std::string_view plain) {
     }
     auto login = peer_.log_in(parts[1], parts[2]);
     if (login && stage_ != Stage::kClosed) {
+        share_.move_to(broker_.room.account_of(peer_.owner()));
         stage_ = Stage::kServing;
     }
     return login;

@@ -59,7 +59,7 @@ void deliver(Delivery delivery, std::vector<streaming::Fetched> fetched) {
         }
         bytes += one.batches.size();
     }
-    const bool fits = bytes <= kOwnBytesMax || broker.room.ask(bytes);
+    const bool fits = bytes <= kOwnBytesMax || delivery.call->ask_room(bytes);
     for (std::size_t i = 0; i < fetched.size(); ++i) {
         const Delivery::Place& place = delivery.places[i];
         auto& topic = delivery.response.topics[place.topic];
@@ -127,7 +127,7 @@ void poll_partitions(const CallPtr& call, const kafka::FetchRequest& request,
     partitions::FetchRequest poll;
     std::uint32_t& bytes_max = poll.fetch.bytes_max;
     bytes_max = fetch_bound(request.bytes_max);
-    if (bytes_max > kOwnBytesMax && !broker.room.ask(bytes_max)) {
+    if (bytes_max > kOwnBytesMax && !call->ask_room(bytes_max)) {
         bytes_max = kOwnBytesMax;
     }
     // A client that expects room for all its partitions does not take turns among them itself.

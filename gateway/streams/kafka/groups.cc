@@ -71,6 +71,10 @@ void ask_group(const CallPtr& call, cg::Command command, GroupDone done) {
     if (std::holds_alternative<cg::Erase>(command.what)) {
         call->note_administered(command.group);
     }
+    if (std::holds_alternative<cg::Join>(command.what) ||
+        std::holds_alternative<cg::Commit>(command.what)) {
+        command.holder = call->holder();
+    }
     const std::uint64_t id = groups.call(
         std::move(command),
         [call, told = std::move(done)](Fault fault, const cg::Answer& answer) mutable {

@@ -10,6 +10,8 @@ namespace {
 using kafka::Error;
 
 constexpr std::size_t kPlacesUnderWayMax = 32;
+constexpr const char* kUsageAdvice =
+    "; or its owner has reached its share or quota: see causeway usage";
 
 struct Walk {
     CallPtr call{};
@@ -25,8 +27,8 @@ void walk_on(const std::shared_ptr<Walk>& walk) {
     if (std::exchange(walk->stepping, true)) {
         return;
     }
-    while (!walk->call->gone() && walk->begun < walk->count &&
-           walk->begun - walk->ended < kPlacesUnderWayMax) {
+    const std::size_t most = walk->call->streams().sets.reads_crowded() ? 1 : kPlacesUnderWayMax;
+    while (!walk->call->gone() && walk->begun < walk->count && walk->begun - walk->ended < most) {
         walk->work(walk->begun++, [walk] {
             ++walk->ended;
             walk_on(walk);
@@ -55,11 +57,16 @@ Refusal refusal_of(Fault fault) {
         case Fault::kTooMany:
             return {Error::kPolicyViolation,
                     absl::StrCat("a hub has at most ", streaming::kStreamsMax, " streams and ",
-                                 streaming::kAllPartitionsMax, " partitions; delete a stream")};
+                                 streaming::kAllPartitionsMax, " partitions (",
+                                 streaming::kEarlierStreamsMax, " and ",
+                                 streaming::kEarlierPartitionsMax,
+                                 " below format level 17); delete a stream", kUsageAdvice)};
         case Fault::kFull:
             return {Error::kKafkaStorageError,
-                    "the streams of this partition's set are at their limit of bytes; shorten "
-                    "their retention or raise the limit"};
+                    absl::StrCat(
+                        "the streams of this partition's set are at their limit of bytes; shorten "
+                        "their retention or raise the limit",
+                        kUsageAdvice)};
         case Fault::kTooLarge:
             return {Error::kMessageTooLarge,
                     "the batch is larger than the stream's max.message.bytes"};

@@ -96,18 +96,21 @@ void create_if_missing(const InquiryPtr& inquiry, std::size_t place, Next next) 
         return;
     }
     Broker& broker = inquiry->call->broker();
-    if (broker.streams.sets.now() < broker.no_creation_until) {
+    std::erase_if(broker.no_creation_until,
+                  [now = broker.streams.sets.now()](const auto& one) { return one.second <= now; });
+    if (broker.no_creation_until.contains(inquiry->call->owner())) {
         inquiry->found[place].fault = Fault::kTooMany;
         next();
         return;
     }
     inquiry->call->note_administered(name);
     inquiry->call->streams().catalog.create(
-        name, {},
-        [&broker, inquiry, place, then = std::move(next)](Fault fault, const auto& stream) mutable {
+        name, {.holder = inquiry->call->holder()},
+        [&broker, inquiry, place, owner = inquiry->call->owner(), then = std::move(next)](
+            Fault fault, const auto& stream) mutable {
             constexpr MonoMs kPauseMs = 10'000;
             if (fault == Fault::kTooMany) {
-                broker.no_creation_until = broker.streams.sets.now() + kPauseMs;
+                broker.no_creation_until[owner] = broker.streams.sets.now() + kPauseMs;
             }
             inquiry->found[place] = {stream, false, fault};
             then();

@@ -11,6 +11,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/tagged.h"
+#include "core/base/time.h"
 #include "core/kafka/messages.h"
 
 namespace causeway::broker {
@@ -66,6 +67,13 @@ public:
     [[nodiscard]] virtual bool may(Right right, std::string_view name) const = 0;
     // For the audit log: the client changes a stream or a group by this API.
     virtual void on_administered(std::string_view api, std::string_view name) = 0;
+    // Whose the client is (core/message/usage.h); empty: nobody's.
+    [[nodiscard]] virtual const std::string& owner() const = 0;
+    // Whether the cluster has kLevelOfOwners, so that commands may name the owner.
+    [[nodiscard]] virtual bool stores_owners() const = 0;
+    // Effect: charges records against the rates of the owner's quota. Returns how long the owner
+    // must wait before it produces more.
+    virtual MonoMs pay(std::uint64_t records, std::uint64_t bytes) = 0;
     // The client's address without port.
     [[nodiscard]] virtual const std::string& host() const = 0;
 };

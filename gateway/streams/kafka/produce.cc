@@ -20,6 +20,8 @@ constexpr kafka::Version kProduceOfStorageError = 4;
 constexpr kafka::Version kProduceOfZstd = 7;
 // What a command costs the loop beside its bytes.
 constexpr std::size_t kAppendCostBytes = 1'024;
+constexpr MonoMs kQuotaLookMs = 1'000;     // A Produce that waits sees a changed quota so soon.
+constexpr MonoMs kThrottleMaxMs = 10'000;  // and a client that pauses as it is told
 
 Refusal refusal_of_batch(BatchError error) {
     switch (error) {
@@ -57,6 +59,24 @@ public:
         }
     }
 
+    // Effect: goes on when the rates of the owner's quota allow it. Nothing is charged before then,
+    // so a client that gives up and sends again pays once. Those that have waited longest are let
+    // through a little earlier, so that the owner's connections take turns.
+    void begin(MonoMs began_at) {
+        SetClient& sets = call_->streams().sets;
+        const MonoMs wait_ms = call_->pay(0, 0);
+        if (const MonoMs lead_ms = (sets.now() - began_at) / 16; wait_ms > lead_ms) {
+            sets.after(std::min(wait_ms - lead_ms, kQuotaLookMs),
+                       [self = shared_from_this(), began_at] { self->begin(began_at); });
+            return;
+        }
+        go_on();
+    }
+
+private:
+    using Batch = kafka::ProduceRequest::Partition;
+    using Outcome = kafka::ProduceResponse::Partition;
+
     void go_on() {
         if (call_->gone()) {
             return;
@@ -75,10 +95,6 @@ public:
         count_down();
         call_->let_next_begin();
     }
-
-private:
-    using Batch = kafka::ProduceRequest::Partition;
-    using Outcome = kafka::ProduceResponse::Partition;
 
     // What can be said without reading the batch.
     [[nodiscard]] Refusal screen(const Batch& batch) const {
@@ -143,6 +159,8 @@ private:
         const streaming::Definition& stream = *found_[topic_].stream;
         const auto index = static_cast<std::uint32_t>(batch.index);
         partitions::Calls& calls = call_->streams().calls;
+        response_.throttle_ms = static_cast<std::int32_t>(
+            std::min(call_->pay(checked->head.count, batch.records.size()), kThrottleMaxMs));
         ++missing_;
         calls.call(
             stream.slots[index],
@@ -223,7 +241,8 @@ void serve(const CallPtr& call, kafka::ProduceRequest request) {
     Lookup lookup{names_of(request.topics), Right::kWrite};
     find_streams(call, std::move(lookup),
                  [call, kept = std::move(request)](std::vector<Found> found) mutable {
-                     std::make_shared<Production>(call, std::move(kept), std::move(found))->go_on();
+                     std::make_shared<Production>(call, std::move(kept), std::move(found))
+                         ->begin(call->streams().sets.now());
                  });
 }
 

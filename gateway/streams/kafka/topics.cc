@@ -121,6 +121,7 @@ void create_stream(const CallPtr& call, const kafka::CreateTopicsRequest::Wanted
                 then({});
             } else {
                 call->note_administered(name);
+                settings.holder = call->holder();
                 call->streams().catalog.create(
                     name, settings,
                     [call, last = std::move(then)](Fault outcome,

@@ -9,6 +9,10 @@ namespace {
 constexpr std::size_t kSentInTurnBytes = 256U << 10;
 static_assert(kSentInTurnBytes > io::kWritableMarkBytes, "or on_writable() would not come");
 
+constexpr std::string_view kLargestOwner =
+    "the node is nearly full, and its owner has most of the connections";
+constexpr std::string_view kAtQuota = "its token has as many connections as its quota allows";
+
 std::string_view cause_of(broker::Ending ending) {
     switch (ending) {
         case broker::Ending::kLeft:
@@ -50,6 +54,12 @@ void Connection::start() {
     channel_.start();
     if (!channel_.listener().options.proxy_protocol) {
         check_address();  // before it costs a handshake
+    }
+    if (channel_.open() && !who_.id.empty() &&
+        !services_.authenticator.memberships().has_place_for_nobody()) {
+        ++parts_.status.too_many;
+        tell(kLargestOwner, who_.id);
+        end(false);
     }
 }
 
@@ -197,7 +207,28 @@ tl::expected<void, std::string> Connection::log_in(std::string_view /*user*/,
     }
     who_ = access::principal_of(*token);
     token_id_ = token->id;
+    owner_ = owner_for_caller(who_.id);
+    const auth::Denial full = services_.authenticator.memberships().enter_owner(owner_, 0, place_);
+    if (full != auth::Denial::kNone) {
+        ++parts_.status.too_many;
+        tell(full == auth::Denial::kNodeShare ? kLargestOwner : kAtQuota, who_.id);
+        end(false);  // as above
+        return tl::unexpected<std::string>("the token has too many connections");
+    }
     return {};
+}
+
+bool Connection::stores_owners() const {
+    const auto catalogue = services_.authenticator.memberships().known_catalogue();
+    return catalogue != nullptr && catalogue->level >= kLevelOfOwners;
+}
+
+MonoMs Connection::pay(std::uint64_t records, std::uint64_t bytes) {
+    const auto catalogue = services_.authenticator.memberships().known_catalogue();
+    return catalogue == nullptr || parts_.options.rates == nullptr
+               ? 0
+               : parts_.options.rates->pay_within(catalogue->quota(owner_), {records, bytes},
+                                                  services_.loop.now_ms());
 }
 
 bool Connection::may(broker::Right right, std::string_view name) const {

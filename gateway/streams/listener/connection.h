@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "gateway/access/auth/rate_book.h"
 #include "gateway/access/identity/conduct.h"
 #include "gateway/access/tokens/permit.h"
 #include "gateway/access/transport/channel.h"
@@ -34,6 +35,7 @@ struct DriverOptions {
     MonoMs idle_timeout_ms = 600'000;
     // Returns the tokens, or null if the node does not know them yet.
     std::function<std::shared_ptr<const access::Tokens>()> tokens{};
+    auth::RateBook* rates = nullptr;  // of the node; null: no quota has rates
     std::function<void(const Administered&)> audit{};
     Declared declared{};
 };
@@ -45,6 +47,7 @@ struct DriverStatus {
     std::uint64_t kept_out = 0;  // the address is banned or locked out
     std::uint64_t timed_out = 0;
     std::uint64_t token_ended = 0;
+    std::uint64_t too_many = 0;  // for the quota of their owner, or its share of the node
 };
 
 // What the connections of one loop share.
@@ -92,6 +95,9 @@ private:
                                            std::string_view password) override;
     [[nodiscard]] bool may(broker::Right right, std::string_view name) const override;
     void on_administered(std::string_view api, std::string_view name) override;
+    [[nodiscard]] const std::string& owner() const override { return owner_; }
+    [[nodiscard]] bool stores_owners() const override;
+    MonoMs pay(std::uint64_t records, std::uint64_t bytes) override;
 
     // Effect: moves held responses to the socket's stream, until that has `bytes_max` to send.
     void pass_on(std::size_t bytes_max);
@@ -109,6 +115,8 @@ private:
     transport::Channel channel_;
     access::Principal who_{};
     std::string token_id_;  // empty: the client has shown no token
+    std::string owner_;
+    identity::ProductCounts::Place place_;
     MonoMs began_at_;
     MonoMs active_at_;
     std::uint64_t trust_changes_;

@@ -65,7 +65,7 @@ struct IdleServer final : io::HttpHost {
     void retire(std::uint32_t) override {}
     [[nodiscard]] const io::HttpServerOptions& options() const override { return defaults; }
     [[nodiscard]] io::LoopTimers& timers() override { return wheel; }
-    bool hold(std::size_t, std::size_t) override { return true; }
+    bool hold(std::size_t, std::size_t, std::size_t) override { return true; }
     [[nodiscard]] std::int64_t now_s() const override { return 0; }
 
     io::HttpServerOptions defaults;
@@ -129,9 +129,9 @@ protected:
     TestSet set;
     Marking marking{loop, nullptr};
     Routes routes;
-    MessagesApi messages{set, marking, routes, nullptr};
     registry::Directory directory;
     Guard guard{loop, {}, directory, nullptr};
+    MessagesApi messages{set, marking, guard, routes, nullptr};
     SetClient sets{set, [] { return MonoMs{1}; }};
     queues::Client client{sets};
     QueuesApi queues_api{loop, client, set, guard, nullptr, marking};

@@ -168,6 +168,20 @@ TEST_F(KafkaBroker, ThoseWhoHoldTheRoomGoOnlyWhenOthersNeedIt) {
     EXPECT_FALSE(client.ended);
 }
 
+TEST_F(KafkaBroker, AnOwnerThatHasAllTheRoomLeavesSomeForOthers) {
+    Room::Share greedy(broker.room, broker.room.account_of("@token:a"));
+    const Room::Share same(broker.room, broker.room.account_of("@token:a"));
+    Room::Share other(broker.room, broker.room.account_of("@token:b"));
+    ASSERT_TRUE(broker.room.ask(greedy, kLoopBytesMax));
+    greedy.resize(kLoopBytesMax);
+    EXPECT_FALSE(broker.room.ask(same, 1));
+    ASSERT_TRUE(broker.room.ask(other, kLoopBytesMax / 9));
+    other.resize(kLoopBytesMax / 9);
+    EXPECT_FALSE(broker.room.ask(other, 1));
+    greedy.resize(0);
+    EXPECT_TRUE(broker.room.ask(same, kFrameBytesMax));
+}
+
 TEST_F(KafkaBroker, ALongPollEndsWithItsClient) {
     client.send(fetch(30'000));
     turn();

@@ -119,6 +119,11 @@ struct ManualClient final : Peer {
     [[nodiscard]] bool may(Right, std::string_view) const override { return true; }
     void on_administered(std::string_view api, std::string_view) override { audited += api; }
     [[nodiscard]] const std::string& host() const override { return address; }
+    [[nodiscard]] const std::string& owner() const override { return logged_in_as; }
+    [[nodiscard]] bool stores_owners() const override { return true; }
+    MonoMs pay(std::uint64_t, std::uint64_t) override { return 0; }
+
+    std::string logged_in_as;
 
     // In the highest version that has the classic encoding.
     template <typename Request>
