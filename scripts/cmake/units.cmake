@@ -36,4 +36,4 @@ causeway_unit(unit_streams warm gateway_streams_client gateway_kafka gateway_job
 causeway_unit(unit_http warm gateway_tokens gateway_http gateway_queues_api gateway_streams_api gateway_shadows gateway_apps)
 causeway_unit(unit_admin cold gateway_audit gateway_registry gateway_backup gateway_api
               gateway_rulewatch gateway_sessions gateway_tracing gateway_alarms gateway_live gateway_console
-              gateway_sealing gateway_campus gateway_streamwatch)
+              gateway_sealing gateway_campus gateway_streamwatch gateway_usage)

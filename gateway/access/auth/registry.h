@@ -18,6 +18,7 @@
 #include "core/message/level.h"
 #include "gateway/access/auth/device.h"
 #include "gateway/access/auth/product.h"
+#include "gateway/access/auth/quota.h"
 
 namespace causeway::auth {
 
@@ -42,15 +43,21 @@ struct Ban {
     friend bool operator==(const Ban&, const Ban&) = default;
 };
 
-// All products and bans at one time. Replaced as a whole when one changes.
+// All products, bans and quotas at one time. Replaced as a whole when one changes.
 struct Catalogue {
     absl::btree_map<std::string, std::shared_ptr<const Product>, std::less<>> products;
     std::vector<Ban> bans;
+    absl::btree_map<std::string, std::shared_ptr<const Quota>, std::less<>> quotas;  // by owner
     std::uint32_t level = kLevel;  // the format level of the cluster
 
     [[nodiscard]] std::shared_ptr<const Product> product(std::string_view name) const {
         const auto found = products.find(name);
         return found == products.end() ? nullptr : found->second;
+    }
+    // Null: the owner has none.
+    [[nodiscard]] const Quota* quota(std::string_view owner) const {
+        const auto found = quotas.find(owner);
+        return found == quotas.end() ? nullptr : found->second.get();
     }
     [[nodiscard]] shadow::Features features_of(std::string_view name) const {
         const auto found = products.find(name);

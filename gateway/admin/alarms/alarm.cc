@@ -139,6 +139,12 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "One set does all the work for these topics, and no split divides it. At the limit of its "
      "lane it answers slowly.",
      "Run `causeway cluster spread NAME`, which first says what changes about order."},
+    {"budget_full", "When a budget is full, the new writes of its largest users are refused.",
+     "`causeway usage` shows who holds what. Mend that client and remove what it has left, hold "
+     "it with `causeway quota set`, or give the hub more room."},
+    {"quota_full", "At its quota, the new writes of this owner or device are refused.",
+     "`causeway usage` shows who holds what. Remove what is not needed, or raise the quota with "
+     "`causeway quota set`."},
 }};
 
 const Meaning& meaning_of(Kind kind) { return kMeanings.at(static_cast<std::size_t>(kind)); }

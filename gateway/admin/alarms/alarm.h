@@ -52,8 +52,10 @@ enum class Kind : std::uint8_t {
     kJobStopped,
     kZoneRisk,
     kBusyPrefix,
+    kBudgetFull,
+    kQuotaFull,
 };
-inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kBusyPrefix) + 1;
+inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kQuotaFull) + 1;
 
 enum class Severity : std::uint8_t { kNone, kWarning, kCritical };
 

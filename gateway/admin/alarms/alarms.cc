@@ -160,6 +160,7 @@ void Alarms::Keeper::on_sights(const std::vector<api::NodeSays>& said, std::uint
         }
     }
     find_losses(losses, round.findings);
+    name_owners(watcher_.usage(), round.findings);
     round.all_sets = !sets.empty() && sets.size() == parts_.node.sets().size();
     const Book next = judge_.next(stored_, round);
     if (next == stored_) {

@@ -65,6 +65,28 @@ std::string plain(std::string_view text, std::size_t bytes_max) {
     return line;
 }
 
+// Two names and their sentences fit into a cause.
+constexpr std::size_t kNameInCauseMax = 48;
+
+std::string member_text(const Fullness& of) {
+    return StrCat(of.budget == Budget::kStreamBytes  ? "stream "
+                  : of.budget == Budget::kQueueBytes ? "queue "
+                                                     : "device ",
+                  first_words(of.member, kNameInCauseMax));
+}
+
+std::string offender_text(const Fullness& of) {
+    if (of.owner_percent == 0) {
+        return "";
+    }
+    return StrCat(
+        of.owner.empty() ? " What is without an owner"
+                         : " The owner " + first_words(of.owner, kNameInCauseMax),
+        " holds ", of.owner_percent, " % of that",
+        of.member.empty() ? "" : StrCat(", its ", member_text(of), " ", of.member_percent, " %"),
+        ".");
+}
+
 struct Examination {
     const Facts& facts;
     const Options& options;
@@ -217,6 +239,38 @@ struct Examination {
             add(grade(percent, options.streams_full_percent, percent >= kAsGoodAsFullPercent),
                 Kind::kStreamsFull, {}, StrCat(set),
                 StrCat("The streams in set ", set, " are at ", percent, " % of their limit."));
+        }
+    }
+
+    // Inboxes and the bytes of streams have alarms of their own.
+    void budgets() {
+        for (const Fullness& one : facts.usage.budgets) {
+            const std::string budget(name(one.budget));
+            if (one.budget != Budget::kInboxBytes && one.budget != Budget::kStreamBytes) {
+                add(grade(one.percent, options.budget_full_percent,
+                          one.percent >= kAsGoodAsFullPercent),
+                    Kind::kBudgetFull, {}, budget,
+                    StrCat(is_hub_wide(one.budget) ? "The hub" : StrCat("Set ", one.set), " is at ",
+                           one.percent, " % of its ", budget, ".", offender_text(one)));
+            }
+        }
+    }
+
+    void quotas() {
+        for (const Fullness& one : facts.usage.quotas) {
+            const std::string budget(name(one.budget));
+            const std::string owner = first_words(one.owner, kNameInCauseMax);
+            const std::string largest = one.member.empty()
+                                            ? ""
+                                            : StrCat(" Its ", member_text(one), " holds ",
+                                                     one.member_percent, " % of that.");
+            add(grade(one.percent, options.budget_full_percent,
+                      one.percent >= kAsGoodAsFullPercent),
+                Kind::kQuotaFull, {}, StrCat(budget, ":", one.owner),
+                one.per_device ? StrCat("The ", member_text(one), " of ", owner, " is at ",
+                                        one.percent, " % of its quota of ", budget, ".")
+                               : StrCat("The owner ", owner, " is at ", one.percent,
+                                        " % of its quota of ", budget, ".", largest));
         }
     }
 
@@ -435,6 +489,8 @@ std::vector<Finding> findings_of(const Facts& facts, const Options& options) {
     examine.ways();
     examine.parking();
     examine.streams();
+    examine.budgets();
+    examine.quotas();
     examine.limits();
     examine.growth();
     examine.campus();
@@ -446,6 +502,19 @@ std::vector<Finding> findings_of(const Facts& facts, const Options& options) {
     examine.stuck();
     examine.lag();
     return std::move(examine.found);
+}
+
+void name_owners(const UsageState& usage, std::vector<Finding>& findings) {
+    for (Finding& finding : findings) {
+        if (finding.kind != Kind::kStreamsFull) {
+            continue;
+        }
+        for (const Fullness& one : usage.budgets) {
+            if (one.budget == Budget::kStreamBytes && StrCat(one.set) == finding.subject) {
+                finding.cause = plain(finding.cause + offender_text(one), kCauseBytesMax);
+            }
+        }
+    }
 }
 
 void find_losses(const LossesBySet& sets, std::vector<Finding>& findings) {

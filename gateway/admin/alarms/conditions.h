@@ -34,12 +34,15 @@ struct Facts {
     std::map<std::string, std::string> stopped_jobs;
     StreamsState streams;
     std::map<std::uint64_t, std::uint64_t> streams_full_percent;  // of the sets that are led here
+    UsageState usage;  // known only to the control group's leader
     GrowthFacts growth;
     placement::Survival survival;  // known only to the control group's leader
     CampusState campus;
 };
 
 [[nodiscard]] std::vector<Finding> findings_of(const Facts& facts, const Options& options);
+// Effect: the findings of full streams, which the leaders of sets make, name the largest owner.
+void name_owners(const UsageState& usage, std::vector<Finding>& findings);
 // Effect: if there are losses, adds the one finding that stands for them all.
 void find_losses(const LossesBySet& sets, std::vector<Finding>& findings);
 // The second in which the losses began, read from the cause of the finding of find_losses(). It

@@ -18,7 +18,8 @@ bool is_out_of_sight(const Finding& alarm, const Round& round) {
                             alarm.kind == Kind::kWaysFull || alarm.kind == Kind::kWayOld ||
                             alarm.kind == Kind::kRuleFailing || alarm.kind == Kind::kParked ||
                             alarm.kind == Kind::kParkingFull || alarm.kind == Kind::kJobStopped ||
-                            alarm.kind == Kind::kZoneRisk || alarm.kind == Kind::kBusyPrefix;
+                            alarm.kind == Kind::kZoneRisk || alarm.kind == Kind::kBusyPrefix ||
+                            alarm.kind == Kind::kBudgetFull || alarm.kind == Kind::kQuotaFull;
     return round.silent.contains(alarm.node) || (of_leaders && !round.all_sets);
 }
 
@@ -29,11 +30,14 @@ bool cause_is_kept_fresh(Kind kind) {
            kind == Kind::kZoneRisk;
 }
 
+// Critical means that writes are being refused.
+bool worsens_at_once(Kind kind) { return kind == Kind::kBudgetFull || kind == Kind::kQuotaFull; }
+
 // A loss or a stopped job is no passing state, and a burst may fill the other half of a share
 // within seconds.
 bool is_raised_at_once(Kind kind) {
     return kind == Kind::kMessagesLost || kind == Kind::kInboxFull || kind == Kind::kWaysFull ||
-           kind == Kind::kJobStopped;
+           kind == Kind::kJobStopped || worsens_at_once(kind);
 }
 
 bool has_room(const Book& book, const Finding& finding) {
@@ -120,7 +124,9 @@ void Judge::revise(Book& book, const std::map<std::string, Finding>& seen, const
             clearing_.insert(id);
         }
         // Losses go only when an operator has cleared them, so there is nothing to wait for.
-        if (!loss && !has_lasted(id, worse ? Change::kWorse : Change::kBetter, alarm, round.now)) {
+        const bool at_once = loss || (worse && worsens_at_once(alarm.kind));
+        if (!at_once &&
+            !has_lasted(id, worse ? Change::kWorse : Change::kBetter, alarm, round.now)) {
             continue;
         }
         if (severity != Severity::kNone) {

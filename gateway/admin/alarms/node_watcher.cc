@@ -111,6 +111,10 @@ void NodeWatcher::take(const node::Vitals& vitals) {
         facts_.streams =
             sources_.streams(vitals.groups.at(control::kControlGroup).leader == vitals.self);
     }
+    if (sources_.usage && vitals.level >= kLevelOfOwners) {
+        facts_.usage =
+            sources_.usage(vitals.groups.at(control::kControlGroup).leader == vitals.self);
+    }
     if (vitals.level < kLevelOfSplits ||
         vitals.groups.at(control::kControlGroup).leader != vitals.self) {
         facts_.growth = {};

@@ -25,6 +25,7 @@ public:
     [[nodiscard]] std::string metrics() const {
         return facts_.growth.metrics() + way_metrics(facts_.sets);
     }
+    [[nodiscard]] const UsageState& usage() const { return facts_.usage; }
 
 private:
     void ask_growth();

@@ -21,6 +21,7 @@ struct Options {
     std::uint64_t dead_letters = 1;
     std::uint64_t group_lag_records = 100'000;
     std::uint64_t streams_full_percent = 80;
+    std::uint64_t budget_full_percent = 80;  // also of a quota
     std::uint64_t growth_stuck_ms = 300'000;
     std::uint64_t campus_lag_ms = 30'000;
     std::uint64_t inbox_full_percent = 50;

@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/message/usage.h"
+
 namespace causeway::alarms {
 
 // A part of the program that runs from files.
@@ -31,6 +33,23 @@ struct StreamsState {
     std::uint64_t set_bytes_max = 0;
 };
 
+// How full a budget of a set is, or a quota, and who holds most of it.
+struct Fullness {
+    Budget budget{};
+    std::uint64_t set = 0;
+    std::uint64_t percent = 0;
+    std::string owner{};
+    std::uint64_t owner_percent = 0;   // of what is used
+    std::string member{};              // the owner's largest; empty: none is known
+    std::uint64_t member_percent = 0;  // of what is used
+    bool per_device = false;           // `percent` is that of the member, of the quota for each
+};
+
+struct UsageState {
+    std::vector<Fullness> budgets{};  // the fullest set of each, and every set of stream_bytes
+    std::vector<Fullness> quotas{};
+};
+
 struct CampusState {
     std::string other{};
     std::uint64_t lag_ms = 0;
@@ -48,6 +67,7 @@ struct Sources {
     std::function<std::vector<std::string>()> sink_dead_letters;  // names of queues
     std::function<void(TakeSinks)> sinks;                         // answers later
     std::function<StreamsState(bool in_charge)> streams;          // one node is in charge
+    std::function<UsageState(bool in_charge)> usage;
     std::function<CampusState()> campus;
 };
 

@@ -55,6 +55,7 @@ int run_command_line(int argc, char** argv) {
     add_trace_commands(app, exit_code);
     add_cluster_commands(app, exit_code);
     add_alarm_commands(app, exit_code);
+    add_usage_commands(app, exit_code);
     add_backup_commands(app, exit_code);
     add_migrate_commands(app, exit_code);
     add_campus_commands(app, exit_code);

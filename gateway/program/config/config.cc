@@ -358,6 +358,7 @@ std::string read_alarms(const Json& json, alarms::Options& out) {
     section.number("dead_letters", out.dead_letters, 0, 1'000'000'000);
     section.number("group_lag_records", out.group_lag_records, 0, 1'000'000'000'000);
     section.number("streams_full_percent", out.streams_full_percent, 0, 100);
+    section.number("budget_full_percent", out.budget_full_percent, 0, 100);
     section.seconds("growth_stuck_s", out.growth_stuck_ms, 0, 86'400);
     section.seconds("campus_lag_s", out.campus_lag_ms, 0, 86'400);
     section.number("inbox_full_percent", out.inbox_full_percent, 0, 100);

@@ -65,6 +65,9 @@ std::unique_ptr<alarms::Alarms> open_alarms(const alarms::Parts& parts,
     sources.streams = [&server = of.server](bool in_charge) {
         return server ? server->stream_watch().look(in_charge) : alarms::StreamsState{};
     };
+    sources.usage = [&upkeep = of.upkeep](bool in_charge) {
+        return upkeep.look_at_usage(in_charge);
+    };
     sources.campus = [&status = of.campus.status()] {
         const campus::Heartbeat& own = status.own;
         const bool paired = own.role == campus::Role::kFirst || own.role == campus::Role::kSecond;

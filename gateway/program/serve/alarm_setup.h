@@ -10,6 +10,7 @@
 #include "gateway/program/serve/api_server.h"
 #include "gateway/program/serve/sinks.h"
 #include "gateway/program/serve/standing.h"
+#include "gateway/program/serve/upkeep.h"
 #include "gateway/routing/router/rules_router.h"
 
 namespace causeway::root {
@@ -20,6 +21,7 @@ struct AlarmSources {
     std::function<std::vector<Standing>()> standings;
     const std::unique_ptr<ApiServer>& server;  // Opened later, if the node has an API.
     const campus::CampusApi& campus;
+    Upkeep& upkeep;
 };
 
 std::unique_ptr<alarms::Alarms> open_alarms(const alarms::Parts& parts,

@@ -268,9 +268,9 @@ Result<> Hub::open() {
                      tracing::Parts{admin_, *node_, ring_, routes_, *questions_,
                                     [](const std::string& line) { spdlog::warn("{}", line); }});
     campus_.emplace(admin_, *node_, routes_, config_.node.core);
-    alarms_ =
-        open_alarms({admin_, *node_, *gateway_, routes_, *questions_}, config_.alarms,
-                    {router_, sinks_, std::bind_front(&Hub::standings, this), api_, *campus_});
+    alarms_ = open_alarms(
+        {admin_, *node_, *gateway_, routes_, *questions_}, config_.alarms,
+        {router_, sinks_, std::bind_front(&Hub::standings, this), api_, *campus_, upkeep_});
     open_sealing();
     if (config_.api.enabled) {
         if (auto opened = open_api(); !opened) {
@@ -278,6 +278,7 @@ Result<> Hub::open() {
         }
     }
     upkeep_.attach(*node_, api_ ? &api_->served() : nullptr, routes_);
+    upkeep_.keep_quotas(admin_, *node_, directory_, api_ ? &api_->served() : nullptr, routes_);
     rule_watch_.attach(
         *node_, sets, routes_, *questions_,
         {std::bind_front(&Sinks::health, &sinks_), std::bind_front(&Sinks::retry_now, &sinks_)},
@@ -490,7 +491,8 @@ std::string Hub::more_metrics() {
            router::untaken_metric(router_.untaken_recalls()) + standing_metrics(standings()) +
            tracing_->metrics() + alarms_->metrics() + process_metrics(config_.node.data_dir) +
            (sealing_ ? sealing_->metrics() : "") + (kafka_ ? kafka_->metrics() : "") +
-           api_->stream_watch().metrics() + campus_->metrics() + sinks_.metrics();
+           api_->stream_watch().metrics() + campus_->metrics() + sinks_.metrics() +
+           upkeep_.metrics();
 }
 
 std::vector<Standing> Hub::standings() const {

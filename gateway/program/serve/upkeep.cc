@@ -8,6 +8,7 @@
 #include "core/io/thread_name.h"
 #include "core/io/timer.h"
 #include "gateway/admin/rulewatch/backfill_api.h"
+#include "gateway/admin/usage/usage_api.h"
 #include "gateway/streams/jobs/keeper.h"
 #include "rules/engine/fingerprint.h"
 
@@ -113,6 +114,17 @@ void Upkeep::attach(node::Node& node, api::Api* served, api::Routes& routes) {
         [&lookout](GroupId set, const auto& keys) { lookout.on_changed(set, keys); });
 }
 
+void Upkeep::keep_quotas(io::Loop& admin, node::Node& node, const registry::Directory& directory,
+                         api::Api* served, api::Routes& routes) {
+    SetClient* sets = served != nullptr ? &served->streams().sets : nullptr;
+    if (sets != nullptr) {
+        usage::add_routes(routes, node, directory, *sets);
+    }
+    if (config_.node.core) {
+        quotas_.emplace(admin, node, directory, sets);
+    }
+}
+
 void Upkeep::start(node::Node& node) {
     if (config_.node.core && !worker_ && !stopped_) {
         worker_ = std::make_unique<Worker>(node, config_, rules_);
@@ -131,6 +143,9 @@ void Upkeep::stop() {
     }
 }
 
-void Upkeep::close() { worker_.reset(); }
+void Upkeep::close() {
+    worker_.reset();
+    quotas_.reset();
+}
 
 }  // namespace causeway::root

@@ -1,5 +1,5 @@
-// The thread that does the background jobs on streams. It is made when some set first has one.
-// Admin loop's thread.
+// The background work of a node: the keeper of quotas, and the thread for the jobs on streams,
+// which is made when some set first has one. Admin loop's thread.
 #pragma once
 
 #include <memory>
@@ -7,6 +7,7 @@
 
 #include "cluster/node/node.h"
 #include "gateway/admin/api/api.h"
+#include "gateway/admin/usage/keeper.h"
 #include "gateway/program/config/config.h"
 #include "gateway/routing/router/rules_router.h"
 #include "gateway/streams/jobs/jobs.h"
@@ -24,6 +25,14 @@ public:
     // Effect: adds the backfill routes, and watches for the first job through the API's submitter.
     // Without an API the thread starts at once. A node that holds no sets never has the thread.
     void attach(node::Node& node, api::Api* served, api::Routes& routes);
+    // Effect: adds the routes of quotas and usage. A node that holds sets gets their keeper.
+    void keep_quotas(io::Loop& admin, node::Node& node, const registry::Directory& directory,
+                     api::Api* served, api::Routes& routes);
+    // For the alarms, as usage::Keeper::look().
+    [[nodiscard]] alarms::UsageState look_at_usage(bool in_charge) {
+        return quotas_ ? quotas_->look(in_charge) : alarms::UsageState{};
+    }
+    [[nodiscard]] std::string metrics() const { return quotas_ ? quotas_->metrics() : ""; }
     // Another rule set is active.
     void on_rules();
     // Effect: the thread has ended. The next leader goes on with its work.
@@ -40,6 +49,7 @@ private:
     const router::RulesRouter& rules_;
     std::optional<upkeep::JobWatcher> watcher_;
     std::unique_ptr<Worker> worker_;
+    std::optional<usage::Keeper> quotas_;
     bool stopped_ = false;
 };
 

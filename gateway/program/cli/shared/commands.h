@@ -37,6 +37,8 @@ void add_audit_commands(CLI::App& app, int& exit_code);
 // top, log, subscribe and publish.
 void add_live_commands(CLI::App& app, int& exit_code);
 void add_alarm_commands(CLI::App& app, int& exit_code);
+// usage and quota.
+void add_usage_commands(CLI::App& app, int& exit_code);
 void add_backup_commands(CLI::App& app, int& exit_code);
 void add_migrate_commands(CLI::App& app, int& exit_code);
 void add_sealing_commands(CLI::App& app, int& exit_code);

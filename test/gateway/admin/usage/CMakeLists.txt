@@ -1,0 +1,1 @@
+causeway_test(gateway_usage_test SOURCES usage_test.cc DEPS gateway_usage)
