@@ -118,6 +118,29 @@ def test_forms_make_a_device_that_logs_in(walk, page):
     page.answer("Cancel")
 
 
+def test_usage_names_owners_and_sets_quotas(walk, page):
+    markup = "<img src=x onerror=document.title=1>"
+    walk.api("PUT", "/v1/products/kettle", {"auth": ["password"]})
+    walk.api("PUT", "/v1/devices/kettle/k1", {"password": "correct horse"})
+    token = walk.token("app", queues=["kettle"], description=markup)
+    walk.open("usage")
+    page.ask("New quota")
+    page.submit("Save", {"Owner": "nobody", "Sessions": "5"})
+    page.inspect("form-quota", "no such product")
+    page.answer("Save", {"Owner": f"token:{token['id']}"})
+    page.act("Set quota", "Save", {"Retained messages": "50000"}, row="kettle")
+    page.inspect("usage", markup, "Devices: 1", "Retained messages: 0 of 50,000", "Sessions: 0 of 5", "No owner")
+    assert walk.api("GET", "/v1/quotas/kettle")["retained_messages"] == 50000
+    page.click("kettle")
+    page.inspect("usage-owner", "What it holds", "50,000")
+    page.act("Lift")
+    page.miss("50,000")
+    assert [one["owner"] for one in walk.api("GET", "/v1/quotas")["quotas"]] == [f"@token:{token['id']}"]
+    walk.open("usage")
+    page.click("No owner")
+    page.see("what rules have made", "Queues")
+
+
 def test_forms_take_a_user_of_any_name(walk, page):
     name = "ann b/100%41@example.com"
     walk.api("PUT", "/v1/products/people", {"auth": ["password"]})

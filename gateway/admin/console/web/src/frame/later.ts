@@ -4,3 +4,4 @@ export { Jobs } from "../views/devices/jobs";
 export { Rules } from "../views/rules/rules";
 export { Sinks } from "../views/sinks/sinks";
 export { Streams } from "../views/streams/streams";
+export { Usage } from "../views/usage";

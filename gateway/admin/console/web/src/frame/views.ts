@@ -25,6 +25,7 @@ const GROUPS: Record<string, Entry[]> = {
   Watch: [
     { label: "Overview", roots: ["overview"], Component: Overview },
     { label: "Alarms", roots: ["alarms"], Component: Alarms },
+    { label: "Usage", roots: ["usage"], Component: fetched("Usage") },
     { label: "Log", roots: ["log"], Component: Log },
     { label: "Audit", roots: ["audit"], Component: Audit },
   ],

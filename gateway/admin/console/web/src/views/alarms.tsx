@@ -35,6 +35,8 @@ function placeOf({ kind, subject, node }: Alarm): string {
     outbox_full: "#/sinks",
     group_lag: "#/groups",
     streams_full: "#/streams",
+    budget_full: "#/usage",
+    quota_full: "#/usage",
     rule_suspended: "#/rules",
     node_away: "#/overview",
   };

@@ -72,6 +72,11 @@ function ProductFields() {
       <Bound at={["description"]} label="Description" />
       <Choices at={["auth"]} label="Its devices log in with" options={SCHEMES} />
       <Permissions hint="The first that applies decides, and without one the answer is no." />
+      <More label="Logins without a record" keys={["outside_logins", "permissions_claim", "tags_claim"]}>
+        <Bound at={["outside_logins"]} kind="flag" label="Admit whoever a JWT or the login service names" />
+        <Bound at={["permissions_claim"]} label="The claim with a client's permissions" example="none" />
+        <Bound at={["tags_claim"]} label="The claim with its tags" example="none" />
+      </More>
       <More label="Shadows and commands" keys={["shadows", "commands", "dialect", "devices_set_desired"]}>
         <Bound at={["shadows"]} kind="flag" label="Its devices have shadows" />
         <Bound at={["commands"]} kind="flag" label="Its devices take commands" />
