@@ -76,7 +76,7 @@ void DiskKeeper::watch_space(MonoMs now) {
     const auto free_bytes = data_.log_disk().free_bytes();
     const auto line = watch_.look(free_bytes ? std::optional(*free_bytes) : std::nullopt,
                                   data_.writer().status(), now, data_.store().commits_wait());
-    host_.core().set_disk_low(watch_.low());
+    host_.core().set_disk_low(watch_.low(), watch_.scarce());
     if (line) {
         data_.note(*line);
     }

@@ -21,7 +21,10 @@ Core::Core(const CoreOptions& options, Clock& clock, NodePorts& ports, LaneMail&
     }
 }
 
-void Core::set_disk_low(bool low) {
+void Core::set_disk_low(bool low, bool scarce) {
+    if (std::exchange(disk_scarce_, scarce) != scarce) {
+        tell_lanes([scarce](Lane& lane) { lane.view().disk.scarce = scarce; });
+    }
     if (std::exchange(disk_low_, low) != low) {
         tell_lanes([low](Lane& lane) { lane.view().disk_low = low; });
     }

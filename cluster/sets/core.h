@@ -59,7 +59,7 @@ public:
     void set_nodes(std::size_t nodes) { options_.nodes = nodes; }
     // Effect: the clocks have to agree anew.
     void distrust_clocks() { set_wall_at_boot(0); }
-    void set_disk_low(bool low);
+    void set_disk_low(bool low, bool scarce);  // as DiskWatch has them
     [[nodiscard]] bool disk_low() const { return disk_low_; }
 
     // The random number of a peer's data directory as it said itself; 0: not heard yet.
@@ -166,6 +166,7 @@ private:
     std::map<GroupId, MonoMs> led_at_;     // when a leader of each was last heard
     std::set<GroupId> leaderless_;
     bool disk_low_ = false;
+    bool disk_scarce_ = false;
     std::uint64_t wall_at_boot_ms_ = 0;  // as in NodeView
     MonoMs pinged_at_ = 0;
     MonoMs woke_at_ = 0;     // from its last stall

@@ -57,6 +57,10 @@ void Declarations::propose_limits() {
     wanted.wills_skip_rules =
         wanted.level >= kLevelOfStorms && !capturing_.in_charge().reads_messages();
     wanted.disk_low = wanted.level >= kLevelOfBackpressure && view_.disk_low;
+    if (wanted.level >= kLevelOfOwners && view_.disk.scarce) {
+        wanted.queues_bytes_max =
+            limit_of_scarce_queues(proposed_limits_.value_or(applied_limits_), set_.on_disk());
+    }
     reset_later_limits(wanted);
     if (wanted.level < kLevelOfStreaming) {
         wanted.streams_bytes_max = StateLimits{}.streams_bytes_max;

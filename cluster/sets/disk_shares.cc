@@ -124,6 +124,12 @@ StateLimits limits_by_disk(StateLimits wanted, const StateLimits& logged, const 
     return wanted;
 }
 
+std::uint64_t limit_of_scarce_queues(const StateLimits& logged, const SetOnDisk& set) {
+    constexpr std::uint64_t kLeastBytes = 256U << 20;
+    const bool is_set = logged.queues_bytes_max != StateLimits{}.queues_bytes_max;
+    return is_set ? logged.queues_bytes_max : std::max(set.used.queues, kLeastBytes);
+}
+
 void reset_later_limits(StateLimits& wanted) {
     if (wanted.level == 0) {
         wanted.all_inboxes_bytes_max = StateLimits{}.all_inboxes_bytes_max;

@@ -19,6 +19,7 @@ struct DiskPlan {
     std::uint64_t kept_bytes = 0;  // The log and the reserve take so much.
     std::uint64_t ways_bytes_max = kByDisk;
     std::uint32_t founding_sets = 1;
+    bool scarce = false;  // as DiskWatch has it
 };
 
 // Returns the share of each kind, for all sets of the node together.
@@ -40,6 +41,10 @@ void divide_disk(const DiskPlan& plan, SetsOnDisk& sets);
 // `wanted.level`. `logged` are the set's limits so far.
 [[nodiscard]] StateLimits limits_by_disk(StateLimits wanted, const StateLimits& logged,
                                          const DiskPlan& plan, const SetOnDisk& set);
+
+// Queues have no share, so that they can use all that is left. When the disk runs short, what they
+// hold by then becomes their limit, unless it is too little to be the cause.
+[[nodiscard]] std::uint64_t limit_of_scarce_queues(const StateLimits& logged, const SetOnDisk& set);
 
 // Effect: resets the limits that `wanted.level` cannot log to the values that decoding gives them.
 void reset_later_limits(StateLimits& wanted);

@@ -1,9 +1,12 @@
 #include "cluster/sets/disk_watch.h"
 
+#include <algorithm>
+
 namespace causeway::node {
 namespace {
 
 constexpr MonoMs kTellAgainMs = 60'000;
+constexpr std::uint64_t kCushionBytesMax = 512U << 20;
 
 std::string mib(std::uint64_t bytes) { return std::to_string(bytes >> 20U) + " MiB"; }
 
@@ -19,6 +22,8 @@ std::optional<std::string> DiskWatch::look(std::optional<std::uint64_t> free_byt
     const bool log_ends = !log.log.prepare_error.empty() &&
                           (log.stalled || log.log.free_reserve_bytes < segment_bytes_ / 4);
     low_ = little || log_ends || store_waits;
+    const std::uint64_t cushion = std::min(2 * reserve_bytes_, kCushionBytesMax);
+    scarce_ = low_ || free_bytes_ < reserve_bytes_ + (scarce_ ? 2 * cushion : cushion);
     if (low_ ? told_at_ && now - *told_at_ < kTellAgainMs : !told_) {
         return std::nullopt;
     }

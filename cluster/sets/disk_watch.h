@@ -30,6 +30,8 @@ public:
                                     bool store_waits = false);
 
     [[nodiscard]] bool low() const { return low_; }
+    // The disk is full, or soon will be. The largest users of queues are refused from here on.
+    [[nodiscard]] bool scarce() const { return scarce_; }
     [[nodiscard]] std::uint64_t free_bytes() const { return free_bytes_; }
 
 private:
@@ -37,6 +39,7 @@ private:
     std::uint64_t segment_bytes_;
     std::uint64_t free_bytes_ = std::numeric_limits<std::uint64_t>::max();
     bool low_ = false;
+    bool scarce_ = false;
     bool told_ = false;  // the last line said that the disk is full
     std::optional<MonoMs> told_at_;
 };

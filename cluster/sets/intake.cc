@@ -343,7 +343,8 @@ void Intake::add_publish(std::string_view command, ByteReader fields, SetMs arri
     frame_in_place(entry, [&](std::string& out) {
         const bool has_more = outputs_.size() != publish.outputs.size();
         append_routed_publish(command, has_more ? outputs_ : std::string_view(), rule_version, out,
-                              view_.logs_senders());
+                              view_.logs_senders(),
+                              set_.level() >= kLevelOfOwners ? holder_to_log(publish, outputs_) : std::string());
     });
     replica_.add_cost(costs_.of(publish.topic, outputs_));
     if (const auto mark = trace::mark_in(publish.body)) {
@@ -371,7 +372,7 @@ void Intake::add_run(const CommandHeader& header, const PublishRun& run, SetMs a
         counters_.commands += count;
         counters_.publishes += count;
         frame_in_place(order_.open_entry(UnloggedOrder::key_of(run.client_id), arrived),
-                       [&](std::string& out) { parts.append_part(out, view_.logs_senders()); });
+                       [&](std::string& out) { parts.append_part(out, view_.logs_senders(), set_.level() >= kLevelOfOwners); });
         replica_.add_cost(parts.part_cost());
     }
 }
@@ -428,9 +429,9 @@ void Intake::route_unlogged(std::string_view command) {
         set_.declarations().prepare_streams();
     }
     const UnloggedOrder::Keys client{UnloggedOrder::key_of(publish.client_id), publish.epoch};
-    publish.live = publish.retain && !view_.disk_low && set_.level() >= kLevelOfOneBroker &&
+    publish.qos0.live = publish.retain && !view_.disk_low && set_.level() >= kLevelOfOneBroker &&
                    !CAUSEWAY_BUG(kRetainBehindDelivery);
-    if (!publish.live) {
+    if (!publish.qos0.live) {
         order_.place(client, command);
     }
     if (outputs_.empty() && !publish.retain) {
@@ -444,19 +445,23 @@ void Intake::route_unlogged(std::string_view command) {
         ++counters_.refused_disk;
         return;
     }
+    const std::string holder = holder_to_log(publish, outputs_);
+    if (!holder.empty() && set_.level() >= kLevelOfOwners) {
+        publish.holder = holder;
+    }
     publish.outputs = outputs_;
     publish.outputs_only = true;
-    publish.epoch = publish.live ? publish.epoch : 0;
+    publish.epoch = publish.qos0.live ? publish.epoch : 0;
     if (!publish.retain || !view_.logs_senders()) {
         publish.username = {};
         publish.peer_host = {};
         publish.device = {};
     }
     frame_in_place(
-        publish.live ? order_.open_entry(client[0], set_.now()) : replica_.open_entry(set_.now()),
+        publish.qos0.live ? order_.open_entry(client[0], set_.now()) : replica_.open_entry(set_.now()),
         [&](std::string& out) { encode(CommandHeader{}, publish, out); });
-    replica_.add_cost(costs_.of(publish.live ? publish.topic : std::string_view(), outputs_));
-    if (publish.live) {
+    replica_.add_cost(costs_.of(publish.qos0.live ? publish.topic : std::string_view(), outputs_));
+    if (publish.qos0.live) {
         order_.was_logged(command);
     }
     if (mark) {

@@ -21,6 +21,9 @@ std::size_t RunRouter::route_part(SetMs now, std::string& outputs, PrefixSampler
         part_cost_ += topic_cost_;
         interested_ = reader_.repeats_topic() ? interested_ : router_.interested(publish.topic);
         if (!interested_) {
+            if (publish.retain && holder_.empty()) {
+                holder_ = holder_to_log(publish, {});
+            }
             continue;
         }
         while (++noted < count) {
@@ -29,6 +32,9 @@ std::size_t RunRouter::route_part(SetMs now, std::string& outputs, PrefixSampler
         outputs.clear();
         const std::uint64_t rule_version = router_.route(publish, now, outputs);
         append_run_routed({outputs, rule_version}, routed_);
+        if (holder_.empty()) {
+            holder_ = holder_to_log(publish, outputs);
+        }
         part_cost_ += costs_.of({}, outputs);
     }
     part_.epoch = run_.epoch;
@@ -41,8 +47,9 @@ std::size_t RunRouter::route_part(SetMs now, std::string& outputs, PrefixSampler
     return count;
 }
 
-void RunRouter::append_part(std::string& out, bool with_context) const {
+void RunRouter::append_part(std::string& out, bool with_context, bool with_holder) const {
     PublishRun part = part_;
+    part.holder = with_holder ? std::string_view(holder_) : std::string_view();
     if (with_context) {
         part.username = run_.username;
         part.peer_host = run_.peer_host;

@@ -27,7 +27,7 @@ public:
     // remaining bytes are no messages. `outputs` is scratch. `prefixes` counts each message.
     std::size_t route_part(SetMs now, std::string& outputs, PrefixSampler* prefixes = nullptr);
     // Effect: appends the command for the part that route_part() has last routed.
-    void append_part(std::string& out, bool with_context = false) const;
+    void append_part(std::string& out, bool with_context = false, bool with_holder = false) const;
     [[nodiscard]] std::uint64_t part_cost() const { return part_cost_; }
 
 private:
@@ -40,6 +40,7 @@ private:
     CommandHeader header_;
     PublishRun part_;
     std::string routed_;
+    std::string holder_;       // once a message of the run retains anything
     bool interested_ = false;  // the router is interested in the topic of the last message
 };
 

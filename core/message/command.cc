@@ -4,11 +4,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/concat.h"
 #include "core/base/flat_reader.h"
 #include "core/base/flat_writer.h"
 #include "core/base/hash.h"
 #include "core/message/body.h"
 #include "core/message/command_fields.h"
+#include "core/message/device_facts.h"
 
 namespace causeway {
 namespace {
@@ -71,7 +73,8 @@ void encode(const CommandHeader& header, const Publish& command, std::string& ou
 }
 bool decode(ByteReader& in, Publish& out) {
     // The other members are always read, and a whole new Publish would cost more than reading it.
-    out.outputs = out.groups = out.username = out.peer_host = out.device = {};
+    out.outputs = out.qos0.groups = out.username = out.peer_host = out.device = {};
+    out.holder = {};
     out.rule_version = out.cover = 0;
     out.resent = false;
     return read_command(in, out);
@@ -82,6 +85,7 @@ void encode(const CommandHeader& header, const PublishRun& command, std::string&
 }
 bool decode(ByteReader& in, PublishRun& out) {
     out.cover = 0;
+    out.holder = {};
     return read_command(in, out);
 }
 
@@ -139,6 +143,11 @@ void encode(const CommandHeader& header, const SpreadOrder& command, std::string
     write_command(header, command, out);
 }
 bool decode(ByteReader& in, SpreadOrder& out) { return read_command(in, out); }
+
+void encode(const CommandHeader& header, const SetQuota& command, std::string& out) {
+    write_command(header, command, out);
+}
+bool decode(ByteReader& in, SetQuota& out) { return read_command(in, out); }
 
 void encode(const Covered& covered, std::string& out) { flat::write(covered, out); }
 bool decode(std::string_view in, Covered& out) {
@@ -329,12 +338,26 @@ std::uint64_t number_of(std::string_view command) {
 }
 
 void append_routed_publish(std::string_view command, std::string_view outputs,
-                           std::uint64_t rule_version, std::string& out, bool with_context) {
+                           std::uint64_t rule_version, std::string& out, bool with_context,
+                           std::string_view holder) {
     out.append(with_context ? command : without_router_context(command));
     const SelfPublish routed{0, outputs, rule_version};
     flat::Append sink(out);
     flat::Writer writer(sink);
-    routed_tags(writer, routed);
+    routed_tags(writer, routed, holder_tag(holder));
+}
+
+std::string holder_to_log(const Publish& publish, std::string_view outputs) {
+    if (publish.device.empty()) {
+        return {};
+    }
+    bool retains = publish.retain;
+    ByteReader in(outputs);
+    for (RouteOutput output; !retains && next_route_output(in, output);) {
+        retains = output.kind == RouteKind::kRepublish && output.retain;
+    }
+    const DeviceFacts device = retains ? decode_device_facts(publish.device) : DeviceFacts{};
+    return device.name.empty() ? std::string() : concat(device.product, "/", device.name);
 }
 
 void begin_entry(SetMs time, std::string& out) { flat::write(EntryHead{time}, out); }

@@ -74,6 +74,7 @@ enum class CommandKind : std::uint8_t {
     kCover,   // an order about a set without a leader (cover.h); from level 10 on
     kShadow,  // shadows, commands to devices and jobs (core/shadow); from level 11 on
     kSpread,  // an order about a spread prefix (spread.h); from level 16 on
+    kQuota,   // what a quota leaves an owner in this set (usage.h); from level 17 on
 };
 
 // What apply decided. The gateway maps it to an MQTT reason code, the API to an HTTP status.
@@ -128,7 +129,7 @@ inline constexpr std::uint64_t kFirstIncarnation = 3;
 struct Opener {
     std::string_view device{};       // its key; empty: it is no registered device
     std::string_view readable{};     // read_filter.h
-    std::uint32_t sessions_max = 0;  // of a user in one set; 0: no limit
+    std::uint32_t sessions_max = 0;  // in one set, of a user or from level 17 any device; 0: none
     bool user = false;               // nobody else may take the session
     bool own_id = false;             // the device's record gives it this client id
     bool refuse_when_full = false;   // its full inbox refuses publishers, and drops nothing
@@ -182,9 +183,6 @@ struct Publish {
     // Tagged fields.
     std::string_view outputs;  // what its gateway and the rules made of it: RouteOutputs
     std::uint64_t rule_version = 0;
-    // QoS 0 between sets: only for one member of each of these shared subscriptions, { string }.
-    // A string that begins with NUL goes on with PeerItem::passed for the subscription behind it.
-    std::string_view groups;
     // For the router only, and always the last field. It is cut off before the command is logged,
     // unless the log is kept for a second campus.
     std::string_view username;
@@ -194,9 +192,15 @@ struct Publish {
 
     std::string_view device{};  // device_facts.h; for the router only, like `username`
 
-    // With `outputs_only`, from level 6 on: subscribers get it with this command, even if the rest
-    // is refused.
-    bool live = false;
+    struct {
+        // Tagged, between sets: only for one member of each of these shared subscriptions,
+        // { string }. A string that begins with NUL goes on with PeerItem::passed for the
+        // subscription behind it.
+        std::string_view groups;
+        // With `outputs_only`, from level 6 on: subscribers get it with this command, even if the
+        // rest is refused.
+        bool live = false;
+    } qos0{};
 
     // Tagged: the set takes it for the one that owns its topic, under this cover (cover.h).
     std::uint64_t cover = 0;
@@ -206,6 +210,10 @@ struct Publish {
 
     // Its prefix is spread (spread.h), so the client's home takes it. From level 16 on.
     bool at_home = false;
+
+    // Tagged: whose are the messages that it retains (usage.h). The leader adds it for a device.
+    // Apply ignores it below kLevelOfOwners.
+    std::string_view holder{};
 
     // The topic or client id whose set takes a publish below QoS 2.
     [[nodiscard]] std::string_view key() const { return at_home ? client_id : topic; }
@@ -445,6 +453,8 @@ struct StateLimits {
     bool disk_low = false;
     // Of its parking queues together, or kNoParking. Only from kLevelOfParking on.
     std::uint64_t parked_bytes_max = 1U << 30;
+    // Of its queues together, while the leader's disk runs short. Only from kLevelOfOwners on.
+    std::uint64_t queues_bytes_max = ~std::uint64_t{0};
 
     friend bool operator==(const StateLimits&, const StateLimits&) = default;
 };
@@ -510,7 +520,11 @@ bool decode(ByteReader& in, StateLimits& out);
 // For the leader: a Publish as its gateway encoded it -> as it is logged: with `outputs` (may be
 // empty), and normally without the router's context. `command` is one whole kPublish command.
 void append_routed_publish(std::string_view command, std::string_view outputs,
-                           std::uint64_t rule_version, std::string& out, bool with_context = false);
+                           std::uint64_t rule_version, std::string& out, bool with_context = false,
+                           std::string_view holder = {});
+// The holder that the leader adds to a publish with these outputs: the key of its device if it
+// retains anything, and else nothing.
+[[nodiscard]] std::string holder_to_log(const Publish& publish, std::string_view outputs);
 
 void encode(const OpenAnswer& answer, std::string& out);
 bool decode(std::string_view in, OpenAnswer& out);

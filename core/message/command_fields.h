@@ -14,6 +14,7 @@
 #include "core/message/run.h"
 #include "core/message/split.h"
 #include "core/message/spread.h"
+#include "core/message/usage_fields.h"
 
 namespace causeway {
 
@@ -94,6 +95,7 @@ void fields(auto& a, flat::Is<StateLimits> auto& v) {
     a.since(10, [&] { a.varint("cover bytes max", v.cover_bytes_max); });
     a.since(13, [&] { a.boolean("the leader's disk is nearly full", v.disk_low); });
     a.since(14, [&] { a.varint("parked bytes max (1: nothing is parked)", v.parked_bytes_max); });
+    a.since(17, [&] { a.varint("queues bytes max", v.queues_bytes_max); });
 }
 
 // --- sessions -----------------------------------------------------------------------------------
@@ -203,10 +205,15 @@ void routed_tags(auto& a, auto& v, const auto&... more) {
            more...);
 }
 
+auto holder_tag(auto& holder) {
+    return flat::tag(8, !holder.empty(),
+                     [&holder](auto& in) { in.rest("holder, from level 17", holder); });
+}
+
 void fields_before_tags(auto& a, flat::Is<Publish> auto& v) {
     a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("retain", v.retain),
              flat::bits<0x08>("outputs only", v.outputs_only),
-             flat::bits<0x10>("subscribers get it all the same, from level 6", v.live),
+             flat::bits<0x10>("subscribers get it all the same, from level 6", v.qos0.live),
              flat::bits<0x20>("its prefix is spread, from level 16", v.at_home));
     a.check("QoS ≤ 2", v.qos <= 2);
     a.varint("epoch (0: no device)", v.epoch);
@@ -219,7 +226,7 @@ void fields_before_tags(auto& a, flat::Is<Publish> auto& v) {
 
 void fields(auto& a, flat::Is<Publish> auto& v) {
     fields_before_tags(a, v);
-    const auto groups = [&](auto& in) { in.rest("shared subscriptions", v.groups); };
+    const auto groups = [&](auto& in) { in.rest("shared subscriptions", v.qos0.groups); };
     const auto resent = [&](auto& in) { in.boolean("sent again by a 5.0 client", v.resent); };
     const auto cover = [&](auto& in) { in.varint("cover, from level 10", v.cover); };
     const auto first_at = [&](auto& in) {
@@ -232,19 +239,22 @@ void fields(auto& a, flat::Is<Publish> auto& v) {
                     [&] { in.string("its product, name and tags (a string each)", v.device); });
     };
     const bool has_context = !v.username.empty() || !v.peer_host.empty() || !v.device.empty();
-    routed_tags(a, v, flat::tag(4, !v.groups.empty(), groups), flat::tag(5, v.resent, resent),
+    routed_tags(a, v, flat::tag(4, !v.qos0.groups.empty(), groups), flat::tag(5, v.resent, resent),
                 flat::tag(6, v.cover != 0, cover), flat::tag(7, v.first_at != 0, first_at),
-                flat::tag(kTagRouterContext, has_context, context));
+                holder_tag(v.holder), flat::tag(kTagRouterContext, has_context, context));
 }
 
 void fields(auto& a, flat::Is<PublishRun> auto& v) {
     a.varint("epoch", v.epoch);
     a.string("client id", v.client_id);
     bool covered = v.cover != 0;
+    bool has_holder = !v.holder.empty();
     a.packed(flat::bits<0x01>("it is a 5.0 client", v.of_version_5),
              flat::bits<0x02>("covered, from level 10", covered),
-             flat::bits<0x04>("its prefixes are spread, from level 16", v.at_home));
+             flat::bits<0x04>("its prefixes are spread, from level 16", v.at_home),
+             flat::bits<0x08>("has holder, from level 17", has_holder));
     a.when("covered", covered, [&] { a.varint("cover", v.cover); });
+    a.when("has holder", has_holder, [&] { a.string("holder", v.holder); });
     a.string("topic", v.topic);
     a.string("username", v.username);
     a.string("peer host", v.peer_host);
@@ -485,6 +495,7 @@ inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<CampusOrder>(CommandKind::kCampus, "campus"),
     flat::Kind<CoverOrder>(CommandKind::kCover, "cover"),
     flat::Kind<SpreadOrder>(CommandKind::kSpread, "spread"),
+    flat::Kind<SetQuota>(CommandKind::kQuota, "quota"),
 };
 
 }  // namespace causeway

@@ -113,12 +113,41 @@ void fields_from_level_6(auto& a, flat::Is<PeerItem> auto& v) {
         a.varint("session", v.session);
         a.string("after which topic", v.after);
     });
-    a.when("kind 12", v.kind == Kind::kPageAsk, [&] { a.boolean("resumed", v.resumed); });
+    a.when("kind 12", v.kind == Kind::kPageAsk, [&] { a.boolean("resumed", v.page.resumed); });
     a.when("kind 13", v.kind == Kind::kPage, [&] {
         a.string("up to which topic (empty: the end)", v.upto);
-        a.string("messages (a string each, of kind 1)", v.page);
+        a.string("messages (a string each, of kind 1)", v.page.messages);
     });
     a.when("kind 14", v.kind == Kind::kPresence, [&] { fields(a, v.presence); });
+}
+
+void trailing_fields(auto& a, flat::Is<PeerItem> auto& v) {
+    using Kind = PeerItemKind;
+    const bool group = v.kind == Kind::kGroup;
+    const bool interest = v.kind == Kind::kInterestAdd;
+    const bool publish = v.kind == Kind::kPublish;
+    const bool page = v.kind == Kind::kPageAsk || v.kind == Kind::kPage;
+    const bool is_set = (group && !v.passed.empty()) || (interest && v.qos0_only) ||
+                        (publish && (v.session != 0 || !v.holder.empty())) ||
+                        (page && v.page.start != 0);
+    a.when("kind 2, 3, 7, 12 or 13", publish || interest || group || page, [&] {
+        a.trailing("it is set", is_set, [&] {
+            a.when("kind 2 that is retained or replayed, from level 15", publish, [&] {
+                a.varint("twice the time at which it was accepted, and 1 if it is replayed",
+                         v.session);
+            });
+            a.when("kind 3, from level 13", interest,
+                   [&] { a.boolean("only at QoS 0", v.qos0_only); });
+            a.when("kind 7, from level 6", group,
+                   [&] { a.string("sets that have passed it on (a varint each)", v.passed); });
+            a.when("kind 12 or 13, from level 17", page,
+                   [&] { a.varint("start of the replay", v.page.start); });
+            a.when("kind 2", publish, [&] {
+                a.trailing("it has one, from level 17", !v.holder.empty(),
+                           [&] { a.string("holder", v.holder); });
+            });
+        });
+    });
 }
 
 void fields(auto& a, flat::Is<PeerItem> auto& v) {
@@ -168,22 +197,7 @@ void fields(auto& a, flat::Is<PeerItem> auto& v) {
         a.string("body", v.body);
     });
     fields_from_level_6(a, v);
-    const bool group = v.kind == Kind::kGroup;
-    const bool interest = v.kind == Kind::kInterestAdd;
-    const bool publish = v.kind == Kind::kPublish;
-    const bool is_set = group ? !v.passed.empty() : publish ? v.session != 0 : v.qos0_only;
-    a.when("kind 2, 3 or 7", publish || interest || group, [&] {
-        a.trailing("it is set", is_set, [&] {
-            a.when("kind 2 that is retained or replayed, from level 15", publish, [&] {
-                a.varint("twice the time at which it was accepted, and 1 if it is replayed",
-                         v.session);
-            });
-            a.when("kind 3, from level 13", interest,
-                   [&] { a.boolean("only at QoS 0", v.qos0_only); });
-            a.when("kind 7, from level 6", group,
-                   [&] { a.string("sets that have passed it on (a varint each)", v.passed); });
-        });
-    });
+    trailing_fields(a, v);
 }
 
 }  // namespace causeway

@@ -77,8 +77,14 @@ inline constexpr std::uint32_t kLevelOfBatching = 16;
 inline constexpr std::uint32_t kLevelOfSpreading = 16;
 // From this level on steps end the connections of a fleet that disconnects at once.
 inline constexpr std::uint32_t kLevelOfGoodbyes = 16;
+// From this level on what is stored has an owner, and owners share each budget and have quotas.
+inline constexpr std::uint32_t kLevelOfOwners = 17;
+// From this level on a product may admit clients without a record.
+inline constexpr std::uint32_t kLevelOfOutsideLogins = 17;
+// From this level on a hub takes more streams, tags and rule files, and larger shadows.
+inline constexpr std::uint32_t kLevelOfHigherLimits = 17;
 // The highest level that this program knows. It also applies entries at every lower level.
-inline constexpr std::uint32_t kLevel = 16;
+inline constexpr std::uint32_t kLevel = 17;
 
 // The release that brought the level, such as "1.5".
 [[nodiscard]] std::string_view version_of_level(std::uint32_t level);

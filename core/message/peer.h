@@ -105,13 +105,17 @@ struct PeerItem {
     // Pages and the asks for them.
     std::string_view after{};
     std::string_view upto{};  // the last topic that was looked at; empty: there are no more
-    std::string_view page{};  // { string }, each an item of kind kMessage
-    bool resumed = false;     // the ask is answered even if nothing is found
+    struct {
+        std::string_view messages;  // { string }, each an item of kind kMessage
+        bool resumed = false;       // the ask is answered even if nothing is found
+        std::uint64_t start = 0;  // from level 17 on: a state::ReplayStart of the topics' set
+    } page{};
     Presence presence{};
     // Groups, { varint set }. A set is named once if none of its connected members may read the
     // message, and twice if none of those that are away may either.
     std::string_view passed{};
     bool qos0_only = false;  // an interest: no subscription has asked for more than QoS 0
+    std::string_view holder{};  // a publish that is retained, from level 17 on (usage.h)
 };
 
 void encode(const CommandHeader& header, const SetLayout& command, std::string& out);

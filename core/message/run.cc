@@ -34,6 +34,7 @@ RunReader::RunReader(const CommandHeader& header, const PublishRun& run)
     publish_.device = run.device;
     publish_.cover = run.cover;
     publish_.at_home = run.at_home;
+    publish_.holder = run.holder;
 }
 
 bool RunReader::next() {

@@ -41,7 +41,8 @@ struct Send {
     bool creates = true;  // create the queue if there is none
     // The cover number, as in Publish::cover. Answer::number is then the set that took the send.
     std::uint64_t cover = 0;
-    bool standby = false;  // for the gateway's CommandTag, and not encoded
+    bool standby = false;       // for the gateway's CommandTag, and not encoded
+    std::string_view holder{};  // as in Settings, for a queue that it makes
 };
 
 // Leases messages. Answer::number is the length of the leases in ms.
@@ -92,12 +93,14 @@ struct Settle {
 struct Prepare {
     std::string_view transaction;
     std::vector<Message> messages;
+    std::string_view holder{};  // as in Send
 };
 // Commits or rolls back a transaction. Can be repeated; only the first commit has outcomes. Rolling
 // back an unknown transaction succeeds, and makes a late Prepare fail.
 struct Decide {
     std::string_view transaction;
     bool commit = false;
+    std::string_view holder{};  // as in Send
 };
 // Answers the transactions whose producer is to be asked, and counts that as a check-back.
 struct TakeChecks {
@@ -115,6 +118,7 @@ struct CancelJob {
 struct DefineTopic {
     std::uint64_t expected = kAnyRevision;
     TopicSettings settings;
+    std::string_view holder{};  // as in Settings
 };
 struct DeleteTopic {};
 // Each message goes once to every queue that wants it, or to none. Outcome::n counts the copies.

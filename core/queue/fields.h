@@ -3,6 +3,7 @@
 #pragma once
 
 #include "core/base/flat.h"
+#include "core/message/usage_fields.h"
 #include "core/queue/command.h"
 #include "core/queue/query.h"
 
@@ -35,10 +36,13 @@ void fields(auto& a, flat::Is<Settings> auto& v) {
     a.list("retry in s", v.retry_s, kRetriesMax);
     short_string(a, "document", v.document, kDocumentBytesMax);
     std::uint8_t spare = 0;
+    bool has_holder = !v.holder.empty();
     a.packed(flat::bits<0x01>("spread, from level 9", v.spread),
              flat::bits<0x02>("standby, from level 10", v.standby),
-             flat::bits<0xFC>("spare", spare));
+             flat::bits<0x04>("has owner, from level 17", has_holder),
+             flat::bits<0xF8>("spare", spare));
     a.check("spare is 0", spare == 0);
+    a.when("has owner", has_holder, [&] { a.string("owner", v.holder); });
 }
 
 void fields(auto& a, flat::Is<Revision> auto& v) {
@@ -204,7 +208,11 @@ void fields(auto&, flat::Is<Purge> auto&) {}
 void fields(auto& a, flat::Is<Send> auto& v) {
     a.list("messages", v.messages, kBatchMax);
     a.boolean("creates", v.creates);
-    a.trailing("it is covered, from level 10", v.cover != 0, [&] { a.varint("cover", v.cover); });
+    a.trailing("it is covered or more follows, from level 10", v.cover != 0 || !v.holder.empty(),
+               [&] {
+                   a.varint("cover", v.cover);
+                   holder_field(a, v.holder);
+               });
 }
 
 void fields(auto& a, flat::Is<Receive> auto& v) {
@@ -239,11 +247,13 @@ void fields(auto& a, flat::Is<Settle> auto& v) {
 void fields(auto& a, flat::Is<Prepare> auto& v) {
     short_string(a, "transaction", v.transaction, kIdBytesMax);
     a.list("messages", v.messages, kBatchMax);
+    holder_field(a, v.holder);
 }
 
 void fields(auto& a, flat::Is<Decide> auto& v) {
     short_string(a, "transaction", v.transaction, kIdBytesMax);
     a.boolean("commit", v.commit);
+    holder_field(a, v.holder);
 }
 
 void fields(auto& a, flat::Is<TakeChecks> auto& v) { a.varint("max", v.max); }
@@ -255,6 +265,7 @@ void fields(auto& a, flat::Is<CancelJob> auto& v) { a.fixed("id", v.id); }
 void fields(auto& a, flat::Is<DefineTopic> auto& v) {
     a.fixed("expected", v.expected);
     fields(a, v.settings);
+    holder_field(a, v.holder);
 }
 
 void fields(auto&, flat::Is<DeleteTopic> auto&) {}

@@ -86,6 +86,8 @@ struct Settings {
     bool spread = false;
     // From kLevelOfCovers on: a partner takes the sends while the home has no leader.
     bool standby = false;
+    // From kLevelOfOwners on: the owner (core/message/usage.h) that has made it. It never changes.
+    std::string holder{};
 
     friend bool operator==(const Settings&, const Settings&) = default;
 };

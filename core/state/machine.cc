@@ -41,7 +41,7 @@ bool Machine::Parts::load() {
     }
     const bool placed = context.layout.load(context.kv) && splitting.load() && spreading.load() && load_grace();
     retained.load();
-    return placed && streams.load() && queues.load() && work.load() && peers.load() &&
+    return placed && context.ledger.load() && streams.load() && queues.load() && work.load() && peers.load() &&
            interests.load() && fences.load() && sessions.load() && records.load() &&
            refusals.load() && queue_service.load() && keys.load() && stream_service.load() &&
            shadows.load() && shortages.load();
@@ -212,6 +212,7 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
         case CommandKind::kRecordPut:
         case CommandKind::kRecordDelete:
         case CommandKind::kForget:
+        case CommandKind::kQuota:
         case CommandKind::kShadow:
             result.code = perform_by_key(header, in, result.detail);
             break;
@@ -252,6 +253,9 @@ ResultCode Machine::Parts::set_limits(const StateLimits& limits) {
     const bool risen = context.since(kLevelOfQueues);
     const bool one_broker = context.since(kLevelOfOneBroker);
     context.meta.limits = limits;
+    if (context.since(kLevelOfOwners) && context.meta.first_owned_epoch == 0) {
+        context.meta.first_owned_epoch = context.meta.next_epoch;
+    }
     if (!context.since(kLevelOfBackpressure)) {
         context.meta.losses = {};  // The row has no place for them, and memory must agree with it.
     }
@@ -404,6 +408,8 @@ ResultCode Machine::Parts::perform_by_key(const CommandHeader& header, ByteReade
             });
         case CommandKind::kShadow:
             return shadows.perform(in, detail);
+        case CommandKind::kQuota:
+            return with<SetQuota>(in, [&](const SetQuota& c) { return set_quota(context, c); });
         default:
             return with<Forget>(in, [&](const Forget& c) { return keys.forget(c, detail); });
     }
@@ -537,6 +543,9 @@ void Machine::Parts::step(bool quiet) {
         }
         left -= done;
     }
+    while (!quiet && left > kStepBudget / 2 && context.replay_left != 0 && work.waits_for_leave()) {
+        left -= std::min(left, work_slice(work.sending().front(), left - kStepBudget / 2));
+    }
     const auto more = [&] {
         return quiet ? work.has_quiet() : !work.empty() && context.replay_left != 0;
     };
@@ -567,6 +576,7 @@ void Machine::Parts::flush() {
     keys.flush();
     shadows.flush();
     stream_service.flush();
+    context.ledger.flush();
     std::string record;
     encode(context.meta, record);
     context.kv.put(key_of(Table::kMeta), record);
@@ -583,10 +593,5 @@ void Machine::commit() {
     }
     kv.commit(parts_->applied);
 }
-
-Kv::Batch Machine::batch() const { return parts_->context.kv.batch(); }
-Index Machine::applied() const { return parts_->applied; }
-SetMs Machine::time() const { return parts_->context.now(); }
-const StateLimits& Machine::limits() const { return parts_->context.meta.limits; }
 
 }  // namespace causeway::state

@@ -74,7 +74,7 @@ struct Machine::Parts {
     ShadowService shadows{context, {items, queues, peers, retained, sessions}};
     Shortages shortages{context,
                         {peers, queues, stream_service, sessions.table, sessions.store,
-                         sessions.users, sessions.groups, sessions.fanout}};
+                         sessions.users, sessions.groups, sessions.fanout, retained}};
     Publisher publisher;
     Spreading spreading{context, {streams, peers, queues, sessions, refusals, stream_service}};
     HandBack hand_back{

@@ -28,6 +28,10 @@ SetFigures set_figures(const Context& context, const Peers& peers) {
 
 }  // namespace
 
+Kv::Batch Machine::batch() const { return parts_->context.kv.batch(); }
+Index Machine::applied() const { return parts_->applied; }
+SetMs Machine::time() const { return parts_->context.now(); }
+const StateLimits& Machine::limits() const { return parts_->context.meta.limits; }
 SplitStatus Machine::split() const { return parts_->splitting.status(); }
 CoverStatus Machine::covers() const { return parts_->covering.status(); }
 const SpreadRow& Machine::spread() const { return parts_->context.spread; }
@@ -137,6 +141,14 @@ ReadPlan Machine::plan_read(const RecordQuery& query) const {
         encode(parts_->keys.read(*kept), found.records.emplace_back().value);
     } else if (const auto of_shadows = shadow::query_of(query.key)) {
         encode(parts_->shadows.read(*of_shadows), found.records.emplace_back().value);
+    } else if (query.key == kUsageQuery && parts_->context.since(kLevelOfOwners)) {
+        const Parts& p = *parts_;
+        const Meta& meta = p.context.meta;
+        encode(usage_of(p.context,
+                        {meta.retained_messages, meta.retained_bytes, p.records.count(),
+                         p.records.bytes(), p.shadows.totals().bytes, p.sessions.table.size(),
+                         p.sessions.store.total_bytes(), p.stream_service.totals().records.bytes}),
+               found.records.emplace_back().value);
     } else if (query.key == kSpreadQuery && parts_->context.since(kLevelOfSpreading)) {
         encode(parts_->spreading.view(), found.records.emplace_back().value);
     } else {
@@ -194,6 +206,7 @@ DiskBytes Machine::disk_use() const {
     for (const QueueStatus& outbox : parts_->queues.status(QueueKind::kOutbox)) {
         used.outboxes += outbox.bytes;
     }
+    used.queues = parts_->context.ledger.entered(Budget::kQueueBytes);
     used.parked = parts_->queue_service.parked_bytes();
     used.streams = parts_->stream_service.totals().records.bytes;
     for (const auto& [set, peer] : parts_->peers.all()) {

@@ -57,8 +57,9 @@ public:
         need->bytes += bytes;
     }
     // Names the target that is too full, in words; nullopt if everything fits.
-    [[nodiscard]] std::optional<std::string> lack(const Queues& queues, const Peers& peers) const {
-        if (!table_.has_room(retained)) {
+    [[nodiscard]] std::optional<std::string> lack(const Queues& queues, const Peers& peers,
+                                                  std::string_view holder) const {
+        if (!table_.has_room(retained, holder)) {
             return "the table of retained messages";
         }
         for (const Need& need : items_) {

@@ -1,5 +1,6 @@
 #include "core/state/publish.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
@@ -108,18 +109,29 @@ ResultCode Publisher::check(const Publish& command, const Origin& origin) const 
     if (in.failed()) {
         return ResultCode::kInvalid;
     }
-    if (const auto full = needs.lack(queues_, peers_)) {
+    if (const auto full = needs.lack(queues_, peers_, command.holder)) {
         steps::refused(context_, command.body, *full + " is full");
         return ResultCode::kQuotaExceeded;
     }
     return ResultCode::kOk;
 }
 
-void Publisher::keep(const Outgoing& message) {
+bool Publisher::reaches_all() const {
+    return std::ranges::none_of(context_.layout.others(),
+                                [this](GroupId set) { return peers_.busy(set); });
+}
+
+void Publisher::keep(const Outgoing& message, bool is_sent) {
+    is_sent = is_sent && reaches_all();
     RetainedNeed need;
     retained_.add_need(message.topic, message.body, need);
-    if (retained_.has_room(need) || context_.may_exceed_limits()) {
-        retained_.put(message);
+    if (retained_.has_room(need, message.holder)) {
+        retained_.put(message, is_sent);
+    } else if (context_.may_exceed_limits()) {
+        retained_.put(message, is_sent);
+        if (!context_.holder_of(message.holder).empty()) {
+            context_.pushes.filled_shares.push_back({Budget::kRetainedMessages, std::string(message.holder)});
+        }
     } else {
         ++context_.counters().retained_evicted;
         context_.lose(Loss::kRetainedFull, message.topic, message.qos == 0 ? 0 : 1);
@@ -149,6 +161,7 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
             message.from_event = context_.from_event;
             message.first_at = origin.first_at;
             message.replayed = origin.first_at != 0;
+            message.holder = origin.holder;
             steps::note(context_, message.body, steps::Kind::kRepublished, {{}, message.topic});
             if (context_.layout.owns(message.topic)) {
                 peer_publish(message, false);
@@ -197,7 +210,7 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
 
 void Publisher::peer_publish(const Outgoing& message, bool retain_only) {
     if (message.retain) {
-        keep(message);
+        keep(message, !retain_only);
     }
     if (!retain_only) {
         fanout_.deliver(message);
@@ -215,7 +228,7 @@ ResultCode Publisher::refuse(const Refused& command, StreamId stream) {
 }
 
 ResultCode Publisher::publish(const Publish& command, StreamId stream, Known& known) {
-    if (!command.live) {
+    if (!command.qos0.live) {
         return publish_logged(command, stream, known);
     }
     // QoS 0 that is retained: no SUBSCRIBE can fall between the table and the subscribers.
@@ -280,7 +293,7 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     const SetMs expires_at =
         command.expiry_s == 0 ? 0 : context_.now() + std::uint64_t{command.expiry_s} * 1000;
     const SetMs first_at = context_.since(kLevelOfReplays) ? command.first_at : 0;
-    const Origin origin{command.topic, command.client_id, expires_at, true, command.body, first_at};
+    const Origin origin{command.topic, command.client_id, expires_at, true, command.body, first_at, command.holder};
     const bool ours = known.owns_topic ? *known.owns_topic : context_.layout.owns(command.topic);
     known.owns_topic = ours;
     if (command.cover != 0 && !context_.layout.owns(command.key())) {
@@ -309,8 +322,9 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     message.retain = command.retain;
     message.first_at = first_at;
     message.replayed = first_at != 0;
+    message.holder = command.holder;
     if (ours && command.retain) {  // [MQTT-3.3.1-8]
-        retained_.put(message);
+        retained_.put(message, (!command.outputs_only || command.qos0.live) && reaches_all());
     } else if (!ours && !command.at_home && (command.retain || !command.outputs_only)) {
         fanout_.forward(message, command.outputs_only);
     }
@@ -385,13 +399,13 @@ void Publisher::publish_held(const Publish& command) {
     message.replayed = command.at_home && message.retain;
     message.first_at = message.replayed ? context_.held_since : 0;
     if (message.retain && ours) {
-        keep(message);  // Even one that is over has replaced the one before.
+        keep(message, !expired);  // Even one that is over has replaced the one before.
     } else if (message.retain && expired) {
         message.groups_served = true;
         fanout_.forward(message, true);
     }
     perform_outputs(command.outputs,
-                    {command.topic, command.client_id, message.expires_at, true, command.body});
+                    {command.topic, command.client_id, message.expires_at, true, command.body, 0, command.holder});
     if (expired) {
         --context_.counters().peer.done;
         ++context_.counters().peer.expired;
@@ -449,6 +463,7 @@ void Publisher::publish_will(std::string record) {
     decode(shared.view(), item);
     Outgoing message = outgoing_of(item);
     message.will = context_.since(kLevelOfOneBroker);
+    message.holder = item.key;
     const SharedBytes* entry = std::exchange(context_.entry, &shared);
     if (context_.layout.owns(message.topic)) {
         peer_publish(message, false);

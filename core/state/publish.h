@@ -94,6 +94,7 @@ private:
         bool checked = false;  // check() has found room for all its outputs
         std::string_view body{};
         SetMs first_at = 0;  // as Publish::first_at
+        std::string_view holder{};
     };
     [[nodiscard]] streaming::MqttRecord record_of(const RouteOutput& output,
                                                   const Origin& origin) const;
@@ -114,8 +115,10 @@ private:
     void hold_sinks(const Publish& command);
     // Nobody was interested in an accepted message.
     void tell_unwanted(const Outgoing& message);
+    // False: a copy for subscribers in another set may be dropped.
+    [[nodiscard]] bool reaches_all() const;
     // Keeps a retained message, or counts that it did not fit.
-    void keep(const Outgoing& message);
+    void keep(const Outgoing& message, bool is_sent = false);
     void publish_late_will(const SharedBytes& record, std::string_view outputs);
     void perform_outputs(std::string_view outputs, const Origin& origin);
     void perform_event_outputs(std::string_view outputs, const Item& item);

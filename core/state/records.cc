@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/state/table/budgets.h"
 #include "core/state/table/ghost_rows.h"
 #include "core/state/table/tables.h"
 
@@ -11,6 +12,11 @@ namespace {
 std::uint64_t record_bytes(std::string_view key, std::string_view value) {
     constexpr std::uint64_t kAround = 16;
     return key.size() + value.size() + kAround;
+}
+
+// The product of a device's key.
+std::string_view product_in(std::string_view key) {
+    return member_in(key).empty() ? std::string_view() : owner_in(key);
 }
 
 }  // namespace
@@ -47,6 +53,21 @@ void Records::changed(std::string_view key) {
     context_.out->changed_records.emplace_back(key);
 }
 
+void Records::enter(std::string_view key, const Held& held, std::uint64_t bytes) {
+    if (!context_.since(kLevelOfOwners)) {
+        return;
+    }
+    totals_.first_owned = totals_.first_owned != 0 ? totals_.first_owned : totals_.next_revision;
+    const bool was_entered = held.revision >= totals_.first_owned;
+    if (!product_in(key).empty() && (was_entered || bytes != 0)) {
+        Ledger& ledger = context_.ledger;
+        Account& account = ledger.open(key);
+        ledger.enter(account, Budget::kDevices, {was_entered ? 1U : 0U, bytes != 0 ? 1U : 0U});
+        ledger.enter(account, Budget::kDeviceBytes,
+                     {was_entered ? record_bytes(key, held.value) : 0, bytes});
+    }
+}
+
 ResultCode Records::put(const RecordPut& command, std::string& detail) {
     const std::size_t value_bytes_max =
         context_.since(kLevelOfUsers) ? kLargeRecordValueBytesMax : kRecordValueBytesMax;
@@ -68,11 +89,13 @@ ResultCode Records::put(const RecordPut& command, std::string& detail) {
     const bool fresh = held.revision == 0;
     const std::uint64_t freed = fresh ? 0 : record_bytes(command.key, held.value);
     const std::uint64_t bytes = totals_.bytes - freed + record_bytes(command.key, command.value);
-    const StateLimits& limits = context_.meta.limits;
-    if ((fresh && totals_.count >= limits.records.count_max) ||
-        (bytes > totals_.bytes && bytes > limits.records.bytes_max)) {
+    const Account& account = context_.ledger.find(product_in(command.key));
+    if ((fresh && !admits(context_, {Budget::kDevices, totals_.count, account}, 1)) ||
+        (bytes > totals_.bytes && !admits(context_, {Budget::kDeviceBytes, totals_.bytes, account},
+                                          bytes - totals_.bytes))) {
         return ResultCode::kQuotaExceeded;
     }
+    enter(command.key, held, record_bytes(command.key, command.value));
     totals_.bytes = bytes;
     totals_.count += fresh ? 1 : 0;
     const std::uint64_t revision = totals_.next_revision++;
@@ -101,6 +124,7 @@ ResultCode Records::erase(const RecordDelete& command) {
 }
 
 void Records::remove(std::string_view key, const Held& held) {
+    enter(key, held, 0);
     totals_.bytes -= record_bytes(key, held.value);
     --totals_.count;
     dirty_ = true;

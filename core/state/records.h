@@ -40,6 +40,8 @@ private:
     Held find(std::string_view key);
     void remove(std::string_view key, const Held& held);
     void changed(std::string_view key);
+    // Effect: the ledger has the record with so many bytes in the place of `held`; 0: not at all.
+    void enter(std::string_view key, const Held& held, std::uint64_t bytes);
 
     Context& context_;
     Totals totals_;

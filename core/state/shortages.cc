@@ -19,6 +19,8 @@ namespace {
 constexpr std::size_t kFullTargetsMax = 256;
 constexpr std::size_t kFullInboxesMax = 64;
 constexpr std::size_t kFullInboxFilterBytesMax = 16U << 10;
+// After so many of its members, a whole owner is named if it is beyond its share or quota too.
+constexpr std::ptrdiff_t kFullMembersMax = 16;
 
 bool would_receive(const FullInbox& inbox, std::string_view topic) {
     for (ByteReader in(inbox.filters); !in.at_end() && !in.failed();) {
@@ -142,10 +144,10 @@ FullInbox Shortages::describe(const Session& session) const {
 // An inbox counts as full until a tenth of it is free, or every message would make two notices.
 void Shortages::review_inboxes() {
     for (const FullInbox& inbox : row_.own.inboxes) {
-        context_.filled_inboxes.insert(inbox.session);
+        context_.pushes.filled_inboxes.insert(inbox.session);
     }
     std::vector<FullInbox> inboxes;
-    for (const std::uint64_t id : std::exchange(context_.filled_inboxes, {})) {
+    for (const std::uint64_t id : std::exchange(context_.pushes.filled_inboxes, {})) {
         const Session* session = uses_.table.find(id);
         if (session == nullptr || !session->connection.refuses_when_full ||
             context_.is_ghost(session->client_id) || inboxes.size() == kFullInboxesMax) {
@@ -161,6 +163,32 @@ void Shortages::review_inboxes() {
     row_.own.inboxes = std::move(inboxes);
 }
 
+// Only other sets need to be told, since this one asks the ledger.
+void Shortages::review_shares() {
+    Shortage& own = row_.own;
+    const auto is_over = [this](const FullShare& full) {
+        return full.budget == Budget::kStreamBytes ? uses_.streams.is_relieved(full.holder)
+                                                   : !uses_.retained.is_beyond(full.holder);
+    };
+    changed_ = std::erase_if(own.shares, is_over) != 0 || changed_;
+    for (FullShare& full : std::exchange(context_.pushes.filled_shares, {})) {
+        if (context_.layout.others().empty() || own.refuses(full.budget, full.holder) ||
+            is_over(full)) {
+            continue;
+        }
+        FullShare whole{full.budget, std::string(owner_in(full.holder))};
+        const auto members = std::ranges::count_if(own.shares, [&whole](const FullShare& one) {
+            return one.budget == whole.budget && owner_in(one.holder) == whole.holder;
+        });
+        if (own.shares.size() == Shortage::kSharesMax) {
+            own.shares.erase(own.shares.begin());
+        }
+        own.shares.push_back(
+            std::move(members >= kFullMembersMax && !is_over(whole) ? whole : full));
+        changed_ = true;
+    }
+}
+
 void Shortages::end_entry() {
     if (!context_.since(kLevelOfBackpressure)) {
         return;
@@ -172,9 +200,13 @@ void Shortages::end_entry() {
     };
     set_flag(own.disk, meta.limits.disk_low);
     set_flag(own.ways, uses_.peers.any_is_full(own.ways));
-    set_flag(own.retained, meta.retained_messages > meta.limits.retained.messages_max ||
-                               meta.retained_bytes > meta.limits.retained.bytes_max);
-    if (!own.inboxes.empty() || !context_.filled_inboxes.empty()) {
+    const bool above = meta.retained_messages > meta.limits.retained.messages_max ||
+                       meta.retained_bytes > meta.limits.retained.bytes_max;
+    set_flag(own.retained, above && uses_.retained.is_beyond({}));
+    if (!own.shares.empty() || !context_.pushes.filled_shares.empty()) {
+        review_shares();
+    }
+    if (!own.inboxes.empty() || !context_.pushes.filled_inboxes.empty()) {
         review_inboxes();
     }
     const auto is_over = [this](const FullTarget& one) { return has_room(one.kind, one.name); };
@@ -202,8 +234,10 @@ std::string Shortages::lack(const Outgoing& message, bool at_home) const {
         if (row_.of(owner).ways && message.qos != 0) {
             return "a way from set " + std::to_string(owner.value());
         }
-        if (row_.of(owner).retained && message.retain &&
-            !parse_body(message.body).payload.empty()) {
+        const std::string_view holder = context_.holder_of(message.holder);
+        if (message.retain && !parse_body(message.body).payload.empty() &&
+            (holder.empty() ? row_.of(owner).retained
+                            : row_.of(owner).refuses(Budget::kRetainedMessages, holder))) {
             return "the table of retained messages";
         }
     }

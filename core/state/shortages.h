@@ -10,6 +10,7 @@
 #include "core/state/partition/service.h"
 #include "core/state/session/fanout.h"
 #include "core/state/session/inbox_store.h"
+#include "core/state/session/retained.h"
 #include "core/state/session/session_table.h"
 #include "core/state/session/users.h"
 #include "core/state/table/context.h"
@@ -30,6 +31,7 @@ public:
         const Users& users;
         Groups& groups;
         Fanout& fanout;
+        const Retained& retained;
     };
     Shortages(Context& context, const Uses& uses)
         : context_(context), row_(context.shortages), uses_(uses) {}
@@ -58,6 +60,7 @@ private:
     [[nodiscard]] bool has_room(RouteKind kind, std::string_view name) const;
     [[nodiscard]] FullInbox describe(const Session& session) const;
     void review_inboxes();
+    void review_shares();
     void store();
 
     Context& context_;

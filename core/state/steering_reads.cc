@@ -104,7 +104,7 @@ steer::View Steering::read(steer::Query query) const {
     if (view.sessions.size() == 1 && query.names.size() <= 1) {
         const Session& session = *sessions_.table.find(view.sessions.front().id);
         view.user = sessions_.users.user_of(session);
-        view.filtered = session.filtered;
+        view.filtered = session.rows.filtered;
     }
     return view;
 }

@@ -12,7 +12,7 @@ namespace causeway::state {
 void UnloggedPublisher::publish(const Publish& command, bool from_peer) {
     Outgoing message = qos0_message_of(command, context_.now());
     steps::note(context_, command.body, steps::Kind::kApplied, {}, "at QoS 0, without the log");
-    if (from_peer && !command.groups.empty()) {
+    if (from_peer && !command.qos0.groups.empty()) {
         share(command, message);
         return;
     }
@@ -41,13 +41,13 @@ void UnloggedPublisher::publish(const Publish& command, bool from_peer) {
     name(bare, elsewhere.sets);
     bare.at_home = false;
     for (const auto& [set, filters] : elsewhere.groups) {
-        bare.groups = filters;
+        bare.qos0.groups = filters;
         name(bare, {set});
     }
 }
 
 void UnloggedPublisher::share(const Publish& command, const Outgoing& message) {
-    for (ByteReader in(command.groups); !in.at_end();) {
+    for (ByteReader in(command.qos0.groups); !in.at_end();) {
         std::string_view filter = in.string();
         std::string passed;
         if (filter.starts_with('\0')) {
@@ -59,7 +59,7 @@ void UnloggedPublisher::share(const Publish& command, const Outgoing& message) {
             ByteWriter(groups).string('\0' + passed);
             ByteWriter(groups).string(filter);
             Publish onward = command;
-            onward.groups = groups;
+            onward.qos0.groups = groups;
             name(onward, {*next});
         }
     }

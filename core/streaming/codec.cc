@@ -34,7 +34,10 @@ bool decode(std::string_view in, Answer& out) { return take_fields(in, out); }
 void encode(const Notice& notice, std::string& out) { flat::write(notice, out); }
 bool decode(std::string_view in, Notice& out) { return take_fields(in, out); }
 
-std::size_t encoded_size(const Settings& settings) { return flat::size_of(settings); }
+std::size_t encoded_size(Settings settings) {
+    settings.holder.clear();
+    return flat::size_of(settings);
+}
 
 std::string record_key_of(const Query& query) {
     std::string key(kStreamQueryPrefix);

@@ -131,6 +131,7 @@ void encode(const Answer& answer, std::string& out);
 bool decode(std::string_view in, Answer& out);
 void encode(const Notice& notice, std::string& out);
 bool decode(std::string_view in, Notice& out);
-[[nodiscard]] std::size_t encoded_size(const Settings& settings);
+// Without their owner.
+[[nodiscard]] std::size_t encoded_size(Settings settings);
 
 }  // namespace causeway::streaming

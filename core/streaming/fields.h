@@ -26,9 +26,12 @@ void number_if(auto& a, const char* name, auto& number) {
 
 void fields(auto& a, flat::Is<Settings> auto& v) {
     a.varint("partitions", v.partitions);
+    bool has_holder = !v.holder.empty();
     a.packed(flat::bits<0x01>("deletes", v.deletes), flat::bits<0x02>("compacts", v.compacts),
              flat::bits<0x0C>("partition by (1 publisher, 2 topic, 3 prefix), from level 15",
-                              v.partition_by));
+                              v.partition_by),
+             flat::bits<0x10>("has owner, from level 17", has_holder));
+    a.when("has owner", has_holder, [&] { a.string("owner", v.holder); });
     number_if(a, "has a retention in ms", v.retention_ms);
     number_if(a, "has a retention in bytes", v.retention_bytes);
     a.varint("compaction lag in ms", v.compaction_lag_ms);

@@ -52,17 +52,17 @@ Refusal check(const Commit& commit) {
             return Refusal::kNoteTooLarge;
         }
     }
-    return commit.positions.size() > kAllPartitionsMax || flat::size_of(commit) > kActionBytesMax
+    return commit.positions.size() > kNamedPartitionsMax || flat::size_of(commit) > kActionBytesMax
                ? Refusal::kOffsetsFull
                : Refusal::kNone;
 }
 
 Refusal check(const ReadOffsets& read) {
-    return read.partitions.size() > kAllPartitionsMax ? Refusal::kInvalid : Refusal::kNone;
+    return read.partitions.size() > kNamedPartitionsMax ? Refusal::kInvalid : Refusal::kNone;
 }
 
 Refusal check(const Erase& erase) {
-    return erase.partitions.size() > kAllPartitionsMax ? Refusal::kInvalid : Refusal::kNone;
+    return erase.partitions.size() > kNamedPartitionsMax ? Refusal::kInvalid : Refusal::kNone;
 }
 
 Refusal check(const auto& /*other*/) { return Refusal::kNone; }

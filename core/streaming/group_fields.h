@@ -2,6 +2,7 @@
 #pragma once
 
 #include "core/base/flat.h"
+#include "core/message/usage_fields.h"
 #include "core/streaming/group.h"
 
 namespace causeway::streaming::group {
@@ -67,12 +68,12 @@ void fields(auto& a, flat::Is<Leave> auto& v) { a.list("members", v.members, kMe
 void fields(auto& a, flat::Is<Commit> auto& v) {
     fields(a, v.who);
     a.varint("generation", v.generation);
-    a.list("positions", v.positions, kAllPartitionsMax);
+    a.list("positions", v.positions, kNamedPartitionsMax);
 }
 
 void selection_fields(auto& a, auto& v) {
     a.boolean("all", v.all);
-    a.list("partitions", v.partitions, kAllPartitionsMax,
+    a.list("partitions", v.partitions, kNamedPartitionsMax,
            [&](auto& partition) { partition_fields(a, partition); });
 }
 
@@ -93,6 +94,7 @@ inline constexpr flat::Kinds kActionKinds{
 void fields(auto& a, flat::Is<Command> auto& v) {
     a.string("group", v.group);
     a.choice("action", v.what, kActionKinds);
+    holder_field(a, v.holder);
 }
 
 void fields(auto& a, flat::Is<MemberView> auto& v) {

@@ -19,9 +19,13 @@
 namespace causeway::streaming {
 
 inline constexpr std::size_t kNameBytesMax = 249;
-inline constexpr std::uint32_t kPartitionsMax = 1'024;      // of one stream
-inline constexpr std::size_t kStreamsMax = 2'048;           // of a hub
-inline constexpr std::size_t kAllPartitionsMax = 32'768;    // of a hub
+inline constexpr std::uint32_t kPartitionsMax = 1'024;    // of one stream
+inline constexpr std::size_t kStreamsMax = 10'000;        // of a hub
+inline constexpr std::size_t kAllPartitionsMax = 65'536;  // of a hub
+// The same two below kLevelOfHigherLimits.
+inline constexpr std::size_t kEarlierStreamsMax = 2'048;
+inline constexpr std::size_t kEarlierPartitionsMax = 32'768;
+inline constexpr std::size_t kNamedPartitionsMax = 32'768;  // in one command of a consumer group
 inline constexpr std::size_t kCapturesMax = 16;             // of one stream
 inline constexpr std::size_t kSettingsBytesMax = 8U << 10;  // encoded
 inline constexpr std::uint32_t kBatchBytesMax = 4U << 20;
@@ -94,6 +98,8 @@ struct Settings {
     std::uint8_t publish_qos = 1;
     std::vector<ForeignSetting> foreign{};
     PartitionBy partition_by{};
+    // From kLevelOfOwners on: the owner (core/message/usage.h) that has made it. It never changes.
+    std::string holder{};
 
     friend bool operator==(const Settings&, const Settings&) = default;
 };

@@ -19,6 +19,7 @@
 #include "core/state/queue/fields.h"
 #include "core/state/table/campus_rows.h"
 #include "core/state/table/chunk_fields.h"
+#include "core/state/table/ledger_fields.h"
 #include "core/state/table/row_fields.h"
 #include "core/state/table/spread_row.h"
 #include "core/store/extent_fields.h"
@@ -105,6 +106,8 @@ std::string state_rows() {
         row<state::Shortage>("shortage, in an item for another set"),
         row<state::ShortageRow>("shortages"),
         row<state::SpreadRow>("spread"),
+        row<state::AccountRow>("account"),
+        row<state::RetainerRow>("retainer"),
     });
 }
 
@@ -206,6 +209,7 @@ std::vector<Table> tables() {
                   row<steer::Query>("query"), row<steer::View>("view")})},
         {"commands.md", "peer items", peer_items()},
         {"commands.md", "spreading", spread_records()},
+        {"commands.md", "usage", records({row<UsageView>("usage")})},
         {"state.md", "rows", state_rows()},
         {"queues.md", "actions", kinds("action", mq::kActionKinds)},
         {"queues.md", "records",

@@ -14,7 +14,7 @@ void add_one_broker_samples(std::vector<Sample>& all) {
     Publish live;
     live.topic = "t";
     live.qos = 0;
-    live.retain = live.outputs_only = live.live = true;
+    live.retain = live.outputs_only = live.qos0.live = true;
     all.push_back(command_sample("broker/live_publish", live));
     PeerItem item;
     item.client_id = "c";
@@ -22,8 +22,8 @@ void add_one_broker_samples(std::vector<Sample>& all) {
     item.filter = "a/#";
     item.after = "a/1";
     item.upto = "a/2";
-    item.page = "page";
-    item.resumed = true;
+    item.page.messages = "page";
+    item.page.resumed = true;
     item.presence = Presence{1, 2, 300};
     using Kind = PeerItemKind;
     for (const Kind kind :

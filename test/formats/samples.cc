@@ -100,14 +100,29 @@ void add_commands(Samples& all) {
     command(all, "command/close", Close{300, CloseReason::kLost, {}});
     command(all, "command/close_expiry", Close{300, CloseReason::kNormal, kNeverExpires});
     command(all, "command/publish",
-            Publish{300, "plant/dev7", "plant/dev7/up", kBody, 0, 0, 1, false, false, "", 0, "",
-                    "user", "127.0.0.1"});
+            Publish{300, "plant/dev7", "plant/dev7/up", kBody, 0, 0, 1, false, false, "", 0, "user",
+                    "127.0.0.1"});
     command(all, "command/publish_device",
-            Publish{1, "c", "t", "b", 0, 0, 1, false, false, "", 0, "", "", "", false, "facts"});
+            Publish{1, "c", "t", "b", 0, 0, 1, false, false, "", 0, "", "", false, "facts"});
     command(all, "command/publish_tags",
-            Publish{1, "c", "t", "b", 60, 513, 2, true, false, "outputs", 300, "groups", "u", ""});
+            Publish{1,
+                    "c",
+                    "t",
+                    "b",
+                    60,
+                    513,
+                    2,
+                    true,
+                    false,
+                    "outputs",
+                    300,
+                    "u",
+                    "",
+                    false,
+                    "",
+                    {"groups"}});
     command(all, "command/publish_outputs_only",
-            Publish{0, "c", "t", "b", 0, 0, 0, false, true, "o", 0, "", "", ""});
+            Publish{0, "c", "t", "b", 0, 0, 0, false, true, "o", 0, "", ""});
     command(all, "command/release", Release{300, 513});
     command(all, "command/subscribe",
             Subscribe{300, {{"a/+", 400, 1, true, false, 2}, {"b/#", 0, 2, false, true, 1}}});
@@ -130,7 +145,7 @@ void add_commands(Samples& all) {
     command(all, "command/refused_marked",
             Refused{ResultCode::kQuotaExceeded, 300, 0, kNonce, {1, 2, 3, true}});
     command(all, "command/publish_resent",
-            Publish{300, "c", "t", "b", 0, 513, 1, false, false, "", 0, "", "u", "h", true});
+            Publish{300, "c", "t", "b", 0, 513, 1, false, false, "", 0, "u", "h", true});
     command(all, "command/limits_level_0", StateLimits{});
     command(all, "command/limits_level_1",
             StateLimits{
@@ -701,6 +716,7 @@ std::vector<Sample> samples() {
     add_parking_samples(all);
     add_shadow_samples(all);
     add_spread_samples(all);
+    add_owner_samples(all);
     return all;
 }
 

@@ -75,6 +75,8 @@ void add_parking_samples(std::vector<Sample>& all);
 void add_cover_samples(std::vector<Sample>& all);
 // And in shadow_samples.cc.
 void add_shadow_samples(std::vector<Sample>& all);
+// And in owner_samples.cc.
+void add_owner_samples(std::vector<Sample>& all);
 // And in spread_samples.cc.
 void add_spread_samples(std::vector<Sample>& all);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/state/partition/group_fields.h"
+#include "core/state/table/budgets.h"
 #include "core/state/table/row_codec.h"
 #include "core/state/table/tables.h"
 
@@ -45,11 +46,6 @@ std::string position_key(std::uint64_t group, streaming::PartitionId partition) 
 }
 
 std::size_t weight_of(const cg::Position& position) { return 112 + position.note.size(); }
-
-std::size_t group_room(std::size_t of_group, std::size_t of_set) {
-    return std::min(cg::kGroupBytesMax - std::min(of_group, cg::kGroupBytesMax),
-                    cg::kSetBytesMax - std::min(of_set, cg::kSetBytesMax));
-}
 
 // False: `take` has refused a row.
 bool load_group_rows(Kv& kv, const std::string& prefix, Kv::Visitor take) {
@@ -132,8 +128,9 @@ bool ConsumerGroups::load() {
              load_group_rows(kv, key_of(Table::kGroupOffset, group.id), offset);
         group.name = named.first;
         group.member_bytes = group.membership.bytes();
-        member_bytes_ += group.member_bytes;
-        position_bytes_ += group.position_bytes;
+        enter(group, Budget::kGroups, {0, 1});
+        enter(group, Budget::kGroupMemberBytes, {0, group.member_bytes});
+        enter(group, Budget::kOffsetBytes, {0, group.position_bytes});
         reviews_.emplace(group.review_at, group.name);
         if (group.due != 0) {
             deadlines_.emplace(group.due, group.name);
@@ -141,6 +138,17 @@ bool ConsumerGroups::load() {
     }
     divide();
     return ok;
+}
+
+std::size_t ConsumerGroups::room(const Group& group, Budget budget, std::size_t held) const {
+    return std::min<std::size_t>(cg::kGroupBytesMax - std::min(held, cg::kGroupBytesMax),
+                                 room_for(context_, claim_of(context_, budget, group.holder)));
+}
+
+void ConsumerGroups::enter(const Group& group, Budget budget, Change change) {
+    if (change.before != change.after) {
+        context_.ledger.enter(context_.ledger.open(group.holder), budget, change);
+    }
 }
 
 void ConsumerGroups::divide() {
@@ -202,11 +210,15 @@ cg::Answer ConsumerGroups::perform(const cg::Command& command) {
     if (const auto found = groups_.find(command.group); found != groups_.end()) {
         return perform(command, found->second);
     }
-    if (auto answer = answer_without_group(command, groups_.size() < cg::kGroupsMax)) {
+    const std::string_view holder = context_.holder_of(command.holder);
+    const bool has_room = admits(context_, claim_of(context_, Budget::kGroups, holder), 1);
+    if (auto answer = answer_without_group(command, has_room)) {
         return std::move(*answer);
     }
     Group& group = groups_[command.group];
     group.name = command.group;
+    group.holder = holder;
+    enter(group, Budget::kGroups, {0, 1});
     group.id = context_.meta.next_id++;
     group.review_at = context_.now() + kGroupReviewMs;
     reviews_.emplace(group.review_at, group.name);
@@ -236,7 +248,7 @@ cg::Answer ConsumerGroups::perform(const cg::Command& command, Group& group) {
     }
     read_clock();
     Rebalancer members(group.membership, clock_.served,
-                       group_room(group.member_bytes, member_bytes_));
+                       room(group, Budget::kGroupMemberBytes, group.member_bytes));
     cg::Answer answer;
     if (const auto* heartbeat = std::get_if<cg::Heartbeat>(what)) {
         answer.refusal = members.heartbeat(*heartbeat);
@@ -271,11 +283,11 @@ cg::Refusal ConsumerGroups::commit(const cg::Commit& command, Group& group) {
         before += found == group.positions.end() ? 0 : weight_of(found->second);
         after += weight_of(*position);
     }
-    if (after > before + group_room(group.position_bytes, position_bytes_)) {
+    if (after > before + room(group, Budget::kOffsetBytes, group.position_bytes)) {
         return cg::Refusal::kOffsetsFull;
     }
     group.position_bytes = group.position_bytes - before + after;
-    position_bytes_ = position_bytes_ - before + after;
+    enter(group, Budget::kOffsetBytes, {before, after});
     for (const auto& [partition, position] : newest) {
         cg::Position& kept = group.positions[partition];
         kept = *position;
@@ -314,9 +326,8 @@ void ConsumerGroups::store(Group& group) {
     if (group.due != 0) {
         deadlines_.emplace(group.due, group.name);
     }
-    member_bytes_ -= group.member_bytes;
-    group.member_bytes = group.membership.bytes();
-    member_bytes_ += group.member_bytes;
+    const std::size_t before = std::exchange(group.member_bytes, group.membership.bytes());
+    enter(group, Budget::kGroupMemberBytes, {before, group.member_bytes});
     put_row<ConsumerGroupRow>(context_.kv, key_of(Table::kConsumerGroup, group.name), group);
 }
 
@@ -328,7 +339,7 @@ void ConsumerGroups::drop_positions(Group& group,
             continue;
         }
         group.position_bytes -= weight_of(one->second);
-        position_bytes_ -= weight_of(one->second);
+        enter(group, Budget::kOffsetBytes, {weight_of(one->second), 0});
         context_.kv.erase(position_key(group.id, one->first));
         one = group.positions.erase(one);
     }
@@ -340,7 +351,8 @@ void ConsumerGroups::erase(Group& group) {
         context_.kv.erase(member_key(group.id, kMemberRow, id));
         context_.kv.erase(member_key(group.id, kAttendanceRow, id));
     }
-    member_bytes_ -= group.member_bytes;
+    enter(group, Budget::kGroupMemberBytes, {group.member_bytes, 0});
+    enter(group, Budget::kGroups, {1, 0});
     deadlines_.erase({group.due, group.name});
     reviews_.erase({group.review_at, group.name});
     context_.kv.erase(key_of(Table::kConsumerGroup, group.name));

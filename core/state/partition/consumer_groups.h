@@ -19,9 +19,10 @@ namespace causeway::state {
 struct ConsumerGroupRow {
     std::uint64_t id = 0;  // part of the keys of the group's other rows
     Membership membership{};
-    ServedMs due = 0;     // never later than membership.due()
-    SetMs used_at = 0;    // when the group last had members
-    SetMs review_at = 0;  // when old offsets are next looked for
+    ServedMs due = 0;      // never later than membership.due()
+    SetMs used_at = 0;     // when the group last had members
+    SetMs review_at = 0;   // when old offsets are next looked for
+    std::string holder{};  // the owner that has made it; from level 17 on
 };
 
 struct ServedClockRow {
@@ -68,6 +69,9 @@ private:
     void review(Group& group);
     void erase(Group& group);
     void read_clock();
+    // How much more the group may have of a budget of which it has `held`.
+    [[nodiscard]] std::size_t room(const Group& group, Budget budget, std::size_t held) const;
+    void enter(const Group& group, Budget budget, Change change);
     void store_members(const Group& group, const Rebalancer::Changes& changes);
     // Effect: updates the group's timer, byte count and row from its membership.
     void store(Group& group);
@@ -78,8 +82,6 @@ private:
     ServedClockRow clock_;
     Timers deadlines_;  // of the groups with members, in served time
     Timers reviews_;    // of all groups, in set time
-    std::size_t member_bytes_ = 0;
-    std::size_t position_bytes_ = 0;
 };
 
 }  // namespace causeway::state

@@ -30,7 +30,9 @@ bool StreamDecisions::can_tell_others() const {
 streaming::Answer StreamDecisions::define(const streaming::Define& command, bool declared) {
     using streaming::Fault;
     const streaming::Definition* known = definitions_.find(command.name);
-    const streaming::Settings settings = with_partitioning(context_, command.settings, known);
+    streaming::Settings settings = with_partitioning(context_, command.settings, known);
+    settings.holder =
+        known == nullptr ? context_.holder_of(command.settings.holder) : known->settings.holder;
     if (!context_.layout.owns(command.name) || !streaming::is_stream_name(command.name) ||
         !problem_of(settings).empty()) {
         return {Fault::kInvalid};
@@ -48,7 +50,8 @@ streaming::Answer StreamDecisions::define(const streaming::Define& command, bool
     if (settings.partitions < before) {
         return {Fault::kInvalid};
     }
-    if (!definitions_.has_room(known == nullptr ? 1 : 0, settings.partitions - before)) {
+    if (!definitions_.has_room(known == nullptr ? 1 : 0, settings.partitions - before,
+                               settings.holder)) {
         return {Fault::kTooMany};
     }
     if (!declared && !can_tell_others()) {

@@ -1,6 +1,7 @@
 #include "core/state/partition/definitions.h"
 
 #include "core/state/partition/model.h"
+#include "core/state/table/budgets.h"
 
 namespace causeway::state {
 
@@ -50,9 +51,21 @@ bool StreamDefinitions::hear(Slot slot, std::uint64_t revision) {
     return true;
 }
 
-bool StreamDefinitions::has_room(std::size_t streams, std::size_t partitions) const {
-    return (streams == 0 || by_name_.size() + streams <= streaming::kStreamsMax) &&
-           (partitions == 0 || partitions_ + partitions <= streaming::kAllPartitionsMax);
+bool StreamDefinitions::has_room(std::size_t streams, std::size_t partitions,
+                                 std::string_view holder) const {
+    const auto fits = [&](Budget budget, std::size_t need) {
+        return need == 0 || admits(context_, claim_of(context_, budget, holder), need);
+    };
+    return fits(Budget::kStreams, streams) && fits(Budget::kPartitions, partitions);
+}
+
+void StreamDefinitions::enter(const streaming::Definition& definition, bool comes) {
+    Account& account = context_.ledger.open(definition.settings.holder);
+    const auto change = [comes](std::size_t count) {
+        return comes ? Change{0, count} : Change{count, 0};
+    };
+    context_.ledger.enter(account, Budget::kStreams, change(1));
+    context_.ledger.enter(account, Budget::kPartitions, change(definition.slots.size()));
 }
 
 const streaming::Captures& StreamDefinitions::captures() const {
@@ -87,7 +100,10 @@ streaming::Definition StreamDefinitions::revise(std::string_view name,
 
 void StreamDefinitions::keep(const streaming::Definition& definition) {
     streaming::Definition& kept = by_name_[definition.name];
-    partitions_ = partitions_ - kept.slots.size() + definition.slots.size();
+    if (!kept.name.empty()) {
+        enter(kept, false);
+    }
+    enter(definition, true);
     captures_stale_ = captures_stale_ || kept.settings.captures != definition.settings.captures;
     kept = definition;
     by_id_[kept.id] = &kept;
@@ -102,7 +118,7 @@ void StreamDefinitions::put(const streaming::Definition& definition) {
 void StreamDefinitions::erase(const streaming::Definition& definition) {
     context_.kv.erase(key_of(Table::kStreamDefinition, definition.name));
     tell_changed(definition.name);
-    partitions_ -= definition.slots.size();
+    enter(definition, false);
     captures_stale_ = captures_stale_ || !definition.settings.captures.empty();
     by_id_.erase(definition.id);
     by_name_.erase(by_name_.find(definition.name));

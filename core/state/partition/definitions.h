@@ -32,7 +32,8 @@ public:
     // From level 9 on, the other set that has the partition. 0: this one, or it is not known yet.
     [[nodiscard]] GroupId elsewhere(streaming::PartitionId id) const;
     [[nodiscard]] std::uint64_t heard(Slot slot) const;
-    [[nodiscard]] bool has_room(std::size_t streams, std::size_t partitions) const;
+    [[nodiscard]] bool has_room(std::size_t streams, std::size_t partitions,
+                                std::string_view holder) const;
     [[nodiscard]] const streaming::Captures& captures() const;
 
     // For the home. Effect: takes a revision. Precondition: the partitions do not become fewer.
@@ -47,12 +48,13 @@ public:
 private:
     void keep(const streaming::Definition& definition);
     void tell_changed(std::string_view name);
+    // Effect: the stream comes into the ledger, or leaves it.
+    void enter(const streaming::Definition& definition, bool comes);
 
     Context& context_;
     ByName by_name_;
     std::map<streaming::Id, const streaming::Definition*> by_id_;
     std::map<std::uint64_t, std::uint64_t> heard_;  // by slot
-    std::size_t partitions_ = 0;
     // Collected from the definitions when captures() is called.
     mutable streaming::Captures captures_;
     mutable bool captures_stale_ = false;

@@ -22,6 +22,7 @@ void fields(auto& a, flat::Is<ConsumerGroupRow> auto& v) {
     a.varint("due", v.due);
     a.varint("used at", v.used_at);
     a.varint("review at", v.review_at);
+    holder_field(a, v.holder);
 }
 
 void fields(auto& a, flat::Is<AttendanceRow> auto& v) {

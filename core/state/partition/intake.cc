@@ -45,10 +45,20 @@ bool Intake::load() {
                                    });
 }
 
-bool Intake::is_full(GroupId set) const {
-    return set == context_.layout.self()
-               ? totals_.records.bytes >= context_.meta.limits.streams_bytes_max
-               : std::ranges::binary_search(totals_.full_sets, set.value());
+bool Intake::is_full(GroupId set, const streaming::Definition& stream) const {
+    if (set == context_.layout.self()) {
+        return is_full_for_all(0) || !bytes_.has_room(stream);
+    }
+    const Shortage& there = context_.shortages.of(set);
+    return std::ranges::binary_search(totals_.full_sets, set.value()) ||
+           (!there.shares.empty() && there.refuses(Budget::kStreamBytes, holder_of(stream)));
+}
+
+// From level 17 on each stream is judged by its share, unless the leader's disk is nearly full.
+bool Intake::is_full_for_all(std::uint64_t margin) const {
+    const StateLimits& limits = context_.meta.limits;
+    return (!context_.since(kLevelOfOwners) || limits.disk_low) &&
+           totals_.records.bytes >= limits.streams_bytes_max - margin;
 }
 
 std::string Intake::lack(std::string_view stream, const streaming::MqttRecord& record) const {
@@ -56,7 +66,7 @@ std::string Intake::lack(std::string_view stream, const streaming::MqttRecord& r
     if (known == nullptr) {
         const std::size_t wanted = unplaced_.size() + 1;
         if (!unplaced_.contains(stream) &&
-            !definitions_.has_room(wanted, wanted * streaming::Settings{}.partitions)) {
+            !definitions_.has_room(wanted, wanted * streaming::Settings{}.partitions, {})) {
             return "the table of streams";
         }
         return unplaced_bytes_ < kUnplacedBytesMax || context_.layout.owns(stream)
@@ -64,7 +74,7 @@ std::string Intake::lack(std::string_view stream, const streaming::MqttRecord& r
                    : "the room for records that wait for their stream's definition";
     }
     const GroupId set = context_.layout.owner(known->slots[partition_for(*known, record)]);
-    if (is_full(set)) {
+    if (is_full(set, *known)) {
         return "the room of the stream " + known->name;
     }
     // Where ways evict, records take only half, or they would push out the copies for subscribers.
@@ -78,9 +88,9 @@ bool Intake::has_room(std::string_view stream) const {
     if (known == nullptr) {
         return lack(stream, {}).empty();
     }
-    return std::ranges::all_of(known->slots, [this](Slot slot) {
+    return std::ranges::all_of(known->slots, [&](Slot slot) {
         const GroupId set = context_.layout.owner(slot);
-        return !is_full(set) && peers_.has_room(set, 1, 0);
+        return !is_full(set, *known) && peers_.has_room(set, 1, 0);
     });
 }
 
@@ -255,8 +265,8 @@ void Intake::divide() {
     const std::uint32_t parent = (half.child ? half.other : self).value();
     if (std::erase_if(totals_.full_sets,
                       [parent](auto set) { return set == parent || set == 0; }) != 0) {
-        set_full(self, is_full(self));
-        tell_others(streaming::Crowded{is_full(self)});
+        set_full(self, is_full_for_all(0));
+        tell_others(streaming::Crowded{is_full_for_all(0)});
     }
 }
 
@@ -266,7 +276,7 @@ void Intake::end_entry() {
     const GroupId self = context_.layout.self();
     const std::uint64_t limit = context_.meta.limits.streams_bytes_max;
     const bool told = std::ranges::binary_search(totals_.full_sets, self.value());
-    const bool full = totals_.records.bytes >= limit - (told ? limit / 100 : 0);
+    const bool full = is_full_for_all(told ? limit / 100 : 0);
     if (full != told) {
         set_full(self, full);
         tell_others(streaming::Crowded{full});

@@ -24,11 +24,12 @@ public:
     static constexpr std::uint64_t kUnplacedBytesMax = 16U << 20;
 
     Intake(Context& context, Peers& peers, const StreamDefinitions& definitions,
-           Partitions& partitions, StreamTotalsRow& totals)
+           Partitions& partitions, const StreamBytes& bytes, StreamTotalsRow& totals)
         : context_(context),
           peers_(peers),
           definitions_(definitions),
           partitions_(partitions),
+          bytes_(bytes),
           totals_(totals) {}
     bool load();
 
@@ -37,7 +38,7 @@ public:
                                    const streaming::MqttRecord& record) const;
     // Whether a record would fit into any partition of the stream.
     [[nodiscard]] bool has_room(std::string_view stream) const;
-    [[nodiscard]] bool is_full(GroupId set) const;
+    [[nodiscard]] bool is_full(GroupId set, const streaming::Definition& stream) const;
     void add(const streaming::Definition& stream, const streaming::MqttRecord& record);
     // Effect: the record waits for release(). True: it is the stream's first waiting record.
     bool hold(std::string_view stream, const streaming::MqttRecord& record);
@@ -59,6 +60,7 @@ public:
     void tell_others(const streaming::Notice& notice);
 
 private:
+    [[nodiscard]] bool is_full_for_all(std::uint64_t margin) const;
     struct Open {
         std::string_view name;  // Definitions change only after seal().
         streaming::BatchBuilder batch;
@@ -80,6 +82,7 @@ private:
     Peers& peers_;
     const StreamDefinitions& definitions_;
     Partitions& partitions_;
+    const StreamBytes& bytes_;
     StreamTotalsRow& totals_;
     std::map<GroupId, Gathered> open_;
     std::map<std::string, std::vector<std::uint64_t>, std::less<>> unplaced_;  // rows, by stream

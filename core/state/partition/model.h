@@ -38,6 +38,7 @@ struct Partition : streaming::PartitionStatus {
     std::uint64_t paid = 0;  // set time that its offsets have used up (leaps.h); from level 15 on
     // In memory only.
     SetMs due = 0;
+    std::uint64_t entered = 0;  // its bytes in the ledger
     bool changed = false;
 };
 

@@ -26,9 +26,12 @@ void set_oldest(Partition& partition, streaming::Offset last, const BatchRow& ro
 
 bool Partitions::load() {
     may_owe_leaps_ = true;
-    return load_table<Partition>(
-        context_.kv, Table::kPartition,
-        [this](ByteReader, const Partition& row) { schedule(all_[row.id] = row); });
+    return load_table<Partition>(context_.kv, Table::kPartition,
+                                 [this](ByteReader, const Partition& row) {
+                                     Partition& partition = all_[row.id] = row;
+                                     schedule(partition);
+                                     bytes_.enter(partition);
+                                 });
 }
 
 void Partitions::flush() {
@@ -152,6 +155,7 @@ streaming::Offset Partitions::append(Partition& partition, const streaming::Batc
     partition.dirty_bytes += row.bytes;
     partition.timestamp_so_far = row.timestamp_so_far;
     mark(partition);
+    bytes_.note_if_full(partition.id.stream);
     context_.out->ready_queues.push_back(streaming::news_of(partition.id));
     return base;
 }
@@ -313,6 +317,7 @@ void Partitions::schedule(Partition& partition) {
 }
 
 void Partitions::mark(Partition& partition) {
+    bytes_.enter(partition);
     partition.dirty_bytes = std::min(partition.dirty_bytes, partition.counts.bytes);
     if (partition.counts.bytes == 0) {
         set_oldest(partition, 0, {});

@@ -16,6 +16,7 @@
 #include "core/state/partition/definitions.h"
 #include "core/state/partition/leaps.h"
 #include "core/state/partition/producers.h"
+#include "core/state/partition/stream_bytes.h"
 #include "core/streaming/command.h"
 
 namespace causeway::state {
@@ -23,8 +24,12 @@ namespace causeway::state {
 class Partitions {
 public:
     Partitions(Context& context, const StreamDefinitions& definitions, Producers& producers,
-               streaming::Totals& totals)
-        : context_(context), definitions_(definitions), producers_(producers), totals_(totals) {}
+               StreamBytes& bytes, streaming::Totals& totals)
+        : context_(context),
+          definitions_(definitions),
+          producers_(producers),
+          bytes_(bytes),
+          totals_(totals) {}
     // Call after the stream definitions are loaded.
     bool load();
     void flush();
@@ -84,6 +89,7 @@ private:
     Context& context_;
     const StreamDefinitions& definitions_;
     Producers& producers_;
+    StreamBytes& bytes_;
     streaming::Totals& totals_;
     std::map<streaming::PartitionId, Partition> all_;
     absl::btree_set<std::pair<SetMs, streaming::PartitionId>> due_;

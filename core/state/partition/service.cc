@@ -21,8 +21,9 @@ struct StreamService::Parts {
     std::string stored_totals;  // A set that never had streams has no such row.
     StreamDefinitions definitions{context};
     Producers producers{context};
-    Partitions partitions{context, definitions, producers, totals};
-    Intake intake{context, peers, definitions, partitions, totals};
+    StreamBytes stream_bytes{context, definitions, totals};
+    Partitions partitions{context, definitions, producers, stream_bytes, totals};
+    Intake intake{context, peers, definitions, partitions, stream_bytes, totals};
     Cursors cursors{context, peers, definitions};
     StreamDecisions decisions{context, peers, definitions, partitions, intake, cursors};
     ConsumerGroups groups{context,
@@ -77,7 +78,7 @@ struct StreamService::Parts {
         if (head->size > settings.batch_bytes_max) {
             return {Fault::kTooLarge};
         }
-        if (intake.is_full(context.layout.self())) {
+        if (intake.is_full(context.layout.self(), *definitions.find(partition.id.stream))) {
             return {Fault::kFull};
         }
         if (is_in_debt(partition, context.now())) {
@@ -215,6 +216,10 @@ bool StreamService::has_room(std::string_view stream) const {
     return parts_->intake.has_room(stream);
 }
 
+bool StreamService::is_relieved(std::string_view holder) const {
+    return parts_->stream_bytes.is_relieved(holder);
+}
+
 void StreamService::take(const RouteOutput& output, const streaming::MqttRecord& record,
                          bool checked) {
     Parts& p = *parts_;
@@ -274,7 +279,8 @@ bool StreamService::erase_ghosts(std::string& cursor) {
 }
 
 void StreamService::split_observer(GroupId parent, GroupId child) {
-    parts_->intake.set_full(child, parts_->intake.is_full(parent));
+    parts_->intake.set_full(child,
+                            std::ranges::binary_search(parts_->totals.full_sets, parent.value()));
 }
 
 std::string StreamService::name_of(streaming::Id id) const {

@@ -45,6 +45,8 @@ public:
     [[nodiscard]] std::string lack(const RouteOutput& output,
                                    const streaming::MqttRecord& record) const;
     [[nodiscard]] bool has_room(std::string_view stream) const;
+    // Whether the stream of a FullShare takes records again.
+    [[nodiscard]] bool is_relieved(std::string_view holder) const;
     // Unless `checked` is set, a record that does not fit is dropped and counted.
     void take(const RouteOutput& output, const streaming::MqttRecord& record, bool checked);
 

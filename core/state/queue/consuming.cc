@@ -190,7 +190,7 @@ void Consuming::make_dead_letter(const Place& place, std::string_view reason) {
     }
     steps::given_up(context_, message.body, steps::queue(place.part.name), target, reason);
     if (!target.empty()) {
-        sending_.put(target, Stored{message});
+        sending_.put(target, Stored{message}, 0, place.part.settings().holder);
     }
     messages_.end(place, QueueMessages::End::kDeadLetter);
 }
@@ -235,9 +235,9 @@ bool Consuming::check_all(Part& part, const mq::Settle& command, mq::Answer& ans
     }
     std::map<std::string_view, Sending::Amount> amounts;
     for (const mq::Addressed& send : command.sends) {
-        note(is_queue_name(send.queue)
-                 ? sending_.check(send.queue, send.message, amounts[send.queue])
-                 : mq::Fault::kInvalid,
+        note(is_queue_name(send.queue) ? sending_.check(send.queue, send.message,
+                                                        amounts[send.queue], part.settings().holder)
+                                       : mq::Fault::kInvalid,
              send.queue);
     }
     return answer.fault == mq::Fault::kNone;
@@ -272,7 +272,8 @@ void Consuming::settle(Part& part, const mq::Settle& command, mq::Answer& answer
         blocks_.write_if_large();
     }
     for (const mq::Addressed& send : command.sends) {
-        answer.outcomes.push_back(sending_.put(send.queue, Stored{send.message}));
+        answer.outcomes.push_back(
+            sending_.put(send.queue, Stored{send.message}, 0, part.settings().holder));
     }
 }
 

@@ -29,20 +29,23 @@ mq::Fault Definitions::define(std::string_view name, const mq::Define& command,
     }
     const Part* known = parts_.find(name);
     answer.number = known == nullptr ? 0 : known->definition.revision.number;
-    if (known != nullptr && answer.number != 0 && known->settings() == command.settings) {
+    mq::Settings settings = command.settings;
+    settings.holder =
+        known == nullptr ? context_.holder_of(command.settings.holder) : known->settings().holder;
+    if (known != nullptr && answer.number != 0 && known->settings() == settings) {
         return mq::Fault::kNone;
     }
     if (command.expected != kAnyRevision && command.expected != answer.number) {
         return mq::Fault::kConflict;
     }
-    if (known == nullptr && !parts_.has_room()) {
+    if (known == nullptr && !parts_.has_room(settings.holder)) {
         return mq::Fault::kTooMany;
     }
     if (!sending_.can_tell_others()) {
         return mq::Fault::kFull;
     }
     Part& part = parts_.open(name);
-    revise(part, command.settings);
+    revise(part, std::move(settings));
     answer.number = part.definition.revision.number;
     return mq::Fault::kNone;
 }
@@ -69,6 +72,7 @@ void Definitions::revise(Part& part, mq::Settings settings) {
 void Definitions::store(Part& part, mq::Defined definition) {
     messages_.seal(part);
     part.definition = std::move(definition);
+    parts_.enter(part);
     put_row(context_.kv, key_of(Table::kDefinition, part.name), part.definition);
     context_.out->changed_records.push_back(std::string(mq::kQueueChanged) + part.name);
     // A retention or a timeout may be shorter now.

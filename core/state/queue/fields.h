@@ -101,6 +101,7 @@ void fields(auto& a, flat::Is<TopicCounts> auto& v) {
 void fields(auto& a, flat::Is<TopicRow> auto& v) {
     fields(a, v.revision);
     fields(a, v.settings);
+    holder_field(a, v.holder);
 }
 
 }  // namespace causeway::state

@@ -200,7 +200,7 @@ Jobs::Handled Jobs::redrive(const Place& place, const mq::JobOrder& order) {
         }
         outboxes_.put(QueueKind::kOutbox, sink, item, 0);
     } else if (sending_.has_room(target, message)) {
-        sending_.put(target, Stored{message});
+        sending_.put(target, Stored{message}, 0, place.part.settings().holder);
     } else if (!CAUSEWAY_BUG(kRedriveIntoFull)) {
         return Handled::kNoRoom;
     }

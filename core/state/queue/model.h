@@ -10,6 +10,7 @@
 #include "core/queue/command.h"
 #include "core/queue/query.h"
 #include "core/state/table/kv.h"
+#include "core/state/table/ledger.h"
 #include "core/state/table/rows.h"
 
 namespace causeway::state {
@@ -58,8 +59,14 @@ struct Part : PartRow {
     std::uint32_t staged_count = 0;
     std::uint64_t staged_bytes = 0;
     bool dirty = false;
+    bool touched = false;        // by the current entry
+    Account* account = nullptr;  // of its owner
+    std::uint64_t entered = 0;   // its bytes in the ledger
 
     [[nodiscard]] const mq::Settings& settings() const { return definition.settings; }
+    [[nodiscard]] std::uint64_t held_bytes() const {
+        return counts.bytes + counts.kept_bytes + counts.prepared_bytes;
+    }
     [[nodiscard]] bool adopting() const { return adopted < adopt_upto; }
     [[nodiscard]] bool has_moved(std::uint64_t n) const { return n != 0 && n <= moved_upto; }
     // The part got its id at the split. Since then both halves have given the same lease numbers,
@@ -131,6 +138,7 @@ struct RecollectionRange {
 struct TopicRow {
     mq::Revision revision;
     mq::TopicSettings settings;
+    std::string holder{};
 };
 struct TopicCounts {
     std::uint64_t id = 0;

@@ -1,5 +1,6 @@
 #include "core/state/queue/parts.h"
 
+#include "core/state/table/budgets.h"
 #include "core/state/table/tables.h"
 
 namespace causeway::state {
@@ -27,6 +28,57 @@ bool QueueParts::load() {
     return ok;
 }
 
+void QueueParts::enter_all() {
+    for (auto& [name, part] : by_name_) {
+        enter(part);
+    }
+}
+
+void QueueParts::enter(Part& part) {
+    leave(part);
+    part.account = &context_.ledger.open(part.settings().holder);
+    context_.ledger.enter(*part.account, Budget::kQueues, {0, 1});
+    enter_bytes(part, part.held_bytes());
+}
+
+void QueueParts::leave(Part& part) {
+    if (part.account != nullptr) {
+        enter_bytes(part, 0);
+        context_.ledger.enter(*std::exchange(part.account, nullptr), Budget::kQueues, {1, 0});
+    }
+}
+
+void QueueParts::enter_bytes(Part& part, std::uint64_t bytes) {
+    if (bytes != part.entered) {
+        context_.ledger.enter(*part.account, Budget::kQueueBytes, part.name,
+                              {std::exchange(part.entered, bytes), bytes});
+    }
+}
+
+void QueueParts::end_entry() {
+    for (Part* part : touched_) {
+        part->touched = false;
+        enter_bytes(*part, part->held_bytes());
+    }
+    touched_.clear();
+}
+
+bool QueueParts::has_room(std::string_view holder) const {
+    return admits(context_, claim_of(context_, Budget::kQueues, holder), 1);
+}
+
+std::uint64_t QueueParts::room_of(const Part& part) const {
+    constexpr Budget kBudget = Budget::kQueueBytes;
+    if (context_.meta.limits.queues_bytes_max == kNoLimit &&
+        (*part.account)[kBudget].max == kNoLimit) {
+        return kNoLimit;
+    }
+    const std::uint64_t with_entered =
+        part.entered + room_for(context_, {kBudget, context_.ledger.entered(kBudget), *part.account,
+                                           part.entered});
+    return with_entered - std::min(with_entered, part.held_bytes());
+}
+
 void QueueParts::flush() {
     for (Part* part : dirty_) {
         put_row<PartRow>(context_.kv, key_of(Table::kPart, part->name), *part);
@@ -40,7 +92,7 @@ Part* QueueParts::find(std::string_view name) {
     return found == by_name_.end() ? nullptr : &found->second;
 }
 
-Part& QueueParts::open(std::string_view name) {
+Part& QueueParts::open(std::string_view name, std::string_view holder) {
     if (Part* found = find(name)) {
         return *found;
     }
@@ -49,6 +101,8 @@ Part& QueueParts::open(std::string_view name) {
     part.id = context_.meta.next_id++;
     part.storage = context_.meta.next_id++;
     part.definition.revision = {0, context_.now(), context_.now()};
+    part.definition.settings.holder = context_.holder_of(holder);
+    enter(part);
     put_row(context_.kv, key_of(Table::kDefinition, name), part.definition);
     context_.out->changed_records.push_back(std::string(mq::kQueueChanged).append(name));
     mark(part);
@@ -56,6 +110,8 @@ Part& QueueParts::open(std::string_view name) {
 }
 
 void QueueParts::erase(Part& part) {
+    leave(part);
+    std::erase(touched_, &part);
     std::erase(dirty_, &part);
     timers_.erase({part.timer_at, part.id});
     for (const Table table : {Table::kPart, Table::kDefinition, Table::kJobs}) {
@@ -79,6 +135,10 @@ void QueueParts::renew(Part& part) {
 }
 
 void QueueParts::mark(Part& part) {
+    if (!part.touched) {
+        part.touched = true;
+        touched_.push_back(&part);
+    }
     if (!part.dirty) {
         part.dirty = true;
         dirty_.push_back(&part);

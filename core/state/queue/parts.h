@@ -22,13 +22,21 @@ public:
     explicit QueueParts(Context& context) : context_(context) {}
     // False: a row is damaged.
     bool load();
+    // Call once after load(). Effect: the parts are in the ledger.
+    void enter_all();
+    // Effect: the ledger has the bytes of the parts that the entry has changed.
+    void end_entry();
     void flush();
 
     [[nodiscard]] Part* find(std::string_view name);
-    // Effect: creates the part if there is none.
-    Part& open(std::string_view name);
+    // Effect: creates the part, for this owner, if there is none.
+    Part& open(std::string_view name, std::string_view holder = {});
     // Whether an app may create another queue.
-    [[nodiscard]] bool has_room() const { return by_name_.size() < mq::kQueuesMax; }
+    [[nodiscard]] bool has_room(std::string_view holder = {}) const;
+    // How many more bytes the share and the quota of its owner leave the part.
+    [[nodiscard]] std::uint64_t room_of(const Part& part) const;
+    // Effect: the part counts for the owner that its definition names.
+    void enter(Part& part);
     // Erases only the part's own rows. The Trash erases those of its messages.
     void erase(Part& part);
     // Effect: the part gets new ids, and no counts or jobs. Definition, tail and `crowded` stay.
@@ -46,10 +54,14 @@ public:
     }
 
 private:
+    void enter_bytes(Part& part, std::uint64_t bytes);
+    void leave(Part& part);
+
     Context& context_;
     ByName by_name_;
     absl::btree_map<std::pair<SetMs, std::uint64_t>, Part*> timers_;
     std::vector<Part*> dirty_;
+    std::vector<Part*> touched_;
 };
 
 }  // namespace causeway::state

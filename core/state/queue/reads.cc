@@ -1,7 +1,12 @@
 #include "core/state/queue/reads.h"
 
 #include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 
 namespace causeway::state {
@@ -35,6 +40,27 @@ auto first_of_page(auto& by_name, std::string_view prefix, const std::string& af
 
 bool page_is_full(std::size_t names, std::size_t bytes, const mq::Query& query) {
     return names >= std::clamp<std::size_t>(query.max, 1, mq::kBatchMax) || bytes >= kViewBytes;
+}
+
+// The names that are `name` but for their case, in order. It follows only beginnings that some
+// queue has, since every new queue and every request for an unknown one asks for this.
+std::vector<std::string> spellings_of(const QueueParts::ByName& all, std::string_view name) {
+    std::vector<std::string> found{""};
+    for (const char letter : name) {
+        std::vector<std::string> longer;
+        for (const std::string& begun : found) {
+            for (const char next :
+                 std::set{absl::ascii_toupper(letter), absl::ascii_tolower(letter)}) {
+                if (const auto at = all.lower_bound(begun + next);
+                    at != all.end() && at->first.starts_with(begun + next)) {
+                    longer.push_back(begun + next);
+                }
+            }
+        }
+        found = std::move(longer);
+    }
+    std::erase_if(found, [&all](const std::string& one) { return !all.contains(one); });
+    return found;
 }
 
 }  // namespace
@@ -73,16 +99,26 @@ void QueueReads::list_queues(const mq::Query& query, mq::View& view) {
     const std::string_view prefix =
         query.kind <= QueryKind::kCalledQueues ? query.name : std::string_view();
     std::size_t bytes = 0;
-    for (auto at = first_of_page(parts_.all(), prefix, query.after);
-         at != parts_.all().end() && at->first.starts_with(prefix); ++at) {
-        if (!is_listed(at->second, query)) {
-            continue;
-        }
-        if (page_is_full(view.queues.size(), bytes, query)) {
-            view.more = true;
+    const auto add = [&](Part& part) {
+        if (!is_listed(part, query)) {
             return;
         }
-        bytes += view.queues.emplace_back(view_of(at->second)).settings.document.size();
+        view.more = page_is_full(view.queues.size(), bytes, query);
+        if (!view.more) {
+            bytes += view.queues.emplace_back(view_of(part)).settings.document.size();
+        }
+    };
+    if (query.kind == QueryKind::kAlikeQueues) {
+        for (const std::string& name : spellings_of(parts_.all(), query.name)) {
+            if (name > query.after) {
+                add(*parts_.find(name));
+            }
+        }
+        return;
+    }
+    for (auto at = first_of_page(parts_.all(), prefix, query.after);
+         at != parts_.all().end() && at->first.starts_with(prefix) && !view.more; ++at) {
+        add(at->second);
     }
 }
 

@@ -42,8 +42,8 @@ Sending::Amount Sending::room_of(const Part* part) const {
         room.messages = settings.messages_max != 0 ? settings.messages_max : room.messages;
         room.bytes = settings.bytes_max != 0 ? settings.bytes_max : room.bytes;
         room.messages -= std::min(room.messages, counts.messages + counts.prepared);
-        room.bytes -=
-            std::min(room.bytes, counts.bytes + counts.kept_bytes + counts.prepared_bytes);
+        room.bytes -= std::min(room.bytes, part->held_bytes());
+        room.bytes = std::min(room.bytes, parts_.room_of(*part));
     }
     return room;
 }
@@ -60,9 +60,10 @@ bool Sending::has_room(std::string_view queue, bool forwarded, Amount amount) co
     return amount.messages <= room.messages && amount.bytes <= room.bytes;
 }
 
-mq::Fault Sending::check(std::string_view queue, const mq::Message& message, Amount& before) const {
+mq::Fault Sending::check(std::string_view queue, const mq::Message& message, Amount& before,
+                         std::string_view holder) const {
     const Part* part = parts_.find(queue);
-    if (part == nullptr && !parts_.has_room()) {
+    if (part == nullptr && !parts_.has_room(context_.holder_of(holder))) {
         return mq::Fault::kTooMany;
     }
     const std::uint32_t bytes_max = part == nullptr ? 0 : part->settings().message_bytes_max;
@@ -74,7 +75,8 @@ mq::Fault Sending::check(std::string_view queue, const mq::Message& message, Amo
     return has_room(queue, forwards(queue, message), before) ? mq::Fault::kNone : mq::Fault::kFull;
 }
 
-mq::Outcome Sending::put(std::string_view queue, Stored stored, CoverNumber cover) {
+mq::Outcome Sending::put(std::string_view queue, Stored stored, CoverNumber cover,
+                         std::string_view holder) {
     mq::Message& message = stored.message;
     std::string attributes;
     if (context_.late) {
@@ -91,7 +93,7 @@ mq::Outcome Sending::put(std::string_view queue, Stored stored, CoverNumber cove
         steps::forwarded(context_, message.body, context_.layout.owner(queue));
         return {{}, false, 0, message.uid};
     }
-    Part& part = parts_.open(queue);
+    Part& part = parts_.open(queue, holder);
     const std::string_view id = deduplication_id_of(message);
     if (const auto first = ids_.find(part.id, id)) {
         ++part.counts.duplicates;
@@ -142,6 +144,13 @@ void Sending::send(std::string_view queue, const mq::Send& command, mq::Answer& 
     if (!command.creates && known == nullptr) {
         answer.fault = mq::Fault::kNotFound;
         return;
+    }
+    if (known == nullptr && !context_.holder_of(command.holder).empty()) {
+        if (!parts_.has_room(command.holder)) {
+            answer.outcomes.assign(command.messages.size(), {mq::Fault::kTooMany});
+            return;
+        }
+        known = &parts_.open(queue, command.holder);
     }
     if (command.cover != 0) {
         answer.number = context_.layout.self().value();

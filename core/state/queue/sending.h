@@ -39,9 +39,11 @@ public:
     }
     // Whether an app may send the message after the amount `before`, to which it is added.
     [[nodiscard]] mq::Fault check(std::string_view queue, const mq::Message& message,
-                                  Amount& before) const;
-    // Effect: takes the message even if the queue is full. Creates the queue if there is none.
-    mq::Outcome put(std::string_view queue, Stored stored, CoverNumber cover = 0);
+                                  Amount& before, std::string_view holder = {}) const;
+    // Effect: takes the message even if the queue is full. Creates the queue, for `holder`, if
+    // there is none.
+    mq::Outcome put(std::string_view queue, Stored stored, CoverNumber cover = 0,
+                    std::string_view holder = {});
     // Effect: notes the current message as the queue's last send (PartRow::sent_at).
     void note_send(Part& part, GroupId by);
 

@@ -82,7 +82,8 @@ struct QueueService::Wiring {
             answer.fault = transactions.prepare(name, action);
         } else if constexpr (kIsAnyOf<Action, mq::Decide>) {
             // A rollback may overtake the prepare that would make the queue.
-            Part* part = action.commit || !parts.has_room() ? parts.find(name) : &parts.open(name);
+            const bool opens = !action.commit && parts.has_room(action.holder);
+            Part* part = opens ? &parts.open(name, action.holder) : parts.find(name);
             answer.fault =
                 part == nullptr ? mq::Fault::kNotFound : transactions.decide(*part, action, answer);
         } else if constexpr (kIsAnyOf<Action, mq::DefineTopic>) {
@@ -269,6 +270,7 @@ bool QueueService::load() {
     if (!w.parts.load() || !w.topics.load()) {
         return false;
     }
+    w.parts.enter_all();
     w.ids.load();
     w.decisions.load();
     w.trash.load();
@@ -409,8 +411,10 @@ void QueueService::step() {
 void QueueService::end_entry() {
     wiring_->messages.seal_all();
     wiring_->parking.end_entry();
+    wiring_->parts.end_entry();
     wiring_->sending.end_entry();
     wiring_->consuming.end_entry();
+    wiring_->parts.end_entry();
 }
 
 SetMs QueueService::next_timer() const {

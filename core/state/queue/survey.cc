@@ -65,7 +65,7 @@ struct SurveySlice {
         if (part.parking) {  // It has no limit of its own, and its messages are meant to wait.
             return note(part, &QueueFigures::parked, counts.messages);
         }
-        const std::uint64_t bytes = counts.bytes + counts.kept_bytes + counts.prepared_bytes;
+        const std::uint64_t bytes = part.held_bytes();
         if (bytes == 0) {
             return;
         }

@@ -6,6 +6,7 @@
 
 #include "core/base/seeded_bug.h"
 #include "core/queue/name.h"
+#include "core/state/table/budgets.h"
 
 namespace causeway::state {
 namespace {
@@ -39,8 +40,13 @@ bool Topics::load() {
     });
     for (auto& [name, topic] : topics_) {
         ok = ok && get_row(context_.kv, key_of(Table::kTopicCounts, name), topic.counts);
+        enter(topic, {0, 1});
     }
     return ok;
+}
+
+void Topics::enter(const Topic& topic, Change count) {
+    context_.ledger.enter(context_.ledger.open(topic.holder), Budget::kTopics, count);
 }
 
 mq::Fault Topics::define(std::string_view name, const mq::DefineTopic& command,
@@ -59,10 +65,15 @@ mq::Fault Topics::define(std::string_view name, const mq::DefineTopic& command,
     if (command.expected != kAnyRevision && command.expected != answer.number) {
         return mq::Fault::kConflict;
     }
-    if (fresh && topics_.size() >= mq::kTopicsMax) {
+    const std::string_view holder = context_.holder_of(command.holder);
+    if (fresh && !admits(context_, claim_of(context_, Budget::kTopics, holder), 1)) {
         return mq::Fault::kTooMany;
     }
     Topic& topic = topics_[std::string(name)];
+    if (fresh) {
+        topic.holder = holder;
+        enter(topic, {0, 1});
+    }
     answer.number = context_.meta.next_id++;
     topic.revision = {answer.number, earlier(topic.revision.created_at, context_.now()),
                       context_.now()};
@@ -75,9 +86,12 @@ mq::Fault Topics::define(std::string_view name, const mq::DefineTopic& command,
 }
 
 mq::Fault Topics::erase(std::string_view name) {
-    if (topics_.erase(std::string(name)) == 0) {
+    const auto found = topics_.find(name);
+    if (found == topics_.end()) {
         return mq::Fault::kNotFound;
     }
+    enter(found->second, {1, 0});
+    topics_.erase(found);
     context_.kv.erase(key_of(Table::kTopic, name));
     context_.kv.erase(key_of(Table::kTopicCounts, name));
     context_.out->changed_records.push_back(std::string(mq::kTopicChanged).append(name));
@@ -88,6 +102,7 @@ void Topics::divide() {
     std::erase_if(topics_, [this](const auto& topic) {
         const bool ghost = context_.is_ghost(topic.first);
         if (ghost) {
+            enter(topic.second, {1, 0});
             context_.kv.erase(key_of(Table::kTopic, topic.first));
             context_.kv.erase(key_of(Table::kTopicCounts, topic.first));
         }
@@ -135,7 +150,7 @@ mq::Outcome Topics::fan_out(Topic& topic, mq::Message message, std::string& blam
             continue;
         }
         Sending::Amount alone;
-        if (const auto fault = sending_.check(one.queue, message, alone);
+        if (const auto fault = sending_.check(one.queue, message, alone, topic.holder);
             fault == mq::Fault::kNone) {
             queues.push_back(one.queue);
             here += sending_.forwards(one.queue, message) ? 0 : 1;
@@ -155,7 +170,7 @@ mq::Outcome Topics::fan_out(Topic& topic, mq::Message message, std::string& blam
     for (const std::string_view queue : queues) {
         const Stored copy = sending_.forwards(queue, message) ? Stored{message} : shared;
         cost += copy.message.bytes() / 4;
-        sending_.put(queue, copy);
+        sending_.put(queue, copy, 0, topic.holder);
     }
     ids_.add(topic.counts.id, message.deduplication_id, queues.size(), message.uid);
     ++topic.counts.published;

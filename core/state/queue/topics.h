@@ -32,6 +32,7 @@ public:
     [[nodiscard]] const ByName& all() const { return topics_; }
 
 private:
+    void enter(const Topic& topic, Change count);
     mq::Outcome fan_out(Topic& topic, mq::Message message, std::string& blamed,
                         std::uint64_t& cost);
 

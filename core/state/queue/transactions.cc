@@ -73,12 +73,13 @@ mq::Fault Transactions::prepare(std::string_view queue, const mq::Prepare& comma
     Sending::Amount amount;
     std::string messages;
     for (const mq::Message& message : command.messages) {
-        if (const auto fault = sending_.check(queue, message, amount); fault != mq::Fault::kNone) {
+        if (const auto fault = sending_.check(queue, message, amount, command.holder);
+            fault != mq::Fault::kNone) {
             return fault;
         }
         RowCodec<Stored>::write(Stored{message}, messages);
     }
-    Part& part = parts_.open(queue);
+    Part& part = parts_.open(queue, command.holder);
     row.transaction.id = command.transaction;
     row.transaction.prepared_at = context_.now();
     row.transaction.messages = amount.messages;

@@ -187,6 +187,7 @@ bool Fanout::deliver_at_home(Outgoing message, bool retain) {
 
 void Fanout::forward(const Outgoing& message, bool retain_only) {
     Outgoing dated = message;
+    dated.holder = context_.holder_of(message.holder);
     // It may still be on its way at a cut, and must then count as older than what is replayed.
     if (message.retain && !message.replayed && !message.will && context_.since(kLevelOfReplays)) {
         dated.first_at = context_.accepted_at();

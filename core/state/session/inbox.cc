@@ -217,7 +217,7 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
                              store_.fits_beyond_limits(session, bytes, is_own_request);
     if (session.connection.refuses_when_full) {
         if (const auto room = store_.room(session); room.messages <= 1 || room.bytes <= bytes) {
-            context_.filled_inboxes.insert(session.id);
+            context_.pushes.filled_inboxes.insert(session.id);
         }
     } else if (!always_fits && !make_room(session, bytes, item.from_event, woken_for)) {
         events_.copy(EventKind::kMessageDropped, session, item, message_of(message), kInboxFull);

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/state/session/holders.h"
 #include "core/state/session/request_copies.h"
 #include "core/state/table/queue_survey.h"
 #include "core/state/table/tables.h"
@@ -59,7 +60,7 @@ bool is_behind(const Context& context, const Session& session) {
 }  // namespace
 
 void InboxStore::loaded(Session& session, std::uint64_t n, const Item& item, std::uint32_t bytes) {
-    add_item(*session.inbox, bytes);
+    add_item(session, bytes);
     if (item.body_id != 0) {
         items_.count_body(item.body_id);
     } else if (may_be_request(item.message) &&
@@ -121,7 +122,7 @@ void InboxStore::abandon(Session& session) {
         wake_ups_.erase(wake_ups_.lower_bound({session.id, 0}),
                         wake_ups_.lower_bound({session.id + 1, 0}));
         inboxes_messages_ -= session.inbox->messages;
-        take_bytes(*session.inbox, session.inbox->bytes);
+        take_bytes(session, session.inbox->bytes);
     }
 }
 
@@ -152,21 +153,29 @@ std::uint32_t InboxStore::purge_slice(WorkItem& item, std::uint32_t budget, bool
     return static_cast<std::uint32_t>(found.size());
 }
 
-void InboxStore::add_bytes(Inbox& inbox, std::uint64_t bytes) {
+void InboxStore::add_bytes(Session& session, std::uint64_t bytes) {
+    Inbox& inbox = *session.inbox;
+    if (session.holder != nullptr) {
+        enter_inbox(context_, session, {inbox.bytes, inbox.bytes + bytes});
+    }
     inbox.bytes += bytes;
     inboxes_bytes_ += bytes;
 }
 
-void InboxStore::take_bytes(Inbox& inbox, std::uint64_t bytes) {
+void InboxStore::take_bytes(Session& session, std::uint64_t bytes) {
+    Inbox& inbox = *session.inbox;
     const std::uint64_t taken = std::min(inbox.bytes, bytes);
+    if (session.holder != nullptr) {
+        enter_inbox(context_, session, {inbox.bytes, inbox.bytes - taken});
+    }
     inbox.bytes -= taken;
     inboxes_bytes_ -= taken;
 }
 
-void InboxStore::add_item(Inbox& inbox, std::uint64_t bytes) {
-    ++inbox.messages;
+void InboxStore::add_item(Session& session, std::uint64_t bytes) {
+    ++session.inbox->messages;
     ++inboxes_messages_;
-    add_bytes(inbox, bytes);
+    add_bytes(session, bytes);
 }
 
 std::uint64_t InboxStore::append(Session& session, std::string_view record, std::uint32_t bytes,
@@ -174,7 +183,7 @@ std::uint64_t InboxStore::append(Session& session, std::string_view record, std:
     Inbox& inbox = *session.inbox;
     const std::uint64_t n = ++inbox.tail;  // [MQTT-4.6.0-5] [MQTT-4.6.0-6]
     context_.kv.append(ItemKey(session.id, n).view(), record);
-    add_item(inbox, bytes);
+    add_item(session, bytes);
     if (is_wake_up) {
         wake_ups_[{session.id, n}] = bytes;
     }
@@ -200,8 +209,8 @@ std::uint32_t InboxStore::keep_marker(Session& session, const InFlight& item) {
     items_.release_body(item.body_id);
     wake_ups_.erase({session.id, item.n});
     const auto bytes = static_cast<std::uint32_t>(record.size());
-    take_bytes(*session.inbox, item.bytes);
-    add_bytes(*session.inbox, bytes);
+    take_bytes(session, item.bytes);
+    add_bytes(session, bytes);
     table_.mark(session);
     return bytes;
 }
@@ -216,7 +225,7 @@ void InboxStore::erase(Session& session, std::uint64_t n, std::uint64_t body_id,
     }
     --inbox.messages;
     --inboxes_messages_;
-    take_bytes(inbox, bytes);
+    take_bytes(session, bytes);
     table_.mark(session);
     if (inbox.replay_waits) {
         wake_replay(session);
@@ -256,14 +265,21 @@ void InboxStore::scan(const Session& session, std::uint64_t after, Items::Visito
 // All inboxes of the set share a bound. Each leaves a 16th of what the others have left, so that
 // there is always room for those who have little, and the fullest make way. Below
 // kLevelOfBackpressure each leaves as much as it holds.
-std::uint64_t InboxStore::bytes_allowed(const Inbox& inbox) const {
+std::uint64_t InboxStore::bytes_allowed(const Session& session) const {
     const StateLimits& limits = context_.meta.limits;
-    const std::uint64_t all = limits.all_inboxes_bytes_max;
-    const std::uint64_t beside_others = all - std::min(all, inboxes_bytes_ - inbox.bytes);
+    const Inbox& inbox = *session.inbox;
+    const Claim claim = inbox_claim(context_, session, inboxes_bytes_);
+    const auto with_slack = [&inbox](std::int64_t slack) {
+        return static_cast<std::uint64_t>(
+            std::max<std::int64_t>(static_cast<std::int64_t>(inbox.bytes) + slack, 0));
+    };
+    const std::uint64_t beside_others = with_slack(slack_of_share(context_, claim));
     const std::uint64_t left_free = context_.since(kLevelOfBackpressure)
                                         ? beside_others / 16
                                         : std::min(beside_others, inbox.bytes);
-    return std::min(limits.inbox.bytes_max, std::max(beside_others - left_free, kAlwaysBytes));
+    const std::uint64_t shared =
+        std::min(beside_others - left_free, with_slack(slack_of_quota(claim)));
+    return std::min(limits.inbox.bytes_max, std::max(shared, kAlwaysBytes));
 }
 
 // bytes_allowed() shrinks while inboxes grow, so a share of it would warn too late. Here 50 means
@@ -279,7 +295,7 @@ std::uint64_t InboxStore::full_percent(std::uint64_t messages, std::uint64_t byt
 }
 
 InboxStore::Room InboxStore::capacity(const Session& session) const {
-    Room all{context_.meta.limits.inbox.messages_max, bytes_allowed(*session.inbox)};
+    Room all{context_.meta.limits.inbox.messages_max, bytes_allowed(session)};
     if (!wake_ups_.empty() && context_.since(kLevelOfFreeWakeUps)) {
         for (auto at = wake_ups_.lower_bound({session.id, 0});
              at != wake_ups_.end() && at->first.first == session.id; ++at) {

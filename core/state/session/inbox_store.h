@@ -93,10 +93,10 @@ private:
     // one more.
     static constexpr std::uint64_t kAlwaysBytes = 8U << 20;
 
-    [[nodiscard]] std::uint64_t bytes_allowed(const Inbox& inbox) const;
-    void add_bytes(Inbox& inbox, std::uint64_t bytes);
-    void take_bytes(Inbox& inbox, std::uint64_t bytes);
-    void add_item(Inbox& inbox, std::uint64_t bytes);
+    [[nodiscard]] std::uint64_t bytes_allowed(const Session& session) const;
+    void add_bytes(Session& session, std::uint64_t bytes);
+    void take_bytes(Session& session, std::uint64_t bytes);
+    void add_item(Session& session, std::uint64_t bytes);
 
     Context& context_;
     SessionTable& table_;

@@ -48,6 +48,10 @@ std::uint32_t Replays::go_on(WorkItem item, std::uint32_t budget) {
         }
         return 1;
     }
+    const bool reads_here = item.kind == WorkItem::Kind::kPeerReplay || item.set.value() == 0;
+    if (reads_here && item.after == ReplayStart::kNotYet && context_.since(kLevelOfOwners)) {
+        item.after = ReplayStart::at(context_.meta.next_work++);
+    }
     if (budget == 0 || context_.replay_left == 0) {
         work_.add(std::move(item));
         return 0;
@@ -61,6 +65,8 @@ std::uint32_t Replays::go_on(WorkItem item, std::uint32_t budget) {
         return 1;
     }
     if (store_.replay_waits(*session, item.options != 0 && context_.since(1))) {
+        // Its client is slow or away, and so may miss what is sent to it meanwhile.
+        item.after = std::min(item.after, ReplayStart::kPassesNothing);
         work_.park(std::move(item));
         return 1;
     }
@@ -120,7 +126,8 @@ void Replays::ask_page(const WorkItem& item) {
     ask.session = item.id;
     ask.filter = item.text;
     ask.after = item.after_text;
-    ask.resumed = true;
+    ask.page.resumed = true;
+    ask.page.start = item.after;
     peers_.append(item.set, ask);
 }
 
@@ -138,9 +145,10 @@ void Replays::take_page(GroupId from, const PeerItem& page) {
     rest.set = from;
     rest.text = std::string(page.filter);
     rest.options = held->qos;
+    rest.after = page.page.start;
     std::string_view after = page.after;
     const bool has_room = !page_is_full(*session);
-    ByteReader in(page.page);
+    ByteReader in(page.page.messages);
     PeerItem one;
     while (has_room && !in.at_end() && (held->qos == 0 || !store_.crowded(*session)) &&
            decode(in.string(), one)) {
@@ -170,7 +178,8 @@ void Replays::take_ask(GroupId from, const PeerItem& ask) {
         return;
     }
     replay.after_text = std::string(ask.after);
-    replay.options = ask.resumed ? WorkItem::kResumedPage : WorkItem::kPage;
+    replay.after = ask.page.start;
+    replay.options = ask.page.resumed ? WorkItem::kResumedPage : WorkItem::kPage;
     go_on(std::move(replay), 1);
 }
 
@@ -218,7 +227,8 @@ std::uint32_t Replays::send_page(WorkItem& item) {
         if (more) {
             page.upto = item.after_text;
         }
-        page.page = messages;
+        page.page.messages = messages;
+        page.page.start = item.after;
         peers_.append(item.set, page);
     }
     return done;

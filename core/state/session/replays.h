@@ -6,6 +6,8 @@
 //
 // Invariants:
 // - A replay is in the work list, parked, or in flight to or from another set.
+// - From level 17 on it passes over what was retained after its start, until it first has
+//   to wait for its client.
 // - While a session has space and parked replays, one of its replays is not parked. Each that ends
 //   wakes the next, so that many filters and sets do not all fetch messages for the same space.
 #pragma once

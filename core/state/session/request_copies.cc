@@ -27,10 +27,10 @@ std::string_view own_device(const Context& context, const Users& users, const Se
     if (!context.since(kLevelOfOffers) || !address || id_of_request(address).empty()) {
         return {};
     }
-    const auto owner = session.has_user ? std::nullopt : users.owner_of(session);
-    const bool may_be_own = session.has_user ? users.user_of(session) == address->device
-                            : owner          ? owner->device == address->device
-                                             : session.login.of_device;
+    const auto owner = session.rows.has_user ? std::nullopt : users.owner_of(session);
+    const bool may_be_own = session.rows.has_user ? users.user_of(session) == address->device
+                            : owner               ? owner->device == address->device
+                                                  : session.login.of_device;
     return may_be_own ? address->device : std::string_view();
 }
 

@@ -7,6 +7,7 @@
 #include "core/base/hash.h"
 #include "core/message/body.h"
 #include "core/message/topic.h"
+#include "core/state/table/budgets.h"
 #include "core/state/table/ghost_rows.h"
 #include "core/state/table/rows.h"
 #include "core/state/table/steps.h"
@@ -108,19 +109,67 @@ void Retained::add_need(std::string_view topic, std::string_view body, RetainedN
     need.bytes += size > held ? size - held : 0;
 }
 
-bool Retained::has_room(const RetainedNeed& need) const {
-    const Meta& meta = context_.meta;
-    return (need.messages == 0 ||
-            meta.retained_messages + need.messages <= meta.limits.retained.messages_max) &&
-           (need.bytes == 0 || meta.retained_bytes + need.bytes <= meta.limits.retained.bytes_max);
+bool Retained::fits(const RetainedNeed& need, std::string_view holder, bool strictly) const {
+    holder = context_.holder_of(holder);
+    const Account& account = context_.ledger.find(holder);
+    const auto judge = [&](const RetainerRow& own, bool is_whole) {
+        const Meta& meta = context_.meta;
+        const Claim messages{Budget::kRetainedMessages, meta.retained_messages, account,
+                             own.messages, is_whole};
+        const Claim bytes{Budget::kRetainedBytes, meta.retained_bytes, account, own.bytes, is_whole};
+        return ((need.messages == 0 && !strictly) || admits(context_, messages, need.messages)) &&
+               ((need.bytes == 0 && !strictly) || admits(context_, bytes, need.bytes));
+    };
+    // A device has at most what its owner has, so its row is read only near a limit.
+    RetainerRow own{account[Budget::kRetainedMessages].held, account[Budget::kRetainedBytes].held};
+    const bool is_whole = member_in(holder).empty();
+    if (const bool as_owner = judge(own, is_whole); as_owner || is_whole) {
+        return as_owner;
+    }
+    own = {};
+    get_row(context_.kv, key_of(Table::kRetainer, holder), own);
+    return judge(own, false);
 }
 
-bool Retained::erase(std::string_view topic) {
+bool Retained::has_room(const RetainedNeed& need, std::string_view holder) const {
+    return (need.messages == 0 && need.bytes == 0) || fits(need, holder, false);
+}
+
+bool Retained::is_beyond(std::string_view holder) const { return !fits({}, holder, true); }
+
+void Retained::enter(std::string_view holder, Change bytes) {
+    if (holder.empty() || bytes.before == bytes.after) {
+        return;
+    }
+    const Change count{bytes.before != 0 ? 1U : 0U, bytes.after != 0 ? 1U : 0U};
+    Ledger& ledger = context_.ledger;
+    Account& account = ledger.open(holder);
+    const std::string_view member = member_in(holder);
+    if (member.empty()) {
+        ledger.enter(account, Budget::kRetainedMessages, count);
+        ledger.enter(account, Budget::kRetainedBytes, bytes);
+        return;
+    }
+    const std::string key = key_of(Table::kRetainer, holder);
+    RetainerRow old;
+    get_row(context_.kv, key, old);
+    const RetainerRow own{old.messages + count.after - count.before,
+                          old.bytes + bytes.after - bytes.before};
+    ledger.enter(account, Budget::kRetainedMessages, member, {old.messages, own.messages});
+    ledger.enter(account, Budget::kRetainedBytes, member, {old.bytes, own.bytes});
+    if (own.messages == 0) {
+        context_.kv.erase(key);
+    } else {
+        put_row(context_.kv, key, own);
+    }
+}
+
+Retained::Removed Retained::remove(std::string_view topic) {
     std::string record;
     const std::string key = key_of(Table::kRetained, topic);
     RetainedRow old;
     if (!context_.kv.get(key, record) || !decode(record, old)) {
-        return false;
+        return {};
     }
     --context_.meta.retained_messages;
     context_.meta.retained_bytes -= size_of(topic, old.body);
@@ -128,7 +177,13 @@ bool Retained::erase(std::string_view topic) {
     if (old.expires_at != 0) {
         context_.kv.erase(due_key(old.expires_at, topic));
     }
-    return true;
+    return {std::string(old.holder), size_of(topic, old.body)};
+}
+
+bool Retained::erase(std::string_view topic) {
+    const Removed old = remove(topic);
+    enter(old.holder, {old.bytes, 0});
+    return old.bytes != 0;
 }
 
 bool Retained::erase_ghosts(std::string& cursor) {
@@ -155,15 +210,22 @@ SetMs Retained::cleared_at(std::string_view topic) const {
     return in.u64() == hash64(topic) ? in.varint() : 0;
 }
 
-void Retained::put(const Outgoing& message) {
+void Retained::put(const Outgoing& message, bool is_sent) {
     if (message.replayed &&
         std::max(kept_at(message.topic), cleared_at(message.topic)) > message.first_at) {
         steps::dropped(context_, message.body, {}, "not retained: the topic has changed since");
         return;
     }
     const SetMs at = message.first_at != 0 ? message.first_at : context_.accepted_at();
-    erase(message.topic);                            // [MQTT-3.3.1-5]
-    if (parse_body(message.body).payload.empty()) {  // [MQTT-3.3.1-6] [MQTT-3.3.1-7]
+    const Removed old = remove(message.topic);  // [MQTT-3.3.1-5]
+    const std::string_view holder = context_.holder_of(message.holder);
+    const std::uint64_t bytes =
+        parse_body(message.body).payload.empty() ? 0 : size_of(message.topic, message.body);
+    if (old.holder != holder) {
+        enter(old.holder, {old.bytes, 0});
+    }
+    enter(holder, {old.holder == holder ? old.bytes : 0, bytes});
+    if (bytes == 0) {  // [MQTT-3.3.1-6] [MQTT-3.3.1-7]
         steps::note(context_, message.body, steps::Kind::kRetained, {{}, message.topic}, "cleared");
         note_cleared(message.topic, at);
         return;
@@ -172,11 +234,11 @@ void Retained::put(const Outgoing& message) {
     scratch_.clear();
     // Without its mark, or each new subscriber would add to its trace for ever.
     encode(RetainedRow{unmarked(message.body), message.client_id, message.expires_at, message.qos,
-                       context_.since(kLevelOfCovers) ? at : 0},
+                       context_.since(kLevelOfCovers) ? at : 0, holder, is_sent && context_.since(kLevelOfOwners) ? context_.meta.next_work : 0},
            scratch_);
     context_.kv.put(key_of(Table::kRetained, message.topic), scratch_);
     ++context_.meta.retained_messages;
-    context_.meta.retained_bytes += size_of(message.topic, message.body);
+    context_.meta.retained_bytes += bytes;
     if (message.expires_at != 0) {
         context_.kv.put(due_key(message.expires_at, message.topic), {});
         if (const SetMs due = due_at(message.expires_at); timer_at_ == 0 || due < timer_at_) {
@@ -234,7 +296,7 @@ std::uint32_t Retained::visit_slice(WorkItem& item, std::uint32_t budget, bool& 
     });
     for (const auto& [topic, value] : found) {
         RetainedRow record;
-        if (!decode(value, record)) {
+        if (!decode(value, record) || ReplayStart::passes(item.after, record.sent_at)) {
             continue;
         }
         if (record.expires_at != 0 && record.expires_at <= context_.now()) {

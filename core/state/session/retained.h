@@ -29,10 +29,13 @@ public:
     void load();
     // Adds what keeping this body under the topic takes; forgetting (an empty payload) is free.
     void add_need(std::string_view topic, std::string_view body, RetainedNeed& need) const;
-    [[nodiscard]] bool has_room(const RetainedNeed& need) const;
+    [[nodiscard]] bool has_room(const RetainedNeed& need, std::string_view holder) const;
+    // Whether the holder has more than its share or its quota.
+    [[nodiscard]] bool is_beyond(std::string_view holder) const;
     // Effect: keeps the message, or forgets the topic when the payload is empty [MQTT-3.3.1-6].
     // A replayed message does neither if the topic was changed after its `first_at`.
-    void put(const Outgoing& message);
+    // `is_sent`: the same command gives it to the subscribers.
+    void put(const Outgoing& message, bool is_sent = false);
     // False: nothing was kept under the topic.
     bool erase(std::string_view topic);
     // Effect: no replayed message from before `at` is retained under the topic.
@@ -47,13 +50,24 @@ public:
     // Effect: the timer is due: forgets up to `budget` messages that are over.
     void expire(std::uint32_t budget);
     // Calls `visit` for up to `budget` looked-at topics behind item.after_text that match; forgets
-    // those that are over. Returns how many were looked at.
+    // those that are over, and passes those that its ReplayStart lets it. Returns how many were looked at.
     std::uint32_t visit_slice(WorkItem& item, std::uint32_t budget, bool& more,
                               absl::FunctionRef<void(const Outgoing& message)> visit);
     // Effect: erases a slice of what a split has given to the other half. True: nothing is left.
     bool erase_ghosts(std::string& cursor);
 
 private:
+    // What a row counted as.
+    struct Removed {
+        std::string holder;
+        std::uint64_t bytes = 0;  // 0: there was no row
+    };
+    // Effect: erases the row, but leaves it in the ledger.
+    Removed remove(std::string_view topic);
+    // Effect: one message of the holder changes its size, where 0 is no message.
+    void enter(std::string_view holder, Change bytes);
+    // Whether both budgets admit the need. With `strictly`, also one of which nothing is needed.
+    [[nodiscard]] bool fits(const RetainedNeed& need, std::string_view holder, bool strictly) const;
     // Effect: expire() is due then; 0: not at all.
     void arm(SetMs at);
     // 0: it is not remembered.

@@ -9,6 +9,7 @@
 #include "core/state/session/former_owners.h"
 #include "core/state/session/groups.h"
 #include "core/state/session/hints.h"
+#include "core/state/session/holders.h"
 #include "core/state/session/inbox.h"
 #include "core/state/session/inbox_store.h"
 #include "core/state/session/incoming.h"
@@ -38,7 +39,8 @@ struct SessionParts {
         : groups(context),
           former_owners(context),
           table(context),
-          users(context, table),
+          holders(context, table),
+          users(context, table, holders),
           incoming(table),
           events(context, uses.items, uses.queues),
           wills(context, table, uses.queues),
@@ -57,20 +59,21 @@ struct SessionParts {
           late_answers(context, {table, uses.streams, uses.peers, uses.interests, subscriptions}),
           goodbyes(context, uses.work),
           life(context, {table, uses.streams, former_owners, events, wills, store, inboxes, sharing,
-                         subscriptions, users, goodbyes}) {}
+                         subscriptions, users, goodbyes, holders}) {}
     SessionParts(const SessionParts&) = delete;
     SessionParts& operator=(const SessionParts&) = delete;
 
     // Call after the work list is loaded. False: a row is damaged.
     bool load() {
         if (!groups.load() || !former_owners.load() || !table.load() || !users.load() ||
-            !subscriptions.load()) {
+            !holders.load_rows() || !subscriptions.load()) {
             return false;
         }
         index.load_interests();
         hints.load();
         goodbyes.load();
         for (const auto& [id, session] : table.all()) {
+            holders.load(*session, users.user_of(*session));
             wills.arm(*session);
             life.arm(*session);
             if (session->inbox && !inboxes.load(*session)) {
@@ -88,6 +91,7 @@ struct SessionParts {
     Groups groups;
     FormerOwners former_owners;
     SessionTable table;
+    SessionHolders holders;
     Users users;
     Incoming incoming;
     Events events;

@@ -55,7 +55,7 @@ ResultCode Sessions::claim(const Open& command, std::string& answer) {
         return ResultCode::kConflict;
     }
     const bool too_many = judged == Users::Claim::kTooMany;
-    if (too_many || (session == nullptr && table_.size() >= context_.meta.limits.sessions_max)) {
+    if (too_many || (session == nullptr && !holders_.has_room(command))) {
         events_.refused(command, "quota_exceeded");
         answer.append(too_many ? kUserIsFull : std::string_view{});
         return ResultCode::kQuotaExceeded;
@@ -135,6 +135,7 @@ void Sessions::attach(Session& session, const Open& command, StreamId stream) {
     if (users_.opened(session, command.opener)) {
         subscriptions_.reindex(session);
     }
+    holders_.opened(session, command, users_.user_of(session));
     disarm(session);  // [MQTT-4.1.0-1]
     const std::uint32_t expiry_max = context_.meta.limits.session_expiry_max_s;
     session.expiry_s = std::min(command.session_expiry_interval_s, expiry_max);
@@ -205,6 +206,7 @@ void Sessions::end(Session& session) {
     former_owners_.forget(session.id);
     events_.forget_login(session);
     users_.forget(session);
+    holders_.forget(session);
     table_.erase(session);
 }
 

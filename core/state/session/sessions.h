@@ -48,6 +48,7 @@ public:
         Subscriptions& subscriptions;
         Users& users;
         Goodbyes& goodbyes;
+        SessionHolders& holders;
     };
     Sessions(Context& context, const Uses& uses)
         : context_(context),
@@ -61,7 +62,8 @@ public:
           sharing_(uses.sharing),
           subscriptions_(uses.subscriptions),
           users_(uses.users),
- goodbyes_(uses.goodbyes) {}
+          goodbyes_(uses.goodbyes),
+          holders_(uses.holders) {}
 
     // Effect: sets the timer of a session that will expire; also for one that was loaded.
     void arm(const Session& session);
@@ -115,6 +117,7 @@ private:
     Subscriptions& subscriptions_;
     Users& users_;
     Goodbyes& goodbyes_;
+    SessionHolders& holders_;
 };
 
 }  // namespace causeway::state

@@ -87,7 +87,7 @@ void SubscriptionIndex::link_plain(Session& session, const Subscription& subscri
                         subscription.retain_as_published,
                         false};
     matched_topic_.clear();
-    if (!session.filtered ||
+    if (!session.rows.filtered ||
         !narrowed_.add(subscription.filter, target, users_.readable_by(session))) {
         subscription.place = insert(subscription.filter, target);
     }

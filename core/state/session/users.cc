@@ -5,6 +5,14 @@
 #include "core/state/table/tables.h"
 
 namespace causeway::state {
+namespace {
+
+bool is_of_other_product(const Session& session, const Opener& opener) {
+    return session.holder != nullptr && session.holder->is_member && !opener.device.empty() &&
+           session.holder->account->owner != owner_in(opener.device);
+}
+
+}  // namespace
 
 bool Users::load() {
     bool ok = true;
@@ -31,23 +39,21 @@ Users::Claim Users::judge(const Session* session, const Opener& opener) const {
         if (is_of_former_owner(*session, opener)) {
             return Claim::kEvicts;
         }
-        if (session->has_user && user_of(*session) == opener.device) {
+        if (session->rows.has_user && user_of(*session) == opener.device) {
             return Claim::kGranted;
         }
-        const bool closed = session->has_user || (session->login.of_device && opener.user);
+        const bool is_private = session->rows.has_user || is_of_other_product(*session, opener);
+        const bool closed = is_private || (session->login.of_device && opener.user);
         const bool over = session->expires_at != 0 && session->expires_at <= context_.now();
         if (closed && !over && !opener.own_id) {
             return Claim::kForeign;
         }
-        claim = session->has_user ? Claim::kEvicts : Claim::kGranted;
+        claim = is_private ? Claim::kEvicts : Claim::kGranted;
     }
-    if (opener.user && opener.sessions_max != 0) {
-        const auto count = counts_.find(std::string(opener.device));
-        if (count != counts_.end() && count->second >= opener.sessions_max) {
-            return Claim::kTooMany;
-        }
-    }
-    return claim;
+    const bool counted = opener.user || (context_.since(kLevelOfOwners) && session == nullptr);
+    const bool too_many = counted && opener.sessions_max != 0 &&
+                          holders_.sessions_of(opener.device) >= opener.sessions_max;
+    return too_many ? Claim::kTooMany : claim;
 }
 
 bool Users::opened(Session& session, const Opener& opener) {
@@ -66,7 +72,7 @@ bool Users::set_readable(Session& session, std::string_view filter) {
 std::optional<OwnerRow> Users::owner_of(const Session& session) const {
     std::string bytes;
     OwnerRow row;
-    const bool has_row = (session.login.of_device || session.has_user) && session.inbox &&
+    const bool has_row = (session.login.of_device || session.rows.has_user) && session.inbox &&
                          context_.kv.get(key_of(Table::kOwner, session.id), bytes) &&
                          decode(bytes, row);
     return has_row ? std::optional(std::move(row)) : std::nullopt;
@@ -81,8 +87,8 @@ bool Users::is_of_former_owner(const Session& session, const Opener& opener) con
                owner->incarnation != opener.incarnation;
     }
     // It was last opened below level 15, and so before this record was made.
-    return session.has_user ? user_of(session) == opener.device
-                            : session.login.of_device && opener.own_id;
+    return session.rows.has_user ? user_of(session) == opener.device
+                                 : session.login.of_device && opener.own_id;
 }
 
 void Users::note_owner(const Session& session, const Opener& opener) {
@@ -98,7 +104,7 @@ void Users::note_owner(const Session& session, const Opener& opener) {
 }
 
 void Users::forget_owner(const Session& session) {
-    if (session.inbox && (session.login.of_device || session.has_user)) {
+    if (session.inbox && (session.login.of_device || session.rows.has_user)) {
         context_.kv.erase(key_of(Table::kOwner, session.id));
     }
 }
@@ -106,11 +112,12 @@ void Users::forget_owner(const Session& session) {
 void Users::forget(Session& session) { change(session, {}, {}); }
 
 std::string_view Users::user_of(const Session& session) const {
-    return session.has_user ? std::string_view{rows_.at(session.id).user} : std::string_view{};
+    return session.rows.has_user ? std::string_view{rows_.at(session.id).user} : std::string_view{};
 }
 
 std::string_view Users::readable_by(const Session& session) const {
-    return session.filtered ? std::string_view{rows_.at(session.id).readable} : std::string_view{};
+    return session.rows.filtered ? std::string_view{rows_.at(session.id).readable}
+                                 : std::string_view{};
 }
 
 bool Users::change(Session& session, std::string_view user, std::string_view filter) {
@@ -134,25 +141,16 @@ bool Users::change(Session& session, std::string_view user, std::string_view fil
 }
 
 void Users::add(Session& session, UserRow row) {
-    session.has_user = !row.user.empty();
-    session.filtered = !row.readable.empty();
-    filtered_count_ += session.filtered ? 1 : 0;
-    if (session.has_user) {
-        ++counts_[row.user];
-    }
+    session.rows.has_user = !row.user.empty();
+    session.rows.filtered = !row.readable.empty();
+    filtered_count_ += session.rows.filtered ? 1 : 0;
     rows_[session.id] = std::move(row);
 }
 
 void Users::remove(Session& session) {
-    if (session.has_user) {
-        const auto count = counts_.find(rows_.at(session.id).user);
-        if (--count->second == 0) {
-            counts_.erase(count);
-        }
-    }
-    filtered_count_ -= session.filtered ? 1 : 0;
-    session.has_user = false;
-    session.filtered = false;
+    filtered_count_ -= session.rows.filtered ? 1 : 0;
+    session.rows.has_user = false;
+    session.rows.filtered = false;
     rows_.erase(session.id);
 }
 

@@ -4,7 +4,9 @@
 // Invariants:
 // - A session that has a user keeps it to its end, and only that user resumes it.
 // - No user resumes or ends a session that a registered device has opened.
-// - A session has a row here exactly if Session::has_user or Session::filtered is set.
+// - From level 17 on, no device resumes what a device of another product has left under a client id
+//   that was not its own.
+// - A session has a row here exactly if `has_user` or `filtered` in Session::rows is set.
 // - No device resumes a session that an earlier incarnation of its key has left. The owner of a
 //   persistent session stands in a second row, from level 15 on, which takes no memory.
 #pragma once
@@ -18,6 +20,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include "core/message/read_filter.h"
+#include "core/state/session/holders.h"
 #include "core/state/session/session_table.h"
 #include "core/state/table/context.h"
 #include "core/state/table/rows.h"
@@ -26,7 +29,8 @@ namespace causeway::state {
 
 class Users {
 public:
-    Users(Context& context, SessionTable& table) : context_(context), table_(table) {}
+    Users(Context& context, SessionTable& table, const SessionHolders& holders)
+        : context_(context), table_(table), holders_(holders) {}
 
     // Call after the sessions are loaded. False: a row is damaged.
     bool load();
@@ -35,7 +39,7 @@ public:
         kGranted,
         kEvicts,   // the session of another user or a former owner must end first
         kForeign,  // the session is somebody else's
-        kTooMany,  // the user has as many sessions as it may
+        kTooMany,  // the user or device has as many sessions as it may
     };
     // `session` is the existing session of the client id; null: there is none.
     [[nodiscard]] Claim judge(const Session* session, const Opener& opener) const;
@@ -56,11 +60,12 @@ public:
     [[nodiscard]] bool filters_any() const { return filtered_count_ != 0; }
     [[nodiscard]] bool may_read(const Session& session, std::string_view topic,
                                 std::uint8_t qos) const {
-        return !session.filtered || read_filter_passes(rows_.at(session.id).readable, topic, qos);
+        return !session.rows.filtered ||
+               read_filter_passes(rows_.at(session.id).readable, topic, qos);
     }
     // Inbox items up to this number were appended under another read filter.
     [[nodiscard]] std::uint64_t doubtful_upto(const Session& session) const {
-        return session.filtered ? rows_.at(session.id).changed_at : 0;
+        return session.rows.filtered ? rows_.at(session.id).changed_at : 0;
     }
     // The session's read filter; empty: it has none.
     [[nodiscard]] std::string_view readable_by(const Session& session) const;
@@ -73,8 +78,8 @@ private:
 
     Context& context_;
     SessionTable& table_;
-    absl::flat_hash_map<std::uint64_t, UserRow> rows_;        // by session id
-    absl::flat_hash_map<std::string, std::uint32_t> counts_;  // sessions, by user
+    const SessionHolders& holders_;
+    absl::flat_hash_map<std::uint64_t, UserRow> rows_;  // by session id
     std::size_t filtered_count_ = 0;
 };
 

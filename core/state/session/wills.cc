@@ -5,6 +5,7 @@
 
 #include "core/base/seeded_bug.h"
 #include "core/message/level.h"
+#include "core/state/session/holders.h"
 
 namespace causeway::state {
 
@@ -67,7 +68,10 @@ void Wills::fire(Session& session) {
     item.retain = will.retain;
     item.published = context_.since(1) && !CAUSEWAY_BUG(kWillAfterTheRules);
     if (item.published) {
-        encode(item, fired_.emplace_back());
+        Item fired = item;
+        const std::string holder = device_of(session);
+        fired.key = holder;  // for Publisher::publish_will(), and never stored
+        encode(fired, fired_.emplace_back());
     }
     if (!context_.since(kLevelOfStorms) || !context_.meta.limits.wills_skip_rules) {
         const std::uint64_t n = queues_.send(queues_.open(QueueKind::kSelf, "self"), item, 0);

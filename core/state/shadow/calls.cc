@@ -96,10 +96,10 @@ shadow::Answer DeviceCalls::check(const shadow::Request& request, const Found& c
     }
     const std::uint64_t bytes =
         command.row.order.payload.size() + (command.there ? 0 : 2 * command.place.key.size());
-    if (!uses_.retained.has_room({command.there ? 0U : 1U, bytes})) {
+    if (!uses_.retained.has_room({command.there ? 0U : 1U, bytes}, request.subject)) {
         return {507, "the set has no room for one more retained message"};
     }
-    return uses_.table.has_room(bytes)
+    return uses_.table.has_room(bytes, request.subject)
                ? shadow::Answer{201, {}}
                : shadow::Answer{507, "the set has no room for more commands"};
 }
@@ -301,6 +301,8 @@ void DeviceCalls::offer(const Found& command, bool publishes) {
     message.expires_at = command.row.expires_at();
     message.qos = 1;
     message.retain = true;
+    const std::string device(command.device());
+    message.holder = device;
     uses_.retained.put(message);
     if (publishes) {
         uses_.notifier.publish(message);

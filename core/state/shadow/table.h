@@ -57,9 +57,8 @@ public:
                                       Item item) const;
 
     // The rows may take as many bytes as the limit for the set's records allows.
-    [[nodiscard]] bool has_room(std::uint64_t more_bytes) const {
-        return totals_.bytes + more_bytes <= context_.meta.limits.records.bytes_max;
-    }
+    // Those of a device count for its product, and those of jobs have no owner.
+    [[nodiscard]] bool has_room(std::uint64_t more_bytes, std::string_view device = {}) const;
     [[nodiscard]] bool has_device(std::string_view key) const;
     [[nodiscard]] const shadow::Totals& totals() const { return totals_; }
     // Returns the totals for a change. The next flush() writes them.
@@ -70,6 +69,7 @@ public:
 
 private:
     void put_scratch(const Place& place);
+    void enter(std::string_view key, Change bytes);
 
     Context& context_;
     shadow::Totals totals_;

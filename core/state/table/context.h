@@ -21,6 +21,7 @@
 #include "core/state/table/cost.h"
 #include "core/state/table/kv.h"
 #include "core/state/table/layout.h"
+#include "core/state/table/ledger.h"
 #include "core/state/table/shortage_rows.h"
 #include "core/state/table/split_row.h"
 #include "core/state/table/spread_row.h"
@@ -97,6 +98,7 @@ struct Meta {
     StateLimits limits;
     Counters counters;
     Losses losses{};  // that no operator has cleared; from level 13 on
+    std::uint64_t first_owned_epoch = 0;  // the first that was given at level 17; 0: none yet
 };
 
 void encode(const Meta& meta, std::string& out);
@@ -183,13 +185,15 @@ inline constexpr std::uint64_t kReplayAtOnceBytes = 256U << 10;
 // More numbers than a cluster can have given out in one queue after its data was copied.
 inline constexpr std::uint64_t kSkippedNumbers = 1'000'000'000'000;
 
-// What one entry has pushed to gateways so far.
+// What one entry has pushed to gateways so far, and what it has filled.
 struct EntryPushes {
     std::uint64_t bytes = 0;  // that its deliveries take on a link, about
     // This takes the place of Context::replay_left for the places that acknowledgements free.
     std::uint64_t refill_left = kReplayStepBytes;
     // What was sent above QoS 0 to each session without an inbox, by its id.
     absl::flat_hash_map<std::uint64_t, std::uint64_t> direct_bytes{};
+    absl::btree_set<std::uint64_t> filled_inboxes{};  // of sessions that refuse then
+    std::vector<FullShare> filled_shares{};
 };
 
 // What a half knows of its split, from the end of that entry until its ghosts are erased.
@@ -221,7 +225,7 @@ struct Context {
     bool late = false;                       // and it may have been overtaken
     absl::btree_set<GroupId> with_covers{};  // the peers whose rows have a PeerCover
     ShortageRow shortages{};
-    absl::btree_set<std::uint64_t> filled_inboxes{};  // by this entry, of sessions that refuse then
+    Ledger ledger{kv};
 
     // What nobody can refuse any more is kept beyond the limit of its target.
     [[nodiscard]] bool may_exceed_limits() const {
@@ -229,6 +233,11 @@ struct Context {
     }
 
     [[nodiscard]] bool parks() const { return meta.limits.parked_bytes_max != kNoParking; }
+
+    // The holder that a command names, or none below the level.
+    [[nodiscard]] std::string_view holder_of(std::string_view named) const {
+        return since(kLevelOfOwners) ? named : std::string_view();
+    }
 
     // The stream was one of the other campus, whose clients still have time to come over.
     [[nodiscard]] bool is_in_grace(StreamId stream) const { return stream < grace.streams_end; }

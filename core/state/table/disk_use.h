@@ -13,6 +13,7 @@ struct DiskBytes {
     std::uint64_t covers = 0;
     std::uint64_t ways = 0;
     std::uint64_t parked = 0;
+    std::uint64_t queues = 0;  // They have no share, but take what is left.
 
     friend bool operator==(const DiskBytes&, const DiskBytes&) = default;
 };

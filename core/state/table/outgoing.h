@@ -22,6 +22,7 @@ struct Outgoing {
     bool replayed = false;    // another campus has accepted it first
     bool groups_served = false;  // the publisher's home has served the shared subscriptions
     SetMs first_at = 0;       // when that or another set did; 0: now
+    std::string_view holder{};  // whose it is once it is retained (core/message/usage.h)
 };
 
 // The message of a publish, at QoS 0.
@@ -32,6 +33,7 @@ inline Outgoing qos0_message_of(const Publish& command, SetMs now) {
     message.client_id = command.client_id;
     message.publisher_epoch = command.epoch;
     message.retain = command.retain;
+    message.holder = command.holder;
     message.expires_at = command.expiry_s == 0 ? 0 : now + std::uint64_t{command.expiry_s} * 1000;
     return message;
 }
@@ -52,6 +54,7 @@ inline PeerItem peer_item_of(const Outgoing& message, PeerItemKind kind) {
     if (kind == PeerItemKind::kPublish) {
         item.session = 2 * message.first_at + (message.replayed ? 1 : 0);
         item.served.groups = message.groups_served;
+        item.holder = message.retain ? message.holder : std::string_view();
     }
     return item;
 }
@@ -71,6 +74,7 @@ inline Outgoing outgoing_of(const PeerItem& item) {
         message.first_at = item.session / 2;
         message.replayed = item.session % 2 == 1;
         message.groups_served = item.served.groups;
+        message.holder = item.holder;
     }
     return message;
 }

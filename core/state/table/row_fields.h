@@ -82,6 +82,7 @@ void fields(auto& a, flat::Is<Meta> auto& v) {
         a.varint("cover late", v.counters.cover_late);
     });
     a.since(kLevelOfBackpressure, [&] { fields(a, v.losses); });
+    a.since(kLevelOfOwners, [&] { a.varint("first epoch with owners", v.first_owned_epoch); });
 }
 
 void fields(auto& a, flat::Is<Stream::NotOk> auto& v) {
@@ -265,7 +266,14 @@ void fields(auto& a, flat::Is<RetainedRow> auto& v) {
     a.varint("expires at", v.expires_at);
     a.string("client id", v.client_id);
     a.string("body", v.body);
-    a.trailing("it is known, from level 10", v.at != 0, [&] { a.varint("accepted at", v.at); });
+    const bool more = !v.holder.empty() || v.sent_at != 0;
+    a.trailing("it is known, from level 10", v.at != 0 || more, [&] {
+        a.varint("accepted at", v.at);
+        a.trailing("either is set, from level 17", more, [&] {
+            a.string("holder", v.holder);
+            a.varint("next work when subscribers were sent it (0: they were not)", v.sent_at);
+        });
+    });
 }
 
 void fields(auto& a, flat::Is<RetainedTimerRow> auto& v) {
@@ -382,6 +390,8 @@ void fields(auto& a, flat::Is<RecordTotalsRow> auto& v) {
     a.varint("next revision", v.next_revision);
     a.varint("records", v.count);
     a.varint("their bytes (key, value and 16 each)", v.bytes);
+    a.trailing("not 0, from level 17", v.first_owned != 0,
+               [&] { a.varint("first revision with an owner", v.first_owned); });
 }
 
 // --- rules with memory --------------------------------------------------------------------------

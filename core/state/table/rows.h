@@ -74,6 +74,7 @@ struct RecordTotalsRow {
     std::uint64_t next_revision = 1;
     std::uint64_t count = 0;
     std::uint64_t bytes = 0;
+    std::uint64_t first_owned = 0;  // The records from this revision on are in the ledger; 0: none.
 };
 struct RetainedRow {
     std::string_view body;
@@ -81,6 +82,13 @@ struct RetainedRow {
     SetMs expires_at = 0;
     std::uint8_t qos = 0;
     SetMs at = 0;
+    std::string_view holder{};
+    // Meta::next_work when subscribers were sent it; 0: they were not, or that is not known.
+    std::uint64_t sent_at = 0;
+};
+struct RetainerRow {
+    std::uint64_t messages = 0;
+    std::uint64_t bytes = 0;
 };
 struct RetainedTimerRow {
     SetMs at = 0;

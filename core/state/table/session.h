@@ -8,6 +8,7 @@
 //   SessionTable   id, client_id, epoch, stream, nonce, connection.attached, dirty, listed
 //   Sessions       expiry_s, expires_at, receive_maximum, present, refuses_when_full
 //   Users          of_device, has_user, filtered
+//   SessionHolders holder, has_holder
 //   Wills          will, will_at
 //   Subscriptions  subscriptions
 //   Incoming       incoming
@@ -96,6 +97,8 @@ struct Will {
     bool retain = false;
 };
 
+struct SessionHolder;
+
 struct Session {
     std::uint64_t id = 0;  // never used again: a session begun anew has another
     std::string client_id;
@@ -120,12 +123,16 @@ struct Session {
         bool refuses_when_full = false;  // as Opener has it; such a session has an inbox
     } connection{};
     bool dirty = false;
-    bool has_user : 1 = false;  // these two: by its row in Table::kUser
-    bool filtered : 1 = false;
+    struct {
+        bool has_user : 1 = false;  // these two: by its row in Table::kUser
+        bool filtered : 1 = false;
+        bool has_holder : 1 = false;  // it has a row in Table::kHolder
+    } rows{};
     std::uint32_t page_bytes = 0;  // of paced deliveries since its client last asked for more
     SetMs expires_at = 0;          // when detached; 0: not at all
     SetMs will_at = 0;             // 0: no will waits
     Pace pace;
+    SessionHolder* holder = nullptr;
     std::unique_ptr<Will> will;
     std::unique_ptr<Inbox> inbox;  // null: it ends with its connection, and has needed none
     SubscriptionSet subscriptions;

@@ -1,13 +1,16 @@
 // What is full in a set, as the set stores it and tells the other sets (shortages.h). Plain data.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/base/flat.h"
 #include "core/base/tagged.h"
 #include "core/message/command.h"
+#include "core/message/usage_fields.h"
 
 namespace causeway::state {
 
@@ -30,15 +33,32 @@ struct FullInbox {
     friend bool operator==(const FullInbox&, const FullInbox&) = default;
 };
 
+// A holder (core/message/usage.h) that has used up its share or its quota, from level 17 on.
+struct FullShare {
+    Budget budget{};  // kRetainedMessages, which stands for their bytes too, or kStreamBytes
+    std::string holder;
+
+    friend bool operator==(const FullShare&, const FullShare&) = default;
+};
+
 struct Shortage {
+    static constexpr std::size_t kSharesMax = 256;  // The oldest makes way for one more.
+
     bool disk = false;      // the disk of the set's leader is nearly full
     bool ways = false;      // a peer channel to another set is beyond its share
-    bool retained = false;  // the table of retained messages is beyond its limit
+    bool retained = false;  // the retained messages without an owner are beyond their share
     std::vector<FullTarget> targets;
     std::vector<FullInbox> inboxes;
+    std::vector<FullShare> shares;
 
     [[nodiscard]] bool empty() const {
-        return !disk && !ways && !retained && targets.empty() && inboxes.empty();
+        return !disk && !ways && !retained && targets.empty() && inboxes.empty() && shares.empty();
+    }
+    [[nodiscard]] bool refuses(Budget budget, std::string_view holder) const {
+        return std::ranges::any_of(shares, [&](const FullShare& full) {
+            return full.budget == budget &&
+                   (full.holder == holder || full.holder == owner_in(holder));
+        });
     }
 };
 
@@ -65,9 +85,17 @@ struct ShortageRow {
 };
 
 void fields(auto& a, flat::Is<Shortage> auto& v) {
+    bool has_shares = !v.shares.empty();
     a.packed(flat::bits<0x01>("the disk is nearly full", v.disk),
              flat::bits<0x02>("a way is full", v.ways),
-             flat::bits<0x04>("the table of retained messages is full", v.retained));
+             flat::bits<0x04>("the table of retained messages is full", v.retained),
+             flat::bits<0x08>("has full shares, from level 17", has_shares));
+    a.when("has full shares", has_shares, [&] {
+        a.list("full shares", v.shares, Shortage::kSharesMax, [&](auto& full) {
+            budget_field(a, full.budget);
+            a.string("holder", full.holder);
+        });
+    });
     a.list("full targets of rules with memory", v.targets, flat::kAnyCount, [&](auto& target) {
         a.string("rule", target.rule);
         a.varint("version of the rules", target.rule_version);

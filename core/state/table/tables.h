@@ -93,6 +93,10 @@ enum class Table : char {
     // From level 16 on.
     kSpread = '-',  // the listed and the spread prefixes (spreading.h)
     kHinted = '.',  // filter: the hint that stands for it (session/hints.h)
+    // From level 17 on.
+    kAccount = '/',   // owner: what it holds and may hold (ledger.h)
+    kRetainer = ':',  // key of a device: how much it has retained
+    kHolder = ';',    // session id: its holder, where that does not follow from the session
 };
 
 inline std::string key_of(Table table) { return {static_cast<char>(table)}; }

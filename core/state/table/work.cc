@@ -101,6 +101,7 @@ void WorkList::park(WorkItem item) {
                 continue;
             }
             item.after_text = std::min(item.after_text, at->after_text);
+            item.after = std::min(item.after, at->after);
             context_.kv.erase(key_of(Table::kWork, at->seq));
             at = parked_.erase(at);
         }
@@ -151,6 +152,7 @@ void WorkList::repeat_replays(GroupId set, GroupId again) {
     std::copy_if(parked_.begin(), parked_.end(), std::back_inserter(replays), is_meant);
     for (WorkItem& replay : replays) {
         replay.set = again;
+        replay.after = std::min(replay.after, ReplayStart::kPassesNothing);
         add(std::move(replay));
     }
 }

@@ -47,6 +47,18 @@ struct WorkItem {
     GroupId set;
 };
 
+// WorkItem::after of a replay, from level 17 on. It lets the replay pass over what was retained
+// after its start, which the subscriber has had as an ordinary message.
+struct ReplayStart {
+    static constexpr std::uint64_t kNotYet = 0;
+    static constexpr std::uint64_t kPassesNothing = 1;
+
+    static constexpr std::uint64_t at(std::uint64_t next_work) { return next_work + 1; }
+    static constexpr bool passes(std::uint64_t start, std::uint64_t sent_at) {
+        return start > kPassesNothing && sent_at >= start;
+    }
+};
+
 class WorkList {
 public:
     explicit WorkList(Context& context) : context_(context) {}
@@ -55,6 +67,11 @@ public:
     [[nodiscard]] bool empty() const { return quiet_.empty() && sending_.empty(); }
     // Some of it is quiet: it sends gateways nothing.
     [[nodiscard]] bool has_quiet() const { return !quiet_.empty(); }
+    // From level 17 on: work for clients that stay is there, behind the end of a fleet that leaves.
+    [[nodiscard]] bool waits_for_leave() const {
+        return context_.since(kLevelOfOwners) && !sending_.empty() && !quiet_.empty() &&
+               quiet_.front().kind == WorkItem::Kind::kLeave;
+    }
     // It has the walk that serves all dead streams.
     [[nodiscard]] bool detaches_all() const;
     // The oldest, quiet or not.

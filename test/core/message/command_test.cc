@@ -171,15 +171,15 @@ TEST(Command, Publish) {
 
 TEST(Command, APublishForGroupsKeepsTheRoutersContextLast) {
     Publish publish = full_publish();
-    publish.groups = "groups";
+    publish.qos0.groups = "groups";
     const std::string bytes = encoded(publish);
     const Publish out = decoded<Publish>(bytes, CommandKind::kPublish);
-    EXPECT_EQ(out.groups, "groups");
+    EXPECT_EQ(out.qos0.groups, "groups");
     EXPECT_EQ(out.username, "user");
     std::string routed;
     append_routed_publish(bytes, {}, 0, routed);
     const Publish logged = decoded<Publish>(routed, CommandKind::kPublish);
-    EXPECT_EQ(logged.groups, "groups");
+    EXPECT_EQ(logged.qos0.groups, "groups");
     EXPECT_EQ(logged.username, "");
 }
 

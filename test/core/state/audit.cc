@@ -7,7 +7,9 @@
 #include <utility>
 
 #include "core/message/spread.h"
+#include "core/message/usage.h"
 #include "core/state/table/item.h"
+#include "core/state/table/rows.h"
 #include "core/state/table/tables.h"
 #include "core/state/table/work.h"
 #include "test/core/state/queue/queue_audit.h"
@@ -112,6 +114,39 @@ public:
 private:
     std::string text_;
 };
+
+// "OWNER BUDGET" -> what it holds.
+std::map<std::string, std::uint64_t> holdings_of(const Machine& machine) {
+    UsageView view;
+    decode(machine.read_records({std::string(kUsageQuery), false, {}, 1}).records.at(0).value, view);
+    std::map<std::string, std::uint64_t> all;
+    for (const OwnerUsage& one : view.owners) {
+        for (const Holding& holding : one.holdings) {
+            all[one.owner + " " + std::string(name(holding.budget))] = holding.held;
+        }
+    }
+    return all;
+}
+
+// The ledger has the retained rows, and is what a machine makes of the table when it starts.
+void audit_ledger(Kv& kv, const Machine& machine, Report& report) {
+    auto holdings = holdings_of(machine);
+    if (machine.applied().value() % 8 == 0) {
+        Machine started(kv);
+        report.equal("a start finds the same holdings",
+                     started.load() && holdings_of(started) == holdings ? 1 : 0, 1);
+    }
+    std::map<std::string, std::uint64_t> rows;
+    scan_table(kv, Table::kRetained, [&](std::string_view, std::string_view value) {
+        RetainedRow row;
+        decode(value, row);
+        ++rows[std::string(owner_in(row.holder)) + " retained_messages"];
+        return true;
+    });
+    for (const auto& [whose, count] : rows) {
+        report.equal(whose, holdings[whose], count);
+    }
+}
 
 // Whether the hint matches every topic that the filter matches.
 bool stands_for(std::string_view hint, std::string_view filter) {
@@ -248,6 +283,9 @@ std::string audit(Kv& kv, const Machine& machine) {
         report.equal("bodies with and without references", found.bodies.size(),
                      found.referenced.size());
         report.equal("bodies are the ones referenced", 0, 1);
+    }
+    if (machine.limits().level >= kLevelOfOwners) {
+        audit_ledger(kv, machine, report);
     }
     return blocks.faults + report.text() + audit_hint_rows(kv, machine);
 }

@@ -347,7 +347,7 @@ TEST_P(InTurn, RetainedQos0IsDeliveredEvenIfTheTableIsFull) {
     publish.topic = topic;
     publish.body = body;
     publish.qos = 0;
-    publish.retain = publish.outputs_only = publish.live = true;
+    publish.retain = publish.outputs_only = publish.qos0.live = true;
     EXPECT_EQ(sets.lead(1, publish).code, ResultCode::kQuotaExceeded);
     EXPECT_THAT(got[1], ElementsAre("on"));
 }

@@ -206,7 +206,7 @@ protected:
         const std::string body = make_body({}, payload);
         Publish command{.epoch = epoch, .client_id = device, .topic = topic, .body = body};
         command.qos = 0;
-        command.retain = command.outputs_only = command.live = true;
+        command.retain = command.outputs_only = command.qos0.live = true;
         command.at_home = set == kHome;
         return sets.lead(set, command).code;
     }

@@ -150,6 +150,7 @@ void Workload::publish(std::string& out) {
     command.retain = random_.chance(1, 4);
     command.outputs_only = command.qos == 0;
     command.outputs = routed;
+    command.holder = std::array{"", "red/d1", "red/d2", "@app"}.at(command.packet_id % 4U);
     command.at_home = command.epoch != 0 && machine_->spread().spread.covers(command.topic);
     encode(header(connection.stream), command, out);
 }

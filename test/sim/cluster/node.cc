@@ -298,7 +298,7 @@ void SimNode::watch_disk() {
     log.log = process_->log->status();
     log.stalled = process_->stalled;
     (void)process_->disk_watch->look(*disk_->free_bytes(), log, world_.now() / 1000);
-    process_->core->set_disk_low(process_->disk_watch->low());
+    process_->core->set_disk_low(process_->disk_watch->low(), process_->disk_watch->scarce());
 }
 
 void SimNode::fill_disk(bool full) {

@@ -1,0 +1,162 @@
+#include "core/state/session/holders.h"
+
+#include "core/base/concat.h"
+#include "core/state/table/tables.h"
+
+namespace causeway::state {
+namespace {
+
+// A device's own client ids are few, so those sessions need no count of their own.
+std::string_view holder_for(const Open& command) {
+    const std::string_view device = command.opener.device;
+    const bool further = command.client_id.starts_with(device) &&
+                         command.client_id.substr(device.size()).starts_with('/');
+    const bool counted = command.opener.user || command.opener.sessions_max != 0;
+    return !counted && (command.opener.own_id || further) ? owner_in(device) : device;
+}
+
+std::string_view device_name_of(const Session& session) {
+    const std::string_view name = *session.holder->name;
+    if (session.holder->is_member) {
+        return member_in(name);
+    }
+    return owner_in(session.client_id) == name && !member_in(session.client_id).empty()
+               ? owner_in(member_in(session.client_id))  // without a further connection's tail
+               : std::string_view(session.client_id).substr(0, kRecordKeyBytesMax);
+}
+
+}  // namespace
+
+std::string device_of(const Session& session) {
+    return session.holder == nullptr
+               ? std::string()
+               : concat(session.holder->account->owner, "/",
+                        device_name_of(session).substr(0, kRecordKeyBytesMax));
+}
+
+Claim inbox_claim(const Context& context, const Session& session, std::uint64_t total) {
+    const SessionHolder* holder = session.holder;
+    return {Budget::kInboxBytes, total,
+            holder == nullptr ? context.ledger.find({}) : *holder->account,
+            holder != nullptr && holder->is_member ? holder->inbox_bytes : session.inbox->bytes};
+}
+
+void enter_inbox(Context& context, const Session& session, Change bytes) {
+    SessionHolder& holder = *session.holder;
+    if (holder.is_member) {
+        bytes = {holder.inbox_bytes, holder.inbox_bytes - bytes.before + bytes.after};
+        holder.inbox_bytes = bytes.after;
+    }
+    // Only the largest member is named, and to find the name costs more than all the rest.
+    const std::uint64_t largest = (*holder.account)[Budget::kInboxBytes].largest_held;
+    const bool named = bytes.after > largest || bytes.before == largest;
+    context.ledger.enter(*holder.account, Budget::kInboxBytes,
+                         named ? device_name_of(session) : std::string_view(), bytes);
+}
+
+bool SessionHolders::load_rows() {
+    bool ok = true;
+    const std::string prefix = key_of(Table::kHolder);
+    context_.kv.scan(prefix, after_prefix(prefix),
+                     [&](std::string_view key, std::string_view name) {
+                         Session* session = table_.stored(ByteReader(key.substr(1)).key_u64());
+                         ok = session != nullptr;
+                         if (ok) {
+                             session->rows.has_holder = true;
+                             assign(*session, name);
+                         }
+                         return ok;
+                     });
+    return ok;
+}
+
+void SessionHolders::load(Session& session, std::string_view user) {
+    if (!session.rows.has_holder) {
+        assign(session, implied_for(session, user));
+    }
+}
+
+std::string_view SessionHolders::implied_for(const Session& session, std::string_view user) const {
+    const std::uint64_t first = context_.meta.first_owned_epoch;
+    const bool by_id = user.empty() && session.login.of_device && first != 0 &&
+                       session.epoch >= first && !member_in(session.client_id).empty();
+    return by_id ? owner_in(session.client_id) : user;
+}
+
+bool SessionHolders::has_room(const Open& command) const {
+    const std::string_view device = command.opener.device;
+    return admits(
+        context_,
+        {Budget::kSessions, table_.size(), context_.ledger.find(device), sessions_of(device)}, 1);
+}
+
+std::uint32_t SessionHolders::sessions_of(std::string_view device) const {
+    const auto found = device.empty() ? holders_.end() : holders_.find(device);
+    return found == holders_.end() ? 0 : found->second.sessions;
+}
+
+void SessionHolders::opened(Session& session, const Open& command, std::string_view user) {
+    const std::string_view implied = implied_for(session, user);
+    const SessionHolder* const before = session.holder;
+    std::string_view name = implied;
+    if (user.empty() && context_.since(kLevelOfOwners)) {
+        const std::string_view kept = before == nullptr ? std::string_view() : *before->name;
+        name = command.opener.device.empty() ? kept : holder_for(command);
+    }
+    const bool stays = before == nullptr ? name.empty() : name == *before->name;
+    if (name != implied && !(stays && session.rows.has_holder)) {
+        context_.kv.put(key_of(Table::kHolder, session.id), name);
+    } else if (name == implied && session.rows.has_holder) {
+        context_.kv.erase(key_of(Table::kHolder, session.id));
+    }
+    session.rows.has_holder = name != implied;
+    if (!stays) {
+        assign(session, name);
+    }
+}
+
+void SessionHolders::forget(Session& session) {
+    if (session.rows.has_holder) {
+        context_.kv.erase(key_of(Table::kHolder, session.id));
+    }
+    assign(session, {});
+}
+
+// Precondition: `name` is not that of the session's holder.
+void SessionHolders::assign(Session& session, std::string_view name) {
+    if (session.holder != nullptr) {
+        count(session, false);
+        if (session.holder->sessions == 0) {
+            holders_.erase(holders_.find(*session.holder->name));
+        }
+        session.holder = nullptr;
+    }
+    if (name.empty()) {
+        return;
+    }
+    auto at = holders_.find(name);
+    if (at == holders_.end()) {
+        at = holders_.try_emplace(std::string(name)).first;
+        at->second = {.name = &at->first,
+                      .account = &context_.ledger.open(name),
+                      .is_member = !member_in(name).empty()};
+    }
+    session.holder = &at->second;
+    count(session, true);
+}
+
+void SessionHolders::count(Session& session, bool joins) {
+    SessionHolder& holder = *session.holder;
+    if (const std::uint64_t bytes = session.inbox ? session.inbox->bytes : 0; bytes != 0) {
+        enter_inbox(context_, session, joins ? Change{0, bytes} : Change{bytes, 0});
+    }
+    const Change sessions{holder.sessions, joins ? ++holder.sessions : --holder.sessions};
+    if (holder.is_member) {
+        context_.ledger.enter(*holder.account, Budget::kSessions, member_in(*holder.name),
+                              sessions);
+    } else {
+        context_.ledger.enter(*holder.account, Budget::kSessions, sessions);
+    }
+}
+
+}  // namespace causeway::state

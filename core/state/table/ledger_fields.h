@@ -1,0 +1,25 @@
+// The descriptions (core/base/flat.h) of the rows that say who holds what: docs/formats/state.md.
+#pragma once
+
+#include "core/message/usage_fields.h"
+#include "core/state/table/ledger.h"
+#include "core/state/table/rows.h"
+
+namespace causeway::state {
+
+void fields(auto& a, flat::Is<AccountRow> auto& v) {
+    a.list("the first five budgets", v.lines, Account::kStoredLines, [&](auto& line) {
+        a.varint("held", line.held);
+        a.list("held by the members, by the binary digits of their holdings", line.by_digits, 65);
+        a.string("largest member", line.largest);
+        a.varint("held by it", line.largest_held);
+    });
+    a.list("allowances", v.allowances, kBudgets);
+}
+
+void fields(auto& a, flat::Is<RetainerRow> auto& v) {
+    a.varint("retained messages", v.messages);
+    a.varint("their bytes", v.bytes);
+}
+
+}  // namespace causeway::state
