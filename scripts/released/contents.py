@@ -1,8 +1,8 @@
 """All that a hub is given to store. A part's `fill` returns what its checks are later given as expected."""
 from typing import Callable
 
-from released import (access, device_time, exchanges, insight, load, pages, parking, queue_service, queues, registry,
-                      retained, rule_state, rules, runs, sessions, shadows, sinks, splits, streams, users)
+from released import (access, device_time, exchanges, insight, load, owners, pages, parking, queue_service, queues,
+                      registry, retained, rule_state, rules, runs, sessions, shadows, sinks, splits, streams, users)
 from released.deployment import Deployment
 from released.mqtt import DAY_S
 from released.report import Json, Report
@@ -10,7 +10,7 @@ from released.report import Json, Report
 Check = Callable[[Deployment, Json, Report], None]
 
 # Rules and devices are first because others use them; the audit log is last because others write to it.
-FILLS = {"rules": rules.fill, "users": users.fill, "shadows": shadows.fill,
+FILLS = {"rules": rules.fill, "users": users.fill, "shadows": shadows.fill, "owners": owners.fill,
          "registry": registry.fill, "sessions": sessions.fill, "shared": sessions.fill_shared,
          "exchanges": exchanges.fill, "retained": retained.fill, "queues": queues.fill,
          "queue_service": queue_service.fill, "insight": insight.fill, "rule_state": rule_state.fill,
@@ -22,7 +22,7 @@ CHECKS: dict[str, Check] = {
     "load": load.check, "queue_service": queue_service.check, "insight": insight.check,
     "rule_state": rule_state.check, "device_time": device_time.check, "runs": runs.check,
     "users": users.check, "pages": pages.check, "streams": streams.check, "splits": splits.check,
-    "shadows": shadows.check, "sinks": sinks.check, "parking": parking.check}
+    "shadows": shadows.check, "sinks": sinks.check, "parking": parking.check, "owners": owners.check}
 # The last two replace the rules.
 LATER_CHECKS: dict[str, Check] = {"device_time": device_time.check_later, "queues": queues.check_later,
                                   "retained": retained.check_later, "rule_state": rule_state.check_later,

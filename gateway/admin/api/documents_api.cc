@@ -61,6 +61,10 @@ void keep_secrets(const Json& before, Json& product) {
 // Tokens leave a sixth of the room to products, bans and sign-ins.
 std::string why_no_room_for_token(const registry::Directory& directory) {
     constexpr std::size_t kBytesMax = 5U << 20U;
+    if (directory.tokens().all().size() < access::kTokensMax &&
+        directory.token_bytes() < kBytesMax) {
+        return "";
+    }
     const std::uint64_t now = now_s();
     std::size_t count = 0;
     std::size_t bytes = 0;
@@ -200,7 +204,8 @@ void DocumentsApi::add_products(Routes& routes) {
     const Handler list = with_documents(directory_, by(this, &DocumentsApi::list_products));
     constexpr Right kEdit = changes(Area::kProducts);
     // clang-format off
-    routes.define("Product", "{name enabled:bool auth:[text] revision:int ...}");
+    routes.define("Product", "{name enabled:bool auth:[text] outside_logins:bool permissions_claim "
+                             "tags_claim revision:int ...}");
     routes.add("api.md", {
         {"GET /v1/products?limit", kReader, list, "List products", "{products!:[Product]}"},
         {"GET /v1/products/", kReader, list},
@@ -288,6 +293,10 @@ void DocumentsApi::replace(const std::shared_ptr<Replacement>& replacement) {
             error(400, product ? "name: is not the one in the path" : product.error().message));
         return;
     }
+    if (directory_.level() < kLevelOfUsers &&
+        product->limits.sessions_max == auth::kUserSessionsDefault) {
+        product->limits.sessions_max.reset();  // The programs of that level refuse the key.
+    }
     if (const std::string early = product_below_level(*product, directory_.level());
         !early.empty()) {
         replacement->responder.respond(error(409, early));
@@ -327,7 +336,7 @@ void DocumentsApi::rotate_product(const std::string& name, const io::HttpRequest
                                   io::HttpResponder responder) {
     const auto rotation = rotation_of(request);
     const control::Document* held = find(registry::kProductDocuments, name);
-    auto product = held == nullptr ? tl::unexpected(Error{}) : auth::parse_product(held->text);
+    auto product = held == nullptr ? tl::unexpected(causeway::Error{}) : auth::parse_product(held->text);
     const bool good = rotation && !rotation->of_password();
     if (!good || !product) {
         responder.respond(good ? error(404, "no such product") : error(400, kRotationForm));
@@ -349,7 +358,7 @@ void DocumentsApi::rotate_product(const std::string& name, const io::HttpRequest
 void DocumentsApi::switch_product(const std::string& name, const io::HttpRequest& request,
                                   io::HttpResponder responder) {
     const control::Document* held = find(registry::kProductDocuments, name);
-    auto product = held == nullptr ? tl::unexpected(Error{}) : auth::parse_product(held->text);
+    auto product = held == nullptr ? tl::unexpected(causeway::Error{}) : auth::parse_product(held->text);
     if (!product || !parse_body(request, {})) {
         responder.respond(product ? error(400, "the body must be empty or {}")
                                   : error(404, "no such product"));
@@ -445,7 +454,7 @@ void DocumentsApi::change_ban(const io::HttpRequest& request, io::HttpResponder 
 void DocumentsApi::list_tokens(io::HttpResponder responder) {
     std::map<std::string, Json> sorted;
     for (const auto& [id, token] : directory_.tokens().all()) {
-        sorted[id] = Json::parse(access::to_json(token, false));
+        sorted[id] = Json::parse(access::to_json(*token, false));
     }
     Json all = Json::array();
     for (auto& [id, json] : sorted) {
@@ -465,7 +474,7 @@ void DocumentsApi::revoke_token(Call& call) {
     io::HttpResponse answer = ok(Json{{"revoked", id}});
     const auto& known = directory_.tokens().all();
     if (const auto token = known.find(id); token != known.end()) {
-        answer.notes.emplace_back("token", access::to_json(token->second, false));
+        answer.notes.emplace_back("token", access::to_json(*token->second, false));
     }
     propose(
         control::DeleteDocument{std::string(access::kTokenDocuments), id, control::kAnyDocument},

@@ -28,6 +28,12 @@ struct OpenDoor final : Authorizer {
     void note_forbidden(const io::HttpRequest&, const access::Principal&, std::string_view,
                         std::string) override {}
     void end_with_token(io::HttpResponder&, const access::Principal&) override {}
+    std::optional<Error> take_place(io::Loop&, io::HttpResponder&,
+                                    const access::Principal&) override {
+        return {};
+    }
+    std::uint64_t pay(io::Loop&, const access::Principal&, auth::Traffic) override { return 0; }
+    [[nodiscard]] std::string holder_for(const access::Principal&) const override { return {}; }
     [[nodiscard]] bool tls() const override { return false; }
 
     Right asked;
