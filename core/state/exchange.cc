@@ -153,6 +153,7 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
             sessions_.inboxes.deliver_retained_from_peer(item.session, item.filter, message);
             break;
         case PeerItemKind::kSplit:
+            shortages_.inherit(from, GroupId(static_cast<std::uint32_t>(item.session)));
             split_observer_.take_mark(from, GroupId(static_cast<std::uint32_t>(item.session)));
             break;
         case PeerItemKind::kSplitReady:

@@ -253,8 +253,8 @@ ResultCode Machine::Parts::set_limits(const StateLimits& limits) {
     const bool risen = context.since(kLevelOfQueues);
     const bool one_broker = context.since(kLevelOfOneBroker);
     context.meta.limits = limits;
-    if (context.since(kLevelOfOwners) && context.meta.first_owned_epoch == 0) {
-        context.meta.first_owned_epoch = context.meta.next_epoch;
+    if (!context.since(kLevelOfOwners) || context.meta.first_owned_epoch == 0) {
+        context.meta.first_owned_epoch = context.since(kLevelOfOwners) ? context.meta.next_epoch : 0;
     }
     if (!context.since(kLevelOfBackpressure)) {
         context.meta.losses = {};  // The row has no place for them, and memory must agree with it.

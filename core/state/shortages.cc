@@ -78,6 +78,16 @@ void Shortages::hear(GroupId set, std::string_view bytes) {
     store();
 }
 
+void Shortages::inherit(GroupId parent, GroupId child) {
+    Shortage inherited;
+    inherited.shares = row_.of(parent).shares;
+    const SetLayout* layout = context_.layout.held();
+    if (!inherited.empty() && layout != nullptr && layout->slots.count(child) == 0) {
+        row_.heard.push_back({child, std::move(inherited)});
+        store();
+    }
+}
+
 void Shortages::begin_anew() {
     row_.heard.clear();
     row_.sets_told = 0;

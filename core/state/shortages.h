@@ -40,6 +40,9 @@ public:
     bool load();
     // Effect: keeps the encoded Shortage of another set.
     void hear(GroupId set, std::string_view bytes);
+    // Call before the mark of another set's split is taken. Effect: the holders that the parent
+    // refuses count as refused by the child too, until that speaks for itself.
+    void inherit(GroupId parent, GroupId child);
     // Effect: notes the full targets among the outputs that the rule of this keyed::Recall has
     // made. For an original (core/queue/parking.h) they are noted without a rule, and hold up
     // redrives.

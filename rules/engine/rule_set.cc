@@ -255,7 +255,7 @@ private:
         if (set_->streams.size() == streaming::kStreamsMax ||
             partitions_ > streaming::kAllPartitionsMax) {
             return file.report(object.offset,
-                               "a hub has at most 2,048 streams, with 32,768 partitions in all");
+                               "a hub has at most 10,000 streams, with 65,536 partitions in all");
         }
         set_->stream_index[stream.name] = static_cast<std::uint32_t>(set_->streams.size());
         set_->streams.push_back(std::move(stream));

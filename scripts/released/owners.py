@@ -32,6 +32,9 @@ def fill(hub: Deployment) -> Json:
 
 
 def check(hub: Deployment, expected: Json, report: Report) -> None:
-    report.expect_soon("what a product holds",
-                       lambda: {budget: _holdings(hub, "owned").get(budget) for budget in expected}, expected)
+    def read() -> object:
+        held = _holdings(hub, "owned")
+        return [{budget: held.get(budget) for budget in expected}]
+
+    report.expect_soon("what a product holds", read, [expected])
     report.expect("a quota", hub.ask("GET", "quotas/owned").get("per_device"), {"retained_messages": 3})

@@ -234,7 +234,8 @@ def neighbours_go_on(node=None):
     blue.done("PUT", f"/v1/topics/{name}")
     blue.done("POST", f"/v1/queues/{name}/messages", {"payload": "made by a send"})
     for queue in (name, "of-blue"):
-        assert blue.done("POST", f"/v1/queues/{queue}/receive", {"wait_s": 20, "visibility_timeout_s": 3600})["messages"]
+        received = blue.done("POST", f"/v1/queues/{queue}/receive", {"wait_s": 20, "visibility_timeout_s": 3600})
+        assert received["messages"]
     blue.done("PUT", f"/v1/streams/{name}", {"partitions": 4})
     written = blue.done("POST", f"/v1/streams/{name}/records",
                         {"records": [{"value": "21", "partition": index} for index in range(4)]})
@@ -320,6 +321,13 @@ def test_bytes_of_streams():
     is_used_up("stream_bytes", "", "of-red", 90)
 
 
+def test_topics_and_queues():
+    assert exhaust(lambda n: red.ask("PUT", f"/v1/topics/red{n}")[0], 507, 64) > 19_900
+    is_used_up("topics", red.owner)
+    assert exhaust(lambda n: red.ask("PUT", f"/v1/queues/red{n}?allow_similar")[0], 507, 64) > 99_900
+    is_used_up("queues", red.owner)
+
+
 def test_consumer_groups():
     red.done("PUT", "/v1/streams/red-wide", {"partitions": 1024})
     assert exhaust(lambda n: red.commit(f"red{n}", "red-wide"), 28) > 32_000
@@ -341,22 +349,14 @@ def test_connections():
 
 
 def test_long_polls():
-    red.done("PUT", "/v1/queues/red-polled")
     with contextlib.ExitStack() as stack:
         for _ in range(API_CONNECTIONS + 50):
             link = stack.enter_context(contextlib.closing(red.link()))
-            link.request("POST", "/v1/queues/red-polled/receive", '{"wait_s": 30}',
+            link.request("POST", "/v1/queues/red0/receive", '{"wait_s": 30}',
                          {"Authorization": f"Bearer {red.token}"})
         assert link.getresponse().status in (429, 503)
         blue.local = threading.local()
         neighbours_go_on()
-
-
-def test_topics_and_queues():
-    assert exhaust(lambda n: red.ask("PUT", f"/v1/topics/red{n}")[0], 507, 32) > 19_900
-    is_used_up("topics", red.owner)
-    assert exhaust(lambda n: red.ask("PUT", f"/v1/queues/red{n}")[0], 507, 32) > 99_900
-    is_used_up("queues", red.owner)
 
 
 def test_streams_and_partitions():

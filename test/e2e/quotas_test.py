@@ -322,6 +322,16 @@ def test_stream_bytes():
     reach_and_lift("stream_bytes", "stream", "records", {"records": [{"value": "x" * 5000}]})
 
 
+def test_a_queue_that_is_made_for_an_app_counts_for_it():
+    node = cluster.node(1)
+    app = App(node, queues=["*"])
+    done(node, "PUT", "/v1/queues/given", {"owner": f"token:{app.id}"})
+    assert held(node, f"token:{app.id}", "queues")["used"] == 1
+    assert f"@token:{app.id}" in command(node, "queue", "describe", "given")
+    assert "queues 10" in command(node, "quota", "set", f"token:{app.id}", "--queues", "010")
+    command(node, "quota", "delete", f"token:{app.id}")
+
+
 def test_queue_bytes():
     reach_and_lift("queue_bytes", "queue", "messages", {"payload": "x" * 5000})
 

@@ -134,10 +134,10 @@ struct UsageRoutes {
             return api::error(400, kOwnerForms);
         }
         if (is_gone(*directory.documents(), owner)) {
-            return api::error(404,
-                              owner.starts_with('@')
-                                  ? "no such token: `causeway token list` shows their ids"
-                                  : "no such product: make it first; " + std::string(kOwnerForms));
+            return api::error(404, owner.starts_with('@')
+                                       ? "no such token: `causeway token list` shows their ids"
+                                       : "no such product: `causeway product list` shows them; " +
+                                             std::string(kOwnerForms));
         }
         if (const auto* token = token_of_owner(directory, owner);
             token != nullptr && !token->user.empty()) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/message/command.h"
+#include "core/message/usage.h"
 #include "gateway/http/json_body.h"
 #include "gateway/queues/api/queue_request.h"
 #include "gateway/queues/api/queue_settings.h"
@@ -229,7 +230,13 @@ void define(const QueueRequestPtr& request) {
         change->similar = similar;
         change->request->client.catalog.change(
             change->request->queue,
-            [change](queues::Definition& definition) { return change->edit(definition); },
+            [change](queues::Definition& definition) {
+                const bool edited = change->edit(definition);
+                if (!change->by_app() && !definition.document.owner.empty()) {
+                    definition.settings.holder = owner_for_caller(definition.document.owner);
+                }
+                return edited;
+            },
             [change](const queues::Definition& stored) { change->answer(stored); },
             change->request->holder());
     };

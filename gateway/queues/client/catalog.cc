@@ -220,8 +220,13 @@ void Catalog::try_change(const std::shared_ptr<Change>& change) {
             change->end(fault);
         } else if (change->edit(change->definition)) {
             change->definition.revision = found.revision;
-            change->definition.settings.holder =
-                fault == mq::Fault::kNotFound ? change->holder : found.settings.holder;
+            // The edit may charge a new queue to somebody else than its maker.
+            std::string& holder = change->definition.settings.holder;
+            if (fault != mq::Fault::kNotFound) {
+                holder = found.settings.holder;
+            } else if (holder.empty() || change->holder.empty()) {
+                holder = change->holder;
+            }
             define(change);
         } else {
             change->end(mq::Fault::kInvalid);

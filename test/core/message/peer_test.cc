@@ -107,6 +107,7 @@ TEST(PeerItem, ComesBackAndMayGrow) {
         PeerItem longest = item;
         longest.passed = "\x02";
         longest.session = 77;
+        longest.holder = "red/d1";
         std::string grown;
         encode(longest, grown);
         grown += "of a later version";

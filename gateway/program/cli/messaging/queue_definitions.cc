@@ -150,7 +150,7 @@ int describe(const Call& call) {
     const bool topic = call.kind == "topic";
     print_section((topic ? "Topic " : "Queue ") + call.name,
                   rows_of(answer, {"description", "created_at_ms", "changed_at_ms", "owner",
-                                   "rights", "labels"}));
+                                   "charged_to", "rights", "labels"}));
     (topic ? print_topic : print_queue)(answer);
     warn_of_missing_sets(answer);
     return 0;

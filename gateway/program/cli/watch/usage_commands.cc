@@ -205,7 +205,9 @@ int delete_quota(const queue_cli::Call& call) {
 
 // For "unlimited" the member stays null, which takes its key out of the quota.
 bool put_quota_amount(const std::string& text, Json& member) {
-    return text == "unlimited" || queue_cli::put_number(text, member);
+    const std::size_t first = std::min(text.find_first_not_of('0'), text.size() - 1);  // not octal
+    return !text.empty() &&
+           (text == "unlimited" || queue_cli::put_number(text.substr(first), member));
 }
 
 void add_quota_flags(const queue_cli::Verb& verb) {

@@ -160,7 +160,7 @@ TEST(StreamDeclaration, ACanaryOnlyAdds) {
 
 TEST(StreamDeclaration, MistakesHaveTheirPlace) {
     std::string many = "[";
-    for (int i = 0; i < 33; ++i) {
+    for (int i = 0; i < 65; ++i) {
         many += R"({"partitions": 1024, "stream": "s)" + std::to_string(i) + "\"},\n";
     }
     for (const auto& [text, said] : std::vector<std::pair<std::string, std::string>>{
@@ -170,7 +170,7 @@ TEST(StreamDeclaration, MistakesHaveTheirPlace) {
              {R"({"stream": "a", "retention_s": 1})", "1:17: unknown key 'retention_s'"},
              {R"({"stream": "a", "captures": ["#/a"]})", "filter"},
              {R"([{"stream": "a"}, {"stream": "a"}])", "defined twice"},
-             {many + "]", "33:1: a hub has at most"}}) {
+             {many + "]", "65:1: a hub has at most"}}) {
         const auto set = compile(text);
         ASSERT_FALSE(set) << text;
         EXPECT_THAT(to_string(set.error()[0]), HasSubstr(said));
