@@ -49,7 +49,9 @@ std::size_t RunRouter::route_part(SetMs now, std::string& outputs, PrefixSampler
 
 void RunRouter::append_part(std::string& out, bool with_context, bool with_holder) const {
     PublishRun part = part_;
-    part.holder = with_holder ? std::string_view(holder_) : std::string_view();
+    if (with_holder) {
+        part.holder = holder_;
+    }
     if (with_context) {
         part.username = run_.username;
         part.peer_host = run_.peer_host;

@@ -179,8 +179,9 @@ std::string spread_records() {
     return records({row<SpreadNotice>("notice"), row<SpreadView>("view")});
 }
 
-std::vector<Table> shadow_tables() {
+std::vector<Table> later_tables() {
     return {
+        {"commands.md", "usage", records({row<UsageView>("usage")})},
         {"shadows.md", "records",
          records({row<shadow::Request>("request"), row<shadow::Answer>("answer"),
                   row<shadow::Offer>("offer"), row<shadow::Query>("query"),
@@ -209,7 +210,6 @@ std::vector<Table> tables() {
                   row<steer::Query>("query"), row<steer::View>("view")})},
         {"commands.md", "peer items", peer_items()},
         {"commands.md", "spreading", spread_records()},
-        {"commands.md", "usage", records({row<UsageView>("usage")})},
         {"state.md", "rows", state_rows()},
         {"queues.md", "actions", kinds("action", mq::kActionKinds)},
         {"queues.md", "records",
@@ -316,7 +316,7 @@ int main(int argc, char** argv) try {
         return 2;
     }
     bool fresh = true;
-    for (const auto& some : {causeway::formats::tables(), causeway::formats::shadow_tables(),
+    for (const auto& some : {causeway::formats::tables(), causeway::formats::later_tables(),
                              causeway::formats::setting_tables()}) {
         for (const auto& table : some) {
             fresh = causeway::formats::visit(argv[1], table, write) && fresh;

@@ -90,15 +90,7 @@ void command(Samples& all, const char* name, T value) {
         }));
 }
 
-void add_commands(Samples& all) {
-    command(all, "command/hello", Hello{1, 2, 300, kNonce});
-    command(all, "command/gateway_down", GatewayDown{300});
-    command(all, "command/open", Open{"plant/dev7", "user", kNonce, 3600, 20, true, {}});
-    command(all, "command/open_will",
-            Open{"c", "u", 1, 2, 3, false, WillView{"t", "b", 4, 5, 2, true}});
-    command(all, "command/open_host", Open{"c", "u", 1, 2, 3, false, {}, "127.0.0.1"});
-    command(all, "command/close", Close{300, CloseReason::kLost, {}});
-    command(all, "command/close_expiry", Close{300, CloseReason::kNormal, kNeverExpires});
+void add_publishes(Samples& all) {
     command(all, "command/publish",
             Publish{300, "plant/dev7", "plant/dev7/up", kBody, 0, 0, 1, false, false, "", 0, "user",
                     "127.0.0.1"});
@@ -123,6 +115,18 @@ void add_commands(Samples& all) {
                     {"groups"}});
     command(all, "command/publish_outputs_only",
             Publish{0, "c", "t", "b", 0, 0, 0, false, true, "o", 0, "", ""});
+}
+
+void add_commands(Samples& all) {
+    command(all, "command/hello", Hello{1, 2, 300, kNonce});
+    command(all, "command/gateway_down", GatewayDown{300});
+    command(all, "command/open", Open{"plant/dev7", "user", kNonce, 3600, 20, true, {}});
+    command(all, "command/open_will",
+            Open{"c", "u", 1, 2, 3, false, WillView{"t", "b", 4, 5, 2, true}});
+    command(all, "command/open_host", Open{"c", "u", 1, 2, 3, false, {}, "127.0.0.1"});
+    command(all, "command/close", Close{300, CloseReason::kLost, {}});
+    command(all, "command/close_expiry", Close{300, CloseReason::kNormal, kNeverExpires});
+    add_publishes(all);
     command(all, "command/release", Release{300, 513});
     command(all, "command/subscribe",
             Subscribe{300, {{"a/+", 400, 1, true, false, 2}, {"b/#", 0, 2, false, true, 1}}});

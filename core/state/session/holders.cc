@@ -22,7 +22,7 @@ std::string_view device_name_of(const Session& session) {
     }
     return owner_in(session.client_id) == name && !member_in(session.client_id).empty()
                ? owner_in(member_in(session.client_id))  // without a further connection's tail
-               : std::string_view(session.client_id).substr(0, kRecordKeyBytesMax);
+               : std::string_view{session.client_id}.substr(0, kRecordKeyBytesMax);
 }
 
 }  // namespace

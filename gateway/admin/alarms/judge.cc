@@ -88,6 +88,10 @@ bool tells_of_cleared_losses(const Alarm& alarm, const Finding& seen) {
            begin_of_losses(alarm.cause) != begin_of_losses(seen.cause);
 }
 
+bool changes_at_once(Kind kind, bool loss, bool worse) {
+    return loss || (worse && worsens_at_once(kind));
+}
+
 }  // namespace
 
 bool Judge::has_lasted(const std::string& id, Change change, const Finding& from, MonoMs now) {
@@ -124,7 +128,7 @@ void Judge::revise(Book& book, const std::map<std::string, Finding>& seen, const
             clearing_.insert(id);
         }
         // Losses go only when an operator has cleared them, so there is nothing to wait for.
-        const bool at_once = loss || (worse && worsens_at_once(alarm.kind));
+        const bool at_once = changes_at_once(alarm.kind, loss, worse);
         if (!at_once &&
             !has_lasted(id, worse ? Change::kWorse : Change::kBetter, alarm, round.now)) {
             continue;

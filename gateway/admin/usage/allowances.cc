@@ -10,9 +10,9 @@ namespace {
 using Amounts = std::array<std::uint64_t, kBudgets>;
 
 const OwnerUsage& owner_of_view(const UsageView& view, const std::string& owner) {
-    static const OwnerUsage kNobody;
+    static const OwnerUsage nobody;
     const auto found = std::ranges::lower_bound(view.owners, owner, {}, &OwnerUsage::owner);
-    return found != view.owners.end() && found->owner == owner ? *found : kNobody;
+    return found != view.owners.end() && found->owner == owner ? *found : nobody;
 }
 
 // A divided set cannot say how much of what it counts is its own.

@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "core/base/concat.h"
 #include "core/message/usage.h"
 #include "core/queue/command.h"
 #include "core/state/table/tables.h"
@@ -387,11 +388,10 @@ TEST_P(OwnersInSets, WhatIsRetainedDuringAReplayComesOnce) {
     };
     for (const std::uint32_t home : {1U, 2U}) {
         const std::string client = sets.key_in(home, 1);
-        const std::string last = "/of" + std::to_string(home);
-        sets.subscribe(client, sets.open(client, home), prefix + "/+" + last);
+        sets.subscribe(client, sets.open(client, home), concat(prefix, "/+/of", home));
         const PeerBatch asked = sets.rig(2).machine().read_peer(GroupId(1), 0, 1U << 20);
         sets.lead(1, PeerItems{GroupId(2), asked.first, asked.items});
-        sets.publish("c", 0, prefix + "/z" + last, "new", 1, true);
+        sets.publish("c", 0, concat(prefix, "/z/of", home), "new", 1, true);
         sets.pump();
         EXPECT_EQ(std::exchange(copies, 0), 1) << "in set " << home;
     }
