@@ -188,7 +188,7 @@ def test_values_at_their_limits():
     def permissions(size):
         topics = pieces(size, 250)
         return [{"effect": "allow", "action": "both", "topics": topics[at:at + 8]} for at in range(0, len(topics), 8)]
-    noise, secret = secrets.token_urlsafe(400_000), new_secret()
+    noise, secret = secrets.token_urlsafe(800_000), new_secret()
     bodies = {
         "/v1/products/pump": (lambda size: {"auth": ["hmac"], "permissions": permissions(size),
                                             "registration": {"secrets": [secret]}}, 64 << 10),
@@ -197,7 +197,7 @@ def test_values_at_their_limits():
                                            "labels": {str(n): one for n, one in enumerate(pieces(size, 250))}},
                              32 << 10),
         "/v1/rules": (lambda size: {"files": [{"name": "r.json", "text": json.dumps(
-            {"id": "r", "sql": "SELECT * FROM 'a'", "actions": [], "description": noise[:size]})}]}, 512 << 10)}
+            {"id": "r", "sql": "SELECT * FROM 'a'", "actions": [], "description": noise[:size]})}]}, 1 << 20)}
     hub = hub_with_key_file()
     sealing = hub.config.pop("sealing")
     with hub:
