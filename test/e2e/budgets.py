@@ -14,7 +14,7 @@ from hub import wait_until
 from kafka_wire import Wire
 from local_cluster import STEADY_LEADERS, LocalCluster
 from rig.mqtt import connect_packet, packet, take_packets, text
-from runner import run_tests
+from runner import chosen_tests, run_tests
 
 PROGRAM = sys.argv[1]
 LIMIT_S = 120
@@ -33,7 +33,9 @@ RULES = [{"sink": "gone", "url": "http://127.0.0.1:9/"},
          {"id": "fails", "sql": "SELECT payload * 2 AS n FROM 'red/+/fails'", "actions": [{"queue": {"name": "n"}}]},
          *({"id": f"{product}-{kind}", "sql": f"SELECT payload FROM '{product}/+/{kind}'",
             "actions": [{kind: {"name": f"of-{product}"}}]} for product in ("red", "blue")
-           for kind in ("queue", "stream"))]
+           for kind in ("queue", "stream")),
+         {"id": "blue-memory", "sql": "SELECT VALUE 1 FROM 'blue/+/door' WHERE changed(payload)",
+          "actions": [{"republish": {"topic": "${$.topic:levels}/changed", "qos": 1}}]}]
 numbers = itertools.count()
 passwords = {}
 used_up = set()
@@ -80,12 +82,12 @@ class Device(contextlib.AbstractContextManager):
 
     def subscribe(self, topic_filter):
         self.socket.sendall(packet(0x82, b"\0\1\0" + text(topic_filter) + b"\1"))
-        assert self.answer()[-1] == 1
+        assert (code := self.answer()[-1]) == 1, hex(code)
 
-    def publish_all(self, topics, payload=b"x", qos=1, retain=False):
+    def publish_all(self, topics, payload=b"x", qos=1, retain=False, first_id=1):
         """The reason codes, with 0 for each that is accepted."""
         self.socket.sendall(b"".join(packet(0x30 | qos << 1 | retain, text(topic) + struct.pack(">HB", n, 0) + payload)
-                                     for n, topic in enumerate(topics, 1)))
+                                     for n, topic in enumerate(topics, first_id)))
         answers = [self.answer() for _ in topics]
         codes = [(one + b"\0")[2] for one in answers]
         accepted = [one[:2] for one, code in zip(answers, codes) if qos == 2 and code < 0x80]
@@ -119,7 +121,7 @@ class App:
         names, devices = [f"{product}*", f"of-{product}"], [f"{product}/*"]
         status, made = node.post("/v1/tokens", {
             "role": "app", "queues": names, "read_streams": names, "write_streams": names, "groups": names,
-            "write_shadows": devices, "call_devices": devices})
+            "write_shadows": devices, "call_devices": devices, "subscribe": [f"{product}/#"]})
         assert status == 201, made
         app = cls(node, made["token"])
         app.owner = f"@token:{made['id']}"
@@ -164,6 +166,10 @@ class App:
                             protocols=[{"name": "range", "metadata": metadata}])["error"]
 
 
+def first_node():
+    return scene.cluster.node(1)
+
+
 def operator(method, path, body=None):
     status, answer = scene.cluster.node(1).send(method, path, body or {})
     assert status in (200, 201), (path, status, answer)
@@ -195,6 +201,28 @@ def flood(topic_of, payload=b"x", **how):
     raise AssertionError("the device has met no limit")
 
 
+@contextlib.contextmanager
+def repeating(action, threads=1):
+    """Each thread repeats the action for as long as the block lasts. The action is given the thread's number."""
+    def repeat(number):
+        while not ended.is_set():
+            action(number)
+    ended = threading.Event()
+    with concurrent.futures.ThreadPoolExecutor(threads) as pool:
+        running = [pool.submit(repeat, number) for number in range(threads)]
+        try:
+            yield
+        finally:
+            ended.set()
+            for one in running:
+                one.result()
+
+
+def metric(name):
+    """The sum over the nodes."""
+    return sum(node.metrics().get(f"causeway_{name}", 0) for node in scene.cluster.nodes)
+
+
 def is_used_up(budget, owner, largest=None, percent=95):
     node = scene.cluster.node(1)
     usage = until("all sets", lambda: (got := node.get("/v1/usage")[1]).get("missing_sets") == [] and got)
@@ -213,8 +241,14 @@ def neighbours_go_on(node=None):
     with Device(key, expiry_s=600, node=node) as device:
         assert device.code == 0
         device.subscribe(f"{key}/$commands/+/request")
+        device.subscribe(f"blue/+/{n}/#")
+        device.subscribe(f"{key}/door/changed")
         for level, qos in itertools.product(range(4), (1, 2)):
             assert device.publish(f"blue/{n}-{level}/status{qos}", qos=qos, retain=True) == 0
+            assert device.publish(f"blue/live{level}/{n}/{qos}", qos=qos) == 0
+        device.take("blue/live", 8)
+        assert device.publish(f"{key}/door", b"1") == 0
+        device.take("/door/changed")
         assert device.publish(f"{key}/queue") == device.publish(f"{key}/stream") == 0
         blue.done("POST", f"/v1/devices/{key}/commands", {"name": "close-valve"})
         device.take("/request")
@@ -249,6 +283,12 @@ def test_all_holds_without_a_node_and_after_its_return():
 
 def test_the_neighbour_has_joined_its_groups():
     assert {one.result() for one in joins} <= {0}
+
+
+def with_deaths_last(module):
+    """The cases that the command line names, or else all of the module and then the one that kills nodes."""
+    named = [getattr(module, name) for name in sys.argv[2:]]
+    return named or [*chosen_tests(module), test_all_holds_without_a_node_and_after_its_return]
 
 
 def make_cluster(limits, adjust):

@@ -2,6 +2,7 @@
 
 After each, a device and an app of another product must still do all that they could before. The limits that no key
 changes are crossed at their real size. The test runs in parts, each of which ends with the death of nodes.
+budgets_list_test.py names the cases for the budgets that are not here.
 
 Usage: budgets_test.py PROGRAM PART
 """
@@ -103,6 +104,23 @@ def test_bytes_of_streams():
     is_used_up("stream_bytes", "", "of-red", 90)
 
 
+def make_all(path):
+    """PUTs with a rising number, 256 at a time, until all of them are refused. Returns how many succeeded."""
+    with contextlib.ExitStack() as stack:
+        links = [stack.enter_context(contextlib.closing(scene.red.link())) for _ in range(256)]
+        made = 0
+        for first in range(0, 250_000, len(links)):
+            for n, link in enumerate(links, first):
+                link.request("PUT", path.format(n), b"{}", {"Authorization": f"Bearer {scene.red.token}"})
+            answers = [link.getresponse() for link in links]
+            statuses = [answer.read() and answer.status for answer in answers]
+            assert set(statuses) <= {201, 507}, set(statuses)
+            made += statuses.count(201)
+            if 201 not in statuses:
+                return made
+    raise AssertionError("there is no limit")
+
+
 def makes_no_more(kind):
     def check(node):
         assert {App(node, scene.red.token).ask("PUT", f"/v1/{kind}/red-more-{'x' * 4 * n}")[0]
@@ -111,13 +129,13 @@ def makes_no_more(kind):
 
 
 def test_topics():
-    assert exhaust(lambda n: scene.red.ask("PUT", f"/v1/topics/red{n}")[0], 507, 64) > 19_900
+    assert make_all("/v1/topics/red{}") > 19_900
     is_used_up("topics", scene.red.owner)
     refusals.append(makes_no_more("topics"))
 
 
 def test_queues():
-    assert exhaust(lambda n: scene.red.ask("PUT", f"/v1/queues/red{n}?allow_similar")[0], 507, 64) > 99_900
+    assert make_all("/v1/queues/red{}?allow_similar") > 99_900
     is_used_up("queues", scene.red.owner)
     refusals.append(makes_no_more("queues"))
 
@@ -194,11 +212,11 @@ PARTS = {
 
 
 def test_no_budget_is_left_out():
-    """The small disk fills `queue_bytes`, on a hub of its own."""
+    """The small disk fills `queue_bytes`, on a hub of its own. budgets_core_test.py has the births."""
     of_part = {name: {budget for budgets in part.values() for budget in budgets} for name, part in PARTS.items()}
     assert used_up == of_part[sys.argv[2]], used_up
     budgets = {one["budget"] for one in scene.cluster.node(1).read("/v1/usage")["budgets"]}
-    assert budgets == {"queue_bytes"}.union(*of_part.values()), budgets
+    assert budgets == {"queue_bytes", "births", "birth_bytes"}.union(*of_part.values()), budgets
 
 
 if __name__ == "__main__":
