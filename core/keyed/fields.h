@@ -138,6 +138,8 @@ void fields(auto& a, flat::Is<Observation> auto& v) {
     a.when("has shifts", has_shifts, [&] { a.list("shifts", v.window.shifts, kShiftsMax); });
     a.when("has own time and no window", has_time && v.window.size == 0,
            [&] { time_field(a, "late", v.window.late); });
+    a.trailing("a device has sent the birth, from level 17", !v.holder.empty(),
+               [&] { a.string("key of the device", v.holder); });
 }
 
 void fields(auto& a, flat::Is<Pane> auto& v) {

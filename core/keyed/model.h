@@ -98,6 +98,10 @@ struct Budget {
     SetMs expire = 0;  // a key is forgotten this long after its last message
 };
 
+// The state that holds Sparkplug's births. No rule can have this id.
+inline constexpr std::string_view kBirthsId = "$sparkplug";
+inline constexpr Budget kBirthsBudget{1'000'000, 1U << 30U, SetMs{366} * 86'400'000};
+
 // What one function gives.
 struct Result {
     std::uint64_t cell = 0;
@@ -148,6 +152,7 @@ struct Observation {
     std::optional<Recall> waiting;
     bool from_event = false;    // an event led to the observation
     bool recalls_late = false;  // else a late message is only counted
+    std::string holder{};       // of a birth, from level 17 on: the key of its device
 };
 
 // The values of a window that came in one hop, or of a sliding one at one moment.

@@ -12,7 +12,7 @@ constexpr std::array<std::string_view, kBudgets> kBudgetNames = {
     "retained_messages", "retained_bytes", "devices",      "device_bytes", "shadow_bytes",
     "sessions",          "inbox_bytes",    "stream_bytes", "groups",       "group_member_bytes",
     "offset_bytes",      "queue_bytes",    "topics",       "queues",       "streams",
-    "partitions"};
+    "partitions",        "births",         "birth_bytes"};
 
 }  // namespace
 

@@ -38,15 +38,19 @@ enum class Budget : std::uint8_t {
     kQueues,
     kStreams,
     kPartitions,
+    kBirths,
+    kBirthBytes,
 };
-inline constexpr std::size_t kBudgets = 16;
+inline constexpr std::size_t kBudgets = 18;
 inline constexpr std::uint64_t kNoLimit = std::numeric_limits<std::uint64_t>::max();
 
 // As the API, the metrics and quotas have it, such as "retained_messages".
 [[nodiscard]] std::string_view name(Budget budget);
 [[nodiscard]] std::optional<Budget> parse_budget(std::string_view text);
 // Every set counts all of the hub's in such a budget. In any other it counts only its own.
-constexpr bool is_hub_wide(Budget budget) { return budget >= Budget::kQueues; }
+constexpr bool is_hub_wide(Budget budget) {
+    return budget >= Budget::kQueues && budget <= Budget::kPartitions;
+}
 
 constexpr std::string_view owner_in(std::string_view holder) {
     return holder.substr(0, holder.find('/'));

@@ -9,7 +9,7 @@ namespace causeway {
 
 void budget_field(auto& a, flat::Is<Budget> auto& budget) {
     a.fixed("budget (as in core/message/usage.h)", budget);
-    a.check("below 16", flat::integer_of(budget) < kBudgets);
+    a.check("below 18", flat::integer_of(budget) < kBudgets);
 }
 
 // Only for the end of a record.

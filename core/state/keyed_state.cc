@@ -5,6 +5,7 @@
 
 #include "core/base/seeded_bug.h"
 #include "core/message/records.h"
+#include "core/state/births.h"
 #include "core/state/table/ghost_rows.h"
 #include "core/state/table/rows.h"
 #include "core/state/table/tables.h"
@@ -28,6 +29,10 @@ const std::string& timer_prefix() {
 bool waits_less(Queues& queues, std::uint64_t items, std::uint64_t bytes) {
     const Queue* self = queues.find(QueueKind::kSelf, "self");
     return self == nullptr || (self->messages < items && self->bytes < bytes);
+}
+
+std::uint64_t bytes_of_key(std::size_t key_bytes, std::string_view row) {
+    return row.empty() ? 0 : key_bytes + row.size();
 }
 
 }  // namespace
@@ -95,6 +100,11 @@ void KeyedState::take_from_peer(std::string_view observation, bool from_event) {
     }
     observation_.from_event = from_event;
     const KeptKeyRow before = find(*rule, observation_.key);
+    if (is_birth(observation_) && context_.since(kLevelOfOwners)) {
+        keep(*rule, observation_.key, before,
+             observe_birth(context_, before.row, observation_, rule->totals), observation_.holder);
+        return;
+    }
     keep(*rule, observation_.key, before,
          keyed::observe(before.row, observation_, context_.now(), rule->totals));
 }
@@ -133,9 +143,14 @@ KeptKeyRow KeyedState::find(const KeptRuleRow& rule, std::string_view key) {
 }
 
 void KeyedState::keep(KeptRuleRow& rule, std::string_view key, KeptKeyRow before,
-                      const keyed::Change& change) {
+                      const keyed::Change& change, std::optional<std::string_view> holder) {
     dirty_.insert(rule.storage);
     const std::string row_key = key_of(Table::kKeptKey, rule.storage, key);
+    if ((holder || change.row.size() != before.row.size()) && rule.name.rule == keyed::kBirthsId) {
+        enter_birth(context_, row_key,
+                    {bytes_of_key(key.size(), before.row), bytes_of_key(key.size(), change.row)},
+                    holder);
+    }
     KeptKeyRow after{before.timer_at, before.timer, change.row};
     if (after.timer_at != 0 && (change.row.empty() || change.due < after.timer_at)) {
         timers_.erase(context_.kv, timer_prefix(), after.timer_at, after.timer);
@@ -263,6 +278,8 @@ void KeyedState::erase_forgotten() {
         timers_.erase(context_.kv, timer_prefix(), row.timer_at, row.timer);
         context_.kv.erase(key);
         from = key.substr(prefix.size());
+        // Whether this storage held the births is no longer known.
+        enter_birth(context_, key, {bytes_of_key(from.size(), row.row), 0}, {});
     }
     timers_changed_ = true;
     if (rows.size() == kKeyedStep) {
@@ -313,6 +330,11 @@ SetMs KeyedState::next_timer() const {
 bool KeyedState::has_work() const {
     const SetMs next = next_timer();
     return !forgotten_.empty() || (next != 0 && next <= context_.now());
+}
+
+keyed::Totals KeyedState::births() const {
+    const auto found = storages_.find({std::string(keyed::kBirthsId), 0});
+    return found == storages_.end() ? keyed::Totals{} : rules_.at(found->second).totals;
 }
 
 keyed::View KeyedState::read(const keyed::Query& query) const {

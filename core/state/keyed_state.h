@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -51,6 +52,7 @@ public:
     bool erase_ghosts(std::string& cursor);
 
     [[nodiscard]] keyed::View read(const keyed::Query& query) const;
+    [[nodiscard]] keyed::Totals births() const;
 
 private:
     void send(std::string_view key, std::string_view observation, bool from_event);
@@ -58,8 +60,9 @@ private:
     void drop(const keyed::Name& name);
     // The views live in stored_, until the next call.
     KeptKeyRow find(const KeptRuleRow& rule, std::string_view key);
+    // `holder`: of a birth that replaces the key's.
     void keep(KeptRuleRow& rule, std::string_view key, KeptKeyRow before,
-              const keyed::Change& change);
+              const keyed::Change& change, std::optional<std::string_view> holder = {});
     bool forget_key(KeptRuleRow& rule, std::string_view key);
     void recall(KeptRuleRow& rule, const keyed::Recall& recall);
     void fire(const DueRows::Row& timer);

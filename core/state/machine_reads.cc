@@ -144,11 +144,17 @@ ReadPlan Machine::plan_read(const RecordQuery& query) const {
     } else if (query.key == kUsageQuery && parts_->context.since(kLevelOfOwners)) {
         const Parts& p = *parts_;
         const Meta& meta = p.context.meta;
-        encode(usage_of(p.context,
-                        {meta.retained_messages, meta.retained_bytes, p.records.count(),
-                         p.records.bytes(), p.shadows.totals().bytes, p.sessions.table.size(),
-                         p.sessions.store.total_bytes(), p.stream_service.totals().records.bytes}),
-               found.records.emplace_back().value);
+        std::array<std::uint64_t, kBudgets> totals{meta.retained_messages,
+                                                   meta.retained_bytes,
+                                                   p.records.count(),
+                                                   p.records.bytes(),
+                                                   p.shadows.totals().bytes,
+                                                   p.sessions.table.size(),
+                                                   p.sessions.store.total_bytes(),
+                                                   p.stream_service.totals().records.bytes};
+        totals[static_cast<std::size_t>(Budget::kBirths)] = p.keys.births().keys;
+        totals[static_cast<std::size_t>(Budget::kBirthBytes)] = p.keys.births().bytes;
+        encode(usage_of(p.context, totals), found.records.emplace_back().value);
     } else if (query.key == kSpreadQuery && parts_->context.since(kLevelOfSpreading)) {
         encode(parts_->spreading.view(), found.records.emplace_back().value);
     } else {

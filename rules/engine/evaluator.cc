@@ -322,6 +322,10 @@ void Evaluator::Impl::remember_birth(const MessageView& message) {
     const std::size_t room = own + (message.republished.hops == 0 ? limits.output_bytes : 0);
     observation = birth_observation(std::move(topic->key), message.payload, room);
     observation.at = message.timestamp_ms;
+    if (const std::string_view device = message.registry.device.value_or("");
+        !device.empty() && context->level >= kLevelOfOwners) {
+        observation.holder.append(message.registry.product.value_or("")).append("/").append(device);
+    }
     Remembered& remembered = out->remembered.emplace_back(Remembered{observation.key, {}});
     encode(observation, remembered.observation);
     budget.take(OutputBudget::kKept, std::min(own, remembered.observation.size()));

@@ -52,6 +52,10 @@ void fields(auto& a, flat::Is<ProducerRow> auto& v) {
     a.varint("last append at", v.at);
     a.list("batches", v.batches, ProducerRow::kBatchesMax);
     a.check("at least one", !v.batches.empty());
+    a.trailing("it is known, from level 17", v.stream != 0, [&] {
+        a.varint("stream id", v.stream);
+        a.fixed("XXH3 of the stream's owner (0: none)", v.owner);
+    });
 }
 
 void fields(auto& a, flat::Is<UnplacedRow> auto& v) {

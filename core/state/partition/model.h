@@ -53,6 +53,9 @@ struct ProducerRow {
     std::uint16_t epoch = 0;
     SetMs at = 0;
     absl::InlinedVector<Batch, kBatchesMax> batches;  // oldest first
+    // Both are 0 until its first batch from level 17 on. The row outlives the stream's definition.
+    streaming::Id stream = 0;
+    std::uint64_t owner = 0;  // a hash of the stream's owner; 0: it has none
 };
 
 struct UnplacedRow {

@@ -1,9 +1,28 @@
 #include "core/state/partition/producers.h"
 
+#include <limits>
+
+#include "core/base/hash.h"
 #include "core/base/seeded_bug.h"
 #include "core/state/partition/leaps.h"
 
 namespace causeway::state {
+
+void Producers::Ranking::count(std::uint64_t group, std::uint64_t member, bool comes) {
+    std::int64_t& pairs = counts_[{group, member}];
+    by_count_.erase({group, -pairs, member});
+    pairs += comes ? 1 : -1;
+    if (pairs == 0) {
+        counts_.erase({group, member});
+    } else {
+        by_count_.emplace(group, -pairs, member);
+    }
+}
+
+std::uint64_t Producers::Ranking::largest(std::uint64_t group) const {
+    return std::get<2>(
+        *by_count_.lower_bound({group, std::numeric_limits<std::int64_t>::min(), 0}));
+}
 
 bool Producers::load() {
     return CAUSEWAY_BUG(kProducersNotLoaded) ||
@@ -11,7 +30,8 @@ bool Producers::load() {
                                    [this](ByteReader in, const ProducerRow& row) {
                                        const Key key{in.key_u64(), in.key_u64()};
                                        rows_.emplace(key, row);
-                                       by_age_.emplace(row.at, key);
+                                       index_age(key, row, true);
+                                       index_user(row, true);
                                    });
 }
 
@@ -56,18 +76,29 @@ Producers::Verdict Producers::judge(const Partition& partition, const streaming:
 }
 
 void Producers::note(const Partition& partition, const streaming::BatchHead& head,
-                     streaming::Offset base) {
+                     streaming::Offset base, std::string_view owner) {
     if (head.producer < 0) {
         return;
     }
     const Key key(partition.storage, head.producer);
     if (rows_.size() >= kRowsMax && !rows_.contains(key)) {
-        erase(by_age_.begin()->second);
+        erase(next_to_forget());
     }
-    ProducerRow& row = rows_[key];
-    by_age_.erase({row.at, key});
+    const auto [found, is_new] = rows_.try_emplace(key);
+    ProducerRow& row = found->second;
+    if (is_new) {
+        index_user(row, true);
+    } else {
+        index_age(key, row, false);
+    }
+    if (row.stream == 0 && context_.since(kLevelOfOwners)) {
+        index_user(row, false);
+        row.stream = partition.id.stream;
+        row.owner = owner.empty() ? 0 : hash64(owner);
+        index_user(row, true);
+    }
     row.at = context_.now();
-    by_age_.emplace(row.at, key);
+    index_age(key, row, true);
     if (row.epoch != head.epoch) {
         row.epoch = static_cast<std::uint16_t>(head.epoch);
         row.batches.clear();
@@ -88,8 +119,33 @@ void Producers::forget(const Partition& partition, std::uint32_t& budget) {
     }
 }
 
+// Below kLevelOfOwners, all pairs count for owner 0 and stream 0.
+Producers::Key Producers::next_to_forget() const {
+    if (const auto& [at, oldest] = *by_age_.begin(); at + kEndedAfterMs <= context_.now()) {
+        return oldest;
+    }
+    const std::uint64_t owner = owners_.largest(0);
+    return std::get<Key>(*by_user_and_age_.lower_bound({owner, streams_.largest(owner), 0, Key{}}));
+}
+
+void Producers::index_age(Key key, const ProducerRow& row, bool comes) {
+    if (comes) {
+        by_age_.emplace(row.at, key);
+        by_user_and_age_.emplace(row.owner, row.stream, row.at, key);
+    } else {
+        by_age_.erase({row.at, key});
+        by_user_and_age_.erase({row.owner, row.stream, row.at, key});
+    }
+}
+
+void Producers::index_user(const ProducerRow& row, bool comes) {
+    owners_.count(0, row.owner, comes);
+    streams_.count(row.owner, row.stream, comes);
+}
+
 void Producers::erase(Key key) {
-    by_age_.erase({rows_.at(key).at, key});
+    index_age(key, rows_.at(key), false);
+    index_user(rows_.at(key), false);
     rows_.erase(key);
     context_.kv.erase(key_of(Table::kProducer, key.first, key.second));
 }

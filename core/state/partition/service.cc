@@ -88,7 +88,7 @@ struct StreamService::Parts {
             return {verdict.fault};
         }
         const streaming::Offset base = partitions.append(partition, *head, command.batch, true);
-        producers.note(partition, *head, base);
+        producers.note(partition, *head, base, settings.holder);
         return {Fault::kNone, base};
     }
     Answer perform(const streaming::Locate& command, Partition& partition,

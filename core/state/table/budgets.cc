@@ -3,6 +3,7 @@
 #include <bit>
 #include <utility>
 
+#include "core/keyed/model.h"
 #include "core/queue/queue.h"
 #include "core/streaming/group.h"
 #include "core/streaming/model.h"
@@ -103,6 +104,10 @@ std::uint64_t limit_of(const Context& context, Budget budget) {
             return higher ? streaming::kStreamsMax : streaming::kEarlierStreamsMax;
         case Budget::kPartitions:
             return higher ? streaming::kAllPartitionsMax : streaming::kEarlierPartitionsMax;
+        case Budget::kBirths:
+            return keyed::kBirthsBudget.keys_max;
+        case Budget::kBirthBytes:
+            return keyed::kBirthsBudget.bytes_max;
     }
     return 0;
 }

@@ -24,6 +24,10 @@ void set_allowances(Account& account, const std::vector<Allowance>& allowances) 
     }
 }
 
+bool is_stored(Budget budget) {
+    return std::ranges::find(kStoredBudgets, budget) != kStoredBudgets.end();
+}
+
 bool holds_any(const auto& lines) {
     return std::ranges::any_of(lines, [](const LedgerLine& line) { return line.held != 0; });
 }
@@ -48,8 +52,8 @@ bool Ledger::load() {
         ok = read_row(value, row);
         Account& account = open(key.substr(1));
         for (std::size_t i = 0; ok && i < row.lines.size(); ++i) {
-            set_held(account, static_cast<Budget>(i), row.lines[i].held);
-            account.lines[i] = std::move(row.lines[i]);
+            set_held(account, kStoredBudgets[i], row.lines[i].held);
+            account[kStoredBudgets[i]] = std::move(row.lines[i]);
         }
         set_allowances(account, ok ? row.allowances : std::vector<Allowance>());
         return ok;
@@ -60,9 +64,11 @@ bool Ledger::load() {
 void Ledger::flush() {
     for (Account* account : std::exchange(listed_, {})) {
         account->listed = false;
-        const AccountRow row{
-            {account->lines.begin(), account->lines.begin() + Account::kStoredLines},
-            account->allowances()};
+        AccountRow row{{}, account->allowances()};
+        row.lines.reserve(kStoredBudgets.size());
+        for (const Budget budget : kStoredBudgets) {
+            row.lines.push_back((*account)[budget]);
+        }
         const std::string key = key_of(Table::kAccount, account->owner);
         const bool changed = std::exchange(account->changed, false);
         if (changed && (holds_any(row.lines) || !row.allowances.empty())) {
@@ -113,7 +119,7 @@ void Ledger::enter(Account& account, Budget budget, Change change) {
     LedgerLine& line = account[budget];
     const std::uint64_t held = line.held + change.after;
     set_held(account, budget, held - std::min(held, change.before));
-    if (budget < Budget::kSessions) {
+    if (is_stored(budget)) {
         account.changed = true;
         list(account);
     } else if (line.held == 0 && budget != Budget::kInboxBytes) {  // Its sessions keep it open.
@@ -140,7 +146,7 @@ void Ledger::enter(Account& account, Budget budget, std::string_view member, Cha
     }
     enter(account, budget, change);
     // A row must not depend on whether its account was forgotten in between.
-    if (line.held == 0 && budget < Budget::kSessions) {
+    if (line.held == 0 && is_stored(budget)) {
         line.by_digits.clear();
         line.largest.clear();
         line.largest_held = 0;

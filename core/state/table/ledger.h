@@ -2,8 +2,8 @@
 // decides nothing; budgets.h does. Apply thread only.
 //
 // Invariants:
-// - The lines of the budgets before kSessions are stored, and so are the allowances. The part that
-//   holds what any other budget counts enters it again when it loads.
+// - The lines of kStoredBudgets are stored, and so are the allowances. The part that holds what any
+//   other budget counts enters it again when it loads.
 // - A line, but for its largest member, follows from the table alone. So a replica that was
 //   restarted decides like one that was not.
 // - An account stays at one address while any of its lines is not 0.
@@ -35,9 +35,12 @@ struct LedgerLine {
     std::uint64_t member_max = kNoLimit;
 };
 
-struct Account {
-    static constexpr std::size_t kStoredLines = static_cast<std::size_t>(Budget::kSessions);
+// In the order of AccountRow::lines.
+inline constexpr std::array kStoredBudgets = {
+    Budget::kRetainedMessages, Budget::kRetainedBytes, Budget::kDevices,   Budget::kDeviceBytes,
+    Budget::kShadowBytes,      Budget::kBirths,        Budget::kBirthBytes};
 
+struct Account {
     std::string_view owner;
     std::array<LedgerLine, kBudgets> lines;
     bool listed = false;   // flush() looks at it

@@ -8,7 +8,7 @@
 namespace causeway::state {
 
 void fields(auto& a, flat::Is<AccountRow> auto& v) {
-    a.list("the first five budgets", v.lines, Account::kStoredLines, [&](auto& line) {
+    a.list("budgets 0 to 4, 16 and 17", v.lines, kStoredBudgets.size(), [&](auto& line) {
         a.varint("held", line.held);
         a.list("held by the members, by the binary digits of their holdings", line.by_digits, 65);
         a.string("largest member", line.largest);

@@ -86,6 +86,7 @@ struct RetainedRow {
     // Meta::next_work when subscribers were sent it; 0: they were not, or that is not known.
     std::uint64_t sent_at = 0;
 };
+// A device's retained messages, or its births.
 struct RetainerRow {
     std::uint64_t messages = 0;
     std::uint64_t bytes = 0;

@@ -16,9 +16,8 @@ namespace causeway::rules {
 
 class Machine;
 
-// The state that holds the births. No rule can have this id.
-inline constexpr std::string_view kBirthsId = "$sparkplug";
-inline constexpr keyed::Budget kBirthsBudget{1'000'000, 1U << 30U, SetMs{366} * 86'400'000};
+using keyed::kBirthsBudget;
+using keyed::kBirthsId;
 inline constexpr std::string_view kSparkplugPrefix = "spBv1.0/";
 
 // A parsed topic of the form spBv1.0/GROUP/TYPE/NODE[/DEVICE].

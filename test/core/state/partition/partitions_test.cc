@@ -1,4 +1,5 @@
 // Streams of records in three sets, with the way between them in the hands of the test.
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -421,6 +422,84 @@ TEST(ProducerRows, TheOneThatIsSilentLongestMakesWay) {
     streaming::BatchHead wrapped = head(0, 0);
     wrapped.count = 2;
     EXPECT_EQ(producers.judge(partition, wrapped, false).fault, Fault::kNone);
+}
+
+class ProducersOfOwners : public ::testing::Test {
+protected:
+    struct Stream {
+        streaming::Id id;
+        std::string_view owner;
+    };
+
+    ProducersOfOwners() { context.meta.limits.level = kLevel; }
+    static Partition partition_of(Stream stream) {
+        Partition partition{};
+        partition.id.stream = partition.storage = stream.id;
+        return partition;
+    }
+    // So many new producers send one batch each. Returns the id of the first.
+    std::int64_t produce(Stream stream, std::size_t count = 1) {
+        const std::int64_t first = next;
+        for (; count != 0; --count) {
+            ++context.meta.time;
+            producers->note(partition_of(stream),
+                            {.producer = next++, .epoch = 0, .sequence = 0, .count = 1}, 0,
+                            stream.owner);
+        }
+        return first;
+    }
+    bool knows(Stream stream, std::int64_t producer) {
+        const streaming::BatchHead again{
+            .producer = producer, .epoch = 0, .sequence = 0, .count = 1};
+        return producers->judge(partition_of(stream), again, true).repeats.has_value();
+    }
+    void restart() {
+        producers = std::make_unique<Producers>(context);
+        EXPECT_TRUE(producers->load());
+    }
+
+    sim::MemoryKv kv;
+    Context context{kv, {}, nullptr, nullptr, false, false, {}, {}};
+    std::unique_ptr<Producers> producers = std::make_unique<Producers>(context);
+    std::int64_t next = 0;
+};
+
+TEST_F(ProducersOfOwners, TheLargestStreamOfTheLargestOwnerMakesWay) {
+    const Stream neighbour{1, "@blue"};
+    const Stream sibling{2, "@red"};
+    const std::int64_t quiet = produce(neighbour, 5'000);
+    const std::int64_t related = produce(sibling);
+    // Each of the offender's streams is smaller than the neighbour's.
+    const std::int64_t first = next;
+    for (streaming::Id id = 3; id < 43; ++id) {
+        produce({id, "@red"}, 4'000);
+    }
+    restart();
+    const std::int64_t last = produce({3, "@red"}, 1'000);
+    EXPECT_TRUE(knows(neighbour, quiet));
+    EXPECT_TRUE(knows(sibling, related));
+    EXPECT_FALSE(knows({3, "@red"}, first));
+    EXPECT_TRUE(knows({3, "@red"}, last));
+
+    context.meta.time = Producers::kEndedAfterMs + 1;
+    produce({3, "@red"}, 1);
+    EXPECT_FALSE(knows(neighbour, quiet));
+}
+
+TEST_F(ProducersOfOwners, BelowTheLevelTheOldestMakesWay) {
+    context.meta.limits.level = kLevelOfOwners - 1;
+    const Stream neighbour{1, "@blue"};
+    const Stream offender{2, "@red"};
+    const std::int64_t quiet = produce(neighbour, 2);
+    produce(offender, Producers::kRowsMax - 1);
+    EXPECT_FALSE(knows(neighbour, quiet));
+
+    // Its next batch gives a pair its owner.
+    context.meta.limits.level = kLevel;
+    const streaming::BatchHead second{.producer = quiet + 1, .epoch = 0, .sequence = 1, .count = 1};
+    producers->note(partition_of(neighbour), second, 1, neighbour.owner);
+    produce(offender, Producers::kRowsMax);
+    EXPECT_TRUE(knows(neighbour, quiet + 1));
 }
 
 }  // namespace
