@@ -71,12 +71,12 @@ def put_product(hub, **more):
                             "tags_claim": "attrs", "permissions": [may("both", "up/#", "down/#")], **more})
 
 
-def token(name, acl=None, **claims):
+def token(name, acl=(may("both", "#"),), **claims):
     return auth_clients.token(KEY, sub=name, hub={"acl": acl}, **claims)
 
 
 def answer(**more):
-    return json.dumps({"result": "allow", **more})
+    return json.dumps({"result": "allow", "acl": [may("both", "#")], **more})
 
 
 def login(hub, client_id, password, user="ann", expect=0, **more):
@@ -176,12 +176,14 @@ def test_permissions_only_narrow():
 
 def test_an_older_list_of_emqx_an_empty_one_and_none():
     with make_hub(product="p") as hub:
-        put_product(hub)
+        put_product(hub, permissions_claim="")
         for more, codes in (({"acl": {"sub": ["up/${username}"], "pub": ["down/x"]}}, [1, DENIED, DENIED]),
                             ({"acl": []}, [DENIED] * 3), ({"is_superuser": True}, [1, 1, DENIED])):
-            ann = login(hub, "c", answer(**more))
+            ann = login(hub, "c", json.dumps({"result": "allow", **more}))
             assert [ann.subscribe(one)[0] for one in ("up/ann", "down/x", "else")] == codes, more
             ann.disconnect()
+        assert code(hub, "c", answer(acl=None)) == BAD
+        assert login(hub, "c", auth_clients.token(KEY, sub="ann")).subscribe("down/x") == [1]
 
 
 def test_an_answer_ends_and_bad_claims_are_refused_with_their_cause():
@@ -191,6 +193,9 @@ def test_an_answer_ends_and_bad_claims_are_refused_with_their_cause():
         too_many = {f"t{n}": "" for n in range(51)}
         for number, (password, cause) in enumerate((
                 (token("ann", [may("both", "a/#/b")]), "permissions_claim is no list"),
+                *((auth_clients.token(KEY, sub="ann", **claims), "lacks the claim")
+                  for claims in ({}, {"hub": "acl"}, {"hub": [{"acl": []}]}, {"hub": {}}, {"hub": {"acl": None}})),
+                ('{"result": "allow"}', "is missing"),
                 (token("ann", attrs=too_many), "tags_claim is no object"),
                 (answer(acl=[{"permission": "deny", "action": "all", "topic": "eq #"}]), "`acl` from auth.http_url"),
                 (answer(client_attrs={"n": 1}), "`client_attrs` from auth.http_url"),

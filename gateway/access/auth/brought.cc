@@ -81,8 +81,8 @@ const Json* member(const Json& all, const std::string& path) {
 }  // namespace
 
 bool reads_login(const Product& product, Scheme scheme) {
-    return (scheme == Scheme::kJwt && !product.permissions_claim.empty()) ||
-           product.needs_no_record(scheme, false);
+    return (scheme == Scheme::kJwt || scheme == Scheme::kHttp) &&
+           (product.outside_logins || !product.permissions_claim.empty());
 }
 
 tl::expected<Brought, std::string_view> read_brought(const Product& product, Scheme scheme,
@@ -91,6 +91,14 @@ tl::expected<Brought, std::string_view> read_brought(const Product& product, Sch
     const Json all = Json::parse(json, nullptr, false);
     Brought brought;
     const Json* permissions = member(all, token ? product.permissions_claim : "acl");
+    // Some languages write an empty list as null, which therefore must not allow everything.
+    if (permissions == nullptr &&
+        (!product.permissions_claim.empty() || (!token && all.contains("acl")))) {
+        return tl::unexpected<std::string_view>(
+            token ? "its token lacks the claim that permissions_claim of its product names"
+                  : "`acl` from auth.http_url is null, or is missing though its product has "
+                    "permissions_claim");
+    }
     if (permissions != nullptr &&
         !read_any_permissions(*permissions, brought.permissions.emplace())) {
         return tl::unexpected<std::string_view>(

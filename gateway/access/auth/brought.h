@@ -27,7 +27,8 @@ struct Brought {
 [[nodiscard]] bool reads_login(const Product& product, Scheme scheme);
 
 // Reads the claims of a verified token (kJwt), or an answer that allows (kHttp). Empty `json` has
-// nothing. The error is a static text for the log and the history, and holds no value.
+// nothing. Either must bring permissions if the product has a permissions_claim. The error is a
+// static text for the log and the history, and holds no value.
 [[nodiscard]] tl::expected<Brought, std::string_view> read_brought(const Product& product,
                                                                    Scheme scheme,
                                                                    std::string_view json);
