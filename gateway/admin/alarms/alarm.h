@@ -66,6 +66,8 @@ inline constexpr std::size_t kCauseBytesMax = 200;
 inline constexpr std::size_t kSubjectBytesMax = 128;
 // The subject of the alarm that stands for those of its kind beyond kOfOneKindMax.
 inline constexpr std::string_view kMore = "*";
+inline constexpr std::string_view kCauseOfMore =
+    "There are more alarms of this kind than can be listed.";
 // How the cause of a kBusyPrefix begins if the hub must grow as well.
 inline constexpr std::string_view kOnlyOneSet = "The only set is kept busy by one prefix";
 

@@ -21,6 +21,29 @@ Json row_of(const Alarm& alarm) {
                         alarm.raised_number, alarm.cleared_ms, alarm.cleared_number});
 }
 
+// From kLevelOfOwners on, the row of a raised alarm leaves out what the reader can tell.
+Json short_row_of(const Alarm& alarm, bool kind_repeats) {
+    return Json::array({kind_repeats ? std::string_view() : name_of(alarm.kind), alarm.node,
+                        alarm.subject, static_cast<int>(alarm.severity),
+                        alarm.subject == kMore && alarm.cause == kCauseOfMore ? "" : alarm.cause,
+                        alarm.raised_ms, alarm.raised_number});
+}
+
+// Effect: a row of short_row_of() becomes that of row_of(). `kind` is that of the row before.
+void lengthen(Json& row, Json& kind) {
+    constexpr std::size_t kShortRowItems = 7;
+    if (!row.is_array() || row.size() != kShortRowItems) {
+        return;
+    }
+    kind = row[0] == "" ? kind : row[0];
+    row[0] = kind;
+    if (row[2] == std::string(kMore) && row[4] == "") {
+        row[4] = kCauseOfMore;
+    }
+    row.push_back(0);
+    row.push_back(0);
+}
+
 std::optional<Alarm> alarm_of(const Json& row) {
     try {
         const auto text = [&row](std::size_t i) { return row.at(i).get<std::string>(); };
@@ -47,7 +70,9 @@ std::optional<Alarm> alarm_of(const Json& row) {
 
 std::vector<Alarm> alarms_in(const Json& object, const char* key) {
     std::vector<Alarm> alarms;
-    for (const Json& row : object.value(key, Json())) {
+    Json kind;
+    for (Json& row : object.value(key, Json())) {
+        lengthen(row, kind);
         if (std::optional<Alarm> alarm = alarm_of(row)) {
             alarms.push_back(std::move(*alarm));
         }
@@ -104,8 +129,11 @@ std::string text_of(const Book& book, std::uint32_t level) {
     const std::size_t bytes_max =
         level >= kLevelOfBackpressure ? control::kAlarmBookBytesMax : control::kDocumentBytesMax;
     Json json{{"number", book.number}, {"raised", Json::array()}, {"cleared", Json::array()}};
+    std::optional<Kind> before;
     for (const auto& [id, alarm] : book.raised) {
-        json["raised"].push_back(row_of(alarm));
+        json["raised"].push_back(level >= kLevelOfOwners ? short_row_of(alarm, before == alarm.kind)
+                                                         : row_of(alarm));
+        before = alarm.kind;
     }
     std::size_t bytes = compact_json(json).size();
     for (const Alarm& alarm : book.cleared) {

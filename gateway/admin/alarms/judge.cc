@@ -59,7 +59,7 @@ std::map<std::string, Finding> worst_by_id(const Book& book, const Round& round)
         keep(finding);
         if (!book.raised.contains(finding.id()) && !has_room(book, finding)) {
             keep({finding.kind, "", std::string(kMore), finding.severity,
-                  "There are more alarms of this kind than can be listed."});
+                  std::string(kCauseOfMore)});
         }
     }
     return seen;

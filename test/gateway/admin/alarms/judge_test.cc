@@ -190,7 +190,7 @@ TEST_F(Judging, TheLargestBookFitsItsDocument) {
     EXPECT_EQ(book.raised.size(), kKinds + (kKinds - single.size()) * kOfOneKindMax);
     EXPECT_TRUE(book.raised.contains("queue_old/*"));
     EXPECT_EQ(book.cleared.size(), kClearedMax);
-    EXPECT_LE(text_of(book, kLevel).size(), control::kAlarmBookBytesMax * 2 / 3)
+    EXPECT_LE(text_of(book, kLevel).size(), control::kAlarmBookBytesMax / 2)
         << "room for more kinds";
     EXPECT_EQ(book_of(text_of(book, kLevel)), book);
     while (book.raised.size() > 150) {
@@ -208,6 +208,17 @@ TEST(Forms, TheBookHasTheTextOfLevel4) {
     EXPECT_EQ(book.cleared.at(0),
               (Alarm{{Kind::kLag, "n1", "", Severity::kWarning, "behind"}, 1, 2, 3, 4}));
     EXPECT_EQ(text_of(book, kLevelOfInsight), text);
+}
+
+TEST(Forms, RaisedRowsAreShorterFromLevel17) {
+    const std::string text = R"({"cleared":[],"number":8,"raised":[["queue_full","","*",1,"",7,8],)"
+                             R"(["","","q",2,"full",5,6]]})";
+    const Book book = book_of(text);
+    EXPECT_EQ(text_of(book, kLevelOfOwners), text);
+    EXPECT_EQ(text_of(book, kLevelOfOwners - 1),
+              R"({"cleared":[],"number":8,"raised":[["queue_full","","*",1,)"
+              R"("There are more alarms of this kind than can be listed.",7,8,0,0],)"
+              R"(["queue_full","","q",2,"full",5,6,0,0]]})");
 }
 
 TEST(Forms, WhatCannotBeReadIsLeftOut) {
