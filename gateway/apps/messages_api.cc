@@ -20,7 +20,7 @@ namespace {
 io::HttpResponse refusal_of(ResultCode code) {
     switch (code) {
         case ResultCode::kQuotaExceeded:
-            return error(507, std::string("quota exceeded: the queue or the disk is full").append(kSeeUsage));
+            return error(507, std::string("quota exceeded: either the queue or the disk is full, or a limit of the set, or a share or quota is reached").append(kSeeUsage));
         default:
             return error(503, "the core did not take the request: try again");
     }

@@ -30,9 +30,8 @@ struct Error {
     void put(std::string_view before, std::string& out) const;
 };
 
-// The end of the text of an error that an owner's share or quota can cause too.
-inline constexpr std::string_view kSeeUsage =
-    "; or its owner has reached its share or quota: see causeway usage";
+// The end of the text of an error that either a limit or an owner's share or quota has caused.
+inline constexpr std::string_view kSeeUsage = "; `causeway usage` shows which it is";
 
 // A response for a body that is JSON already.
 [[nodiscard]] io::HttpResponse json_answer(std::string body, int status = 200);

@@ -29,6 +29,14 @@ JsonFields Request::query() {
     return JsonFields(query_, {}, problem).only_of(route.query_keys);
 }
 
+void Request::refuse(const Error& error) {
+    Error told = error;
+    if (told.text.ends_with(kSeeUsage)) {
+        told.text += "; " + authorizer_.quota_in_words(who);
+    }
+    respond(told.response());
+}
+
 bool Request::refuse_problem() {
     if (!problem.empty()) {
         refuse(Error::invalid(problem));

@@ -23,7 +23,8 @@ public:
     JsonFields query();
 
     void respond(io::HttpResponse response) { responder.respond(std::move(response)); }
-    void refuse(const Error& error) { respond(error.response()); }
+    // An error that ends in kSeeUsage also gets the caller's quota.
+    void refuse(const Error& error);
     // Effect: answers 400 if something that was read is wrong. Returns whether it has answered.
     bool refuse_problem();
     // Effect: counts and records that the caller was refused, and returns what to answer.

@@ -225,7 +225,7 @@ def test_the_facts_of_a_connection():
             facts = connection_of("p/facts")
             assert 2000 < facts["counters"].pop("bytes_out") < 2100
             assert facts["counters"] == {"messages_in": 2, "messages_out": 1, "bytes_in": sum(map(len, packets)),
-                                         "denied_publishes": 1, "dropped_qos0": 0}, facts
+                                         "denied_publishes": 1, "refused_publishes": 0, "dropped_qos0": 0}, facts
             assert (facts["address"], facts["port"]) == wire.socket.getsockname(), facts
             assert [facts[key] for key in ("node", "protocol", "tls", "keep_alive_s")] == ["n2", "5.0", False, 60]
             assert facts["identity"].items() >= {"scheme": "hmac", "product": "p", "device": "facts"}.items(), facts

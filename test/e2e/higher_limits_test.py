@@ -88,6 +88,7 @@ def test_all_wait_for_level_17():
     def tries():
         return [*(send("PUT", "/v1/products/outside", {"auth": ["jwt"], key: value})
                   for key, value in (("outside_logins", True), ("permissions_claim", "a"), ("tags_claim", "a"))),
+                send("PUT", "/v1/quotas/new", {"sessions": 5}), send("GET", "/v1/usage", b""),
                 send("PUT", "/v1/devices/new/d", {"tags": tags(17)}), shadow(16385),
                 send("PUT", "/v1/rules", {"files": files(65)}),
                 send("PUT", "/v1/rules", {"files": files(1, 512 << 10)})]
@@ -100,6 +101,8 @@ def test_all_wait_for_level_17():
         assert send("PUT", "/v1/rules", {"files": files(64)})[0] == 200
         for status, answer in tries():
             assert status in (409, 413) and "level 17" in answer["error"], answer
+        assert send("PUT", "/v1/quotas/new", {"connections": 5})[0] == 409
+        assert send("GET", "/v1/quotas", b"")[1]["quotas"] == []
         assert "level 17" in json.dumps(imported(node, "new", "e", 17)["failures"])
         hub.run("cluster", "upgrade", "finish", "--api", node.api, "--token", f"@{node.data}/api-token", "--wait", "60")
         wait_until("the level", lambda: shadow(16385)[0] == 200, 60)

@@ -223,6 +223,7 @@ def test_a_quota_of_connections():
         refused, = select.select(polls, [], [], 60)[0]
         assert refused.recv(4096).startswith(b"HTTP/1.1 429")
         assert (status(token), status(other), log_in_to_kafka(stack, hub, token)) == (429, 200, None)
+        assert hub.metrics()[f'causeway_quota_hits_total{{owner="@token:{token["id"]}",quota="connections"}}'] == 3
         made(hub, "POST", "/v1/queues/q/messages", {"payload": "x"})
         wait_until("the poll has ended", lambda: status(token) == 200)
 
@@ -283,6 +284,7 @@ def test_a_tokens_quota_of_rates_holds_at_every_door():
             assert status == 429 and int(retry_after) > 60 and "quota" in said, (path, status, retry_after, said)
             assert answer_to(hub, other, path, body, **headers)[0] in (200, 201), path
         assert len(bearer(hub, token["token"], "POST", "/v1/queues/q/receive", {"max": 9})[1]["messages"]) == 2
+        assert hub.metrics()[f'causeway_quota_hits_total{{owner="@token:{token["id"]}",quota="rates"}}'] == 6
         made(hub, "DELETE", quota, b"")
         assert kafka_wire.only(kafka.response("Produce", 8, 99))["offset"] == 3601
 

@@ -157,10 +157,17 @@ def test_a_hub_alone_checks_quotas_and_names_who_fills_a_budget():
             raised = alarm(hub, "budget_full/retained_messages", "warning")
             assert "owner red" in raised["cause"] and "device d1" in raised["cause"], raised
             assert sum(device.retain(f"red/d1/{number}") < 0x80 for number in range(80, 110)) == 20
+            assert "no room for 10 of its publishes; see causeway usage" in command(hub, "client", "why", "red/d1")
         alarm(hub, "budget_full/retained_messages", "critical")
         shown = command(hub, "usage")
         assert "100 % in set 1" in shown and "d1 (100)" in shown, shown
         assert "(no owner)" in command(hub, "usage", "")
+        shown = command(hub, "usage", "red/d1")
+        assert "d1 (100)" in shown and "whole product" in shown and "does not exist" not in shown, shown
+        command(hub, "quota", "set", "red", "--sessions", "5")
+        for _ in range(2):
+            command(hub, "quota", "set", "red", "--sessions", "unlimited")
+            assert "There is no quota" in command(hub, "quota", "list")
 
         command(hub, "quota", "set", "red", "--sessions", "5", "--per-device-retained-bytes", "2048")
         command(hub, "quota", "set", "red", "--sessions", "unlimited", "--connections", "9")
@@ -176,8 +183,8 @@ def test_a_hub_alone_checks_quotas_and_names_who_fills_a_budget():
 
         app = App(hub, queues=["q"])
         add_product(hub, "local", 0)
-        assert done(hub, "PUT", "/v1/quotas/local")["owner"] == "local"
-        assert done(hub, "PUT", f"/v1/quotas/token:{app.id}")["owner"] == f"@token:{app.id}"
+        assert done(hub, "PUT", "/v1/quotas/local", {"queues": 1})["owner"] == "local"
+        assert done(hub, "PUT", f"/v1/quotas/token:{app.id}", {"queues": 1})["owner"] == f"@token:{app.id}"
         done(hub, "DELETE", "/v1/products/local")
         done(hub, "DELETE", f"/v1/tokens/{app.id}")
         until("strays are gone", lambda: [one["owner"] for one in hub.read("/v1/quotas")["quotas"]] == ["red"])
@@ -188,7 +195,7 @@ def test_there_are_at_most_1024_quotas():
         usage(hub)
         for number in range(1024):
             done(hub, "PUT", f"/v1/quotas/cert:{number}", {"streams": 0})
-        assert hub.send("PUT", "/v1/quotas/loopback", {})[0] == 507
+        assert hub.send("PUT", "/v1/quotas/loopback", {"streams": 0})[0] == 507
         done(hub, "PUT", "/v1/quotas/cert:0", {"streams": 1})
         assert usage(hub)["more"] and len(hub.read("/v1/usage?limit=2000")["owners"]) >= 1024
         until("metrics", lambda: 20 <= sum(name.startswith("causeway_owner_quota") for name in hub.metrics()) <= 40)
@@ -294,6 +301,40 @@ def test_sessions():
     until("they are taken", lambda: all(code_of(number, 0) == 0 for number in range(6, 14)))
 
 
+def test_connections_are_shown_and_a_device_takes_over_its_own_at_the_quota():
+    node = cluster.node(1)
+    add_product(node, "grey", 4)
+    with contextlib.ExitStack() as stack:
+        def connect(number, at=1):
+            return stack.enter_context(Device((cluster.node(at).host, DEVICE_PORT), f"grey/d{number}"))
+
+        def connections():
+            owner = usage(cluster.node(3), "grey")["owners"][0]
+            return [owner.get(key) for key in ("connections", "busiest_node", "busiest_node_connections")]
+
+        def is_refused():
+            with Device((node.host, DEVICE_PORT), "grey/d3") as device:
+                return device.code == REFUSED
+        until("a connection before the quota", lambda: connect(0).code == 0)
+        until("one at another node", lambda: connect(2, 2).code == 0)
+        done(node, "PUT", "/v1/quotas/grey", {"connections": 2, "publish_rate": 1})
+        until("the node has the quota", lambda: 'causeway_owner_connections_quota{owner="grey"}' in node.metrics())
+        assert connect(1).code == 0
+        until("a third is refused", is_refused)
+        for number in (0, 1) * 3:
+            device = connect(number)
+            assert device.code == 0 and is_refused()
+            until("the old one has ended", lambda: connections() == [3, "n1", 2])
+        assert all(device.retain(f"grey/{number}") < 0x80 for number in range(3))
+        shown = command(node, "usage", "grey")
+        assert all(words in shown for words in ("2 a node", "node n1 (2)", "publish_rate")), shown
+        metrics = node.metrics()
+        assert metrics['causeway_owner_connections{owner="grey"}'] == 2
+        assert metrics['causeway_quota_hits_total{owner="grey",quota="connections"}'] >= 7
+        assert metrics['causeway_quota_hits_total{owner="grey",quota="rates"}'] >= 1
+    until("none is left", lambda: connections() == [None] * 3)
+
+
 def reach_and_lift(budget, kind, path, body):
     node = cluster.node(1)
     apps = [App(node, queues=["*"], write_streams=["*"]) for _ in range(2)]
@@ -307,6 +348,8 @@ def reach_and_lift(budget, kind, path, body):
     owner = f"token:{apps[0].id}"
     done(node, "PUT", f"/v1/quotas/{owner}", {budget: 100_000})
     until("every set refuses", lambda: all(write(0) == 507 for _ in range(8)))
+    said = until("a refusal", lambda: (got := apps[0].post(f"/v1/{kind}s/{kind}0/{path}", body))[0] == 507 and got[1])
+    assert all(words in said["error"] for words in ("either", "causeway usage", f"a quota of {budget} 100000")), said
     holding = held(node, owner, budget)
     assert holding["used"] > 80_000 and holding["largest"] == f"{kind}0", holding
     assert write(1) == 201

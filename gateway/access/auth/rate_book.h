@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
+#include <string>
 
 #include "core/base/time.h"
 
@@ -49,6 +51,9 @@ public:
     virtual MonoMs pay(std::uint64_t account, const RateTimes& cost, MonoMs now) = 0;
     // The same for the owner of a quota; null: there is none. Other rates begin a new account.
     MonoMs pay_within(const Quota* quota, Traffic sent, MonoMs now);
+    // The doors count here whom they have refused or delayed for a quota.
+    virtual void count_hit(const std::string& owner) = 0;
+    [[nodiscard]] virtual std::map<std::string, std::uint64_t> hits() const = 0;
 };
 
 }  // namespace causeway::auth

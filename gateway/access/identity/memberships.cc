@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "core/base/hash.h"
 #include "core/io/descriptors.h"
 #include "core/message/device_facts.h"
 
@@ -44,6 +45,10 @@ std::shared_ptr<const auth::Device> stand_in(std::string_view device_key,
         device->tags = brought->tags;
     }
     return device;
+}
+
+std::uint64_t hash_of_client(std::string_view device_key, std::string_view client_id) {
+    return hash64(client_id, hash64(device_key));
 }
 
 // A whole fleet may share one device's login, so only users have a limit by default.
@@ -173,29 +178,51 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
 
 Denial Memberships::enter(const Entrant& entrant, Places& places) {
     const std::string product = entrant.device_key.substr(0, entrant.device_key.find('/'));
-    if (const Denial full = enter_owner(product, entrant.most, places.of_product); full != Denial::kNone) {
+    const bool named = quota_of(product) != 0 && !entrant.client_id.empty();
+    const std::uint64_t hash = named ? hash_of_client(entrant.device_key, entrant.client_id) : 0;
+    const bool takes_over = named && counts_.takes_over(hash);
+    if (const Denial full = enter_owner(product, entrant.most, places.of_product, takes_over);
+        full != Denial::kNone) {
         return full;
     }
     if (entrant.further) {
         places.further = counts_.enter_further(entrant.device_key, entrant.client_id);
-        return places.further == nullptr ? Denial::kDeviceFull : Denial::kNone;
+        if (places.further == nullptr) {
+            return Denial::kDeviceFull;
+        }
+    }
+    if (named) {
+        places.named = std::make_unique<ProductCounts::Named>(counts_, hash);
     }
     return Denial::kNone;
 }
 
-Denial Memberships::enter_owner(const std::string& owner, std::uint32_t most,
-                                ProductCounts::Place& place) {
+std::uint32_t Memberships::quota_of(std::string_view owner) const {
     const auto catalogue = known_catalogue();
     const auth::Quota* quota = catalogue == nullptr ? nullptr : catalogue->quota(owner);
-    if (quota != nullptr && quota->connections_max != 0) {
-        most = most == 0 ? quota->connections_max : std::min(most, quota->connections_max);
-    }
+    return quota == nullptr ? 0 : quota->connections_max;
+}
+
+bool Memberships::lacks_name(const Membership& membership, std::string_view device_key) const {
+    const Places& places = membership.scram != nullptr ? membership.scram->places : membership.places;
+    return places.of_product && places.named == nullptr && membership.places.named == nullptr &&
+           !membership.proof.client_id.empty() && quota_of(owner_in(device_key)) != 0;
+}
+
+Denial Memberships::enter_owner(const std::string& owner, std::uint32_t most,
+                                ProductCounts::Place& place, bool takes_over) {
+    const std::uint32_t quota = takes_over ? 0 : quota_of(owner);
+    const bool by_quota = quota != 0 && (most == 0 || quota <= most);
+    most = by_quota ? quota : most;
     place = owner.starts_with('@') ? counts_.enter_token(owner, most, ProductCounts::Kind::kClient)
                                    : counts_.enter(owner, most);
     if (!place) {
+        if (by_quota) {
+            counts_.hits().add(owner);
+        }
         return Denial::kProductFull;
     }
-    if (!has_place(place.beside())) {
+    if (!takes_over && !has_place(place.beside())) {
         place = {};
         return Denial::kNodeShare;
     }
@@ -312,6 +339,7 @@ MonoMs Memberships::end_of(const Membership& membership) const {
 bool Memberships::stale(const Membership& membership, std::string_view device_key) const {
     const auto catalogue = registry_->catalogue();
     return catalogue->product(device_key.substr(0, device_key.find('/'))) != membership.product ||
+           lacks_name(membership, device_key) ||
            !auth::still_signed(membership.proof, *options_.settings) ||
            auth::find_ban(*catalogue, membership.host, membership.proof.client_id, device_key,
                           now_s()) != nullptr;
@@ -362,6 +390,9 @@ Memberships::Rights Memberships::recheck(Membership& membership, std::string_vie
         return rights;
     }
     membership.product = product;
+    if (lacks_name(membership, device_key)) {
+        membership.places.named = std::make_unique<ProductCounts::Named>(counts_, hash_of_client(device_key, proof.client_id));
+    }
     if (device != nullptr) {
         membership.until_s = auth::until_of(proof.scheme, proof.credential, *device);
         const bool own = !device->permissions.empty() || device->limits != auth::DeviceLimits{};

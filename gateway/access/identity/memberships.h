@@ -47,9 +47,10 @@ public:
                               const auth::ListenerPolicy& listener, Grant& grant);
     // Effect: counts the connection against its product and device, or returns which one is full.
     auth::Denial enter(const Entrant& entrant, Places& places);
-    // The same for a product or a token alone. `most` is a limit beside its quota; 0: none.
+    // The same for a product or a token alone. `most` is a limit beside its quota; 0: none. Only
+    // that holds for a connection that `takes_over` another.
     auth::Denial enter_owner(const std::string& owner, std::uint32_t most,
-                             ProductCounts::Place& place);
+                             ProductCounts::Place& place, bool takes_over = false);
     // Whether those without an owner, which share the node as one, may keep one more connection.
     [[nodiscard]] bool has_place_for_nobody() const;
     // Effect: notes how many connections this loop has. Returns those of the node.
@@ -75,7 +76,7 @@ public:
         ++status_.rechecked;
         ++status_.closed;
     }
-    // Whether the membership's product, a ban or the key of its token may have changed.
+    // Whether the membership's product, its quota, a ban or the key of its token may have changed.
     [[nodiscard]] bool stale(const Membership& membership, std::string_view device_key) const;
     // Whether a client that is no device is banned.
     [[nodiscard]] bool is_banned(std::string_view host, std::string_view client_id) const;
@@ -89,6 +90,10 @@ public:
     [[nodiscard]] std::uint64_t now_s() const;
 
 private:
+    // The owner's quota of connections; 0: it has none.
+    [[nodiscard]] std::uint32_t quota_of(std::string_view owner) const;
+    // Whether the connection came before its product's quota, and so has no Places::named yet.
+    [[nodiscard]] bool lacks_name(const Membership& membership, std::string_view device_key) const;
     // `own` is what an owner has beside the connection that asks.
     [[nodiscard]] bool has_place(std::uint64_t own) const;
     // Converts seconds since 1970 to monotonic time; 0 stays 0.

@@ -1,6 +1,6 @@
 // How many connections each owner (core/message/usage.h) has on this node, and which client ids a
 // device uses beside its own. Shared by the loops; the lock is taken at a login, and at the end of
-// connections with those further ids.
+// connections with those further ids or with a quota.
 #pragma once
 
 #include <algorithm>
@@ -16,6 +16,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include "core/message/usage.h"
+#include "gateway/access/identity/quota_hits.h"
 
 namespace causeway::identity {
 
@@ -95,12 +96,56 @@ public:
     [[nodiscard]] std::uint64_t total(Kind kind) const {
         return *owners_.at(static_cast<std::size_t>(kind)).total;
     }
+    // What each owner has of what a quota of connections counts. None has 0.
+    [[nodiscard]] std::map<std::string, std::uint64_t> connections() {
+        const std::lock_guard lock(mutex_);
+        std::map<std::string, std::uint64_t> all;
+        for (const Kind kind : {Kind::kClient, Kind::kApiRequest}) {
+            for (const auto& [owner, count] : owners_.at(static_cast<std::size_t>(kind)).counts) {
+                if (const std::uint32_t own = count->own; own != 0) {
+                    all[owner] += own;
+                }
+            }
+        }
+        return all;
+    }
+    // The doors count here whom they have refused for a quota.
+    [[nodiscard]] QuotaHits& hits() { return hits_; }
     // Effect: a loop's clients, with or without an owner, go from `before` to `now`. Returns those
     // of the node.
     std::uint64_t count_open(std::uint64_t before, std::uint64_t now) {
         return before == now ? open() : open_ += now - before;
     }
     [[nodiscard]] std::uint64_t open() const { return open_; }
+
+    // A connection under a quota, by the hash of its device and client id, until it is destroyed.
+    class Named {
+    public:
+        Named(ProductCounts& of, std::uint64_t hash) : of_(of), hash_(hash) {
+            const std::lock_guard lock(of_.mutex_);
+            ++of_.named_[hash_];
+        }
+        Named(const Named&) = delete;
+        Named& operator=(const Named&) = delete;
+        ~Named() {
+            const std::lock_guard lock(of_.mutex_);
+            if (const auto found = of_.named_.find(hash_); --found->second == 0) {
+                of_.named_.erase(found);
+            }
+        }
+
+    private:
+        ProductCounts& of_;
+        std::uint64_t hash_;
+    };
+    static constexpr std::uint32_t kTakenOverMax = 4;
+    // Whether a new connection will end one that is there, and so needs no place of its own. Those
+    // that are ended linger a moment, but only a few may.
+    [[nodiscard]] bool takes_over(std::uint64_t hash) {
+        const std::lock_guard lock(mutex_);
+        const auto found = named_.find(hash);
+        return found != named_.end() && found->second <= kTakenOverMax;
+    }
 
     static constexpr std::size_t kFurtherMax = 8;  // client ids of one device
 
@@ -163,9 +208,11 @@ private:
     }
 
     std::atomic<std::uint64_t> open_{0};
+    QuotaHits hits_;
     std::mutex mutex_;  // of all below
     std::array<Owners, 3> owners_;  // by Kind
     absl::flat_hash_map<std::string, Connections> further_;  // by device
+    absl::flat_hash_map<std::uint64_t, std::uint32_t> named_;
     std::uint64_t assigned_ = 0;
 };
 

@@ -35,6 +35,7 @@ struct AuthStatus {
 struct Places {
     ProductCounts::Place of_product;
     std::unique_ptr<ProductCounts::Further> further;  // null: it has the device's own client id
+    std::unique_ptr<ProductCounts::Named> named;      // null: its product has had no quota of them
 };
 
 // A connection that asks for Places.

@@ -58,6 +58,7 @@ std::optional<Error> CallerShares::count_request(const auth::Quota* quota,
     ProductCounts::Place place =
         counts->enter_token(quota->owner, quota->connections_max, ProductCounts::Kind::kApiRequest);
     if (!place) {
+        counts->hits().add(quota->owner);
         return Error{429, "too_many",
                      "nothing was done: the caller has as many requests under way and Kafka "
                      "connections as its quota allows"};

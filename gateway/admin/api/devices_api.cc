@@ -104,7 +104,7 @@ io::HttpResponse refusal_of(const RecordClient::Outcome& outcome) {
         case ResultCode::kNotFound:
             return error(404, "no such device");
         case ResultCode::kQuotaExceeded:
-            return error(507, "the set holds as many devices as it may, or the disk is full");
+            return error(507, "the set holds as many devices as it may, or the disk is full, or the product is at its share or quota; `causeway usage` shows which it is");
         case ResultCode::kInvalid:
             return error(413,
                          "too large: a device is at most 64 KiB as it is stored, and 16 KiB "

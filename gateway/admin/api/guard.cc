@@ -68,6 +68,23 @@ sqs::Or<access::Principal> by_signature(const registry::Directory& directory, co
     return access::principal_of(*token);
 }
 
+tl::expected<access::Principal, Guard::Refusal> by_loopback(const AccessOptions& options, const io::HttpRequest& request,
+                                                                   std::string_view peer) {
+    if (options.required || !io::is_loopback(host_of(peer))) {
+        return tl::unexpected(
+            Guard::Refusal{401, "say who you are: a token, or an operator's certificate", ""});
+    }
+    if (is_foreign(request)) {
+        return tl::unexpected(Guard::Refusal{
+            403, "from a page of another origin, or by another name than localhost", "", true});
+    }
+    // The hub itself, at the word of whoever wrote a rule: an operator, perhaps of another node.
+    if (request.header("Causeway-Delivery")) {
+        return tl::unexpected(Guard::Refusal{403, "a delivery of a rule has no rights here", "", true});
+    }
+    return access::Principal{"loopback", access::Role::kAdmin, {}, {}};
+}
+
 audit::Event event_of(const io::HttpRequest& request, std::string who, std::string_view peer) {
     audit::Event event;
     event.who = std::move(who);
@@ -143,23 +160,6 @@ tl::expected<access::Principal, Guard::Refusal> Guard::by_token(std::string_view
     return tl::unexpected(Refusal{401, "the token is not known, revoked or expired", ""});
 }
 
-tl::expected<access::Principal, Guard::Refusal> Guard::by_loopback(const io::HttpRequest& request,
-                                                                   std::string_view peer) const {
-    if (options_.required || !io::is_loopback(host_of(peer))) {
-        return tl::unexpected(
-            Refusal{401, "say who you are: a token, or an operator's certificate", ""});
-    }
-    if (is_foreign(request)) {
-        return tl::unexpected(Refusal{
-            403, "from a page of another origin, or by another name than localhost", "", true});
-    }
-    // The hub itself, at the word of whoever wrote a rule: an operator, perhaps of another node.
-    if (request.header("Causeway-Delivery")) {
-        return tl::unexpected(Refusal{403, "a delivery of a rule has no rights here", "", true});
-    }
-    return access::Principal{"loopback", access::Role::kAdmin, {}, {}};
-}
-
 tl::expected<access::Principal, Guard::Refusal> Guard::identify(const io::HttpRequest& request,
                                                                 std::string_view peer) const {
     // What is shown counts, also where nothing would have to be.
@@ -181,7 +181,7 @@ tl::expected<access::Principal, Guard::Refusal> Guard::identify(const io::HttpRe
         }
         return by_token(sign_in->token);
     }
-    return by_loopback(request, peer);
+    return by_loopback(options_, request, peer);
 }
 
 std::optional<access::Principal> Guard::who_is(const io::HttpRequest& request,
@@ -246,7 +246,7 @@ sqs::Or<access::Principal> Guard::recognize_signed(
         who = identify(request, peer);
     } else {
         who = request.client_name.starts_with(kOperator) ? by_certificate(request)
-                                                         : by_loopback(request, peer);
+                                                         : by_loopback(options_, request, peer);
     }
     // Here a GET changes things, and any web page can have a browser send one without an Origin.
     if (who && request.method != "POST" && !request.header("Authorization")) {
@@ -382,8 +382,24 @@ std::uint64_t Guard::pay(io::Loop& loop, const access::Principal& who, auth::Tra
     const MonoMs wait_ms = shares_.rates->pay_within(quota, {}, loop.now_ms());
     if (wait_ms == 0) {
         shares_.rates->pay_within(quota, sent, loop.now_ms());
+    } else {
+        shares_.rates->count_hit(quota->owner);
     }
     return (wait_ms + 999) / 1000;
+}
+
+std::string Guard::quota_in_words(const access::Principal& who) const {
+    const auto catalogue = directory_.shared_catalogue();
+    std::string limits;
+    if (const auth::Quota* quota = quota_of_caller(*catalogue, who)) {
+        for (const causeway::Allowance& one : quota->budgets) {
+            if (one.max != kNoLimit) {
+                limits.append(limits.empty() ? "" : ", ").append(causeway::name(one.budget));
+                limits.append(" ").append(std::to_string(one.max));
+            }
+        }
+    }
+    return who.id + (limits.empty() ? " has no quota of what is stored" : " has a quota of " + limits);
 }
 
 std::string Guard::holder_for(const access::Principal& who) const {

@@ -66,6 +66,7 @@ public:
                                     const access::Principal& who) override;
     std::uint64_t pay(io::Loop& loop, const access::Principal& who, auth::Traffic sent) override;
     [[nodiscard]] std::string holder_for(const access::Principal& who) const override;
+    [[nodiscard]] std::string quota_in_words(const access::Principal& who) const override;
     [[nodiscard]] bool tls() const override { return options_.tls; }
 
     [[nodiscard]] const AccessOptions& options() const { return options_; }
@@ -94,7 +95,6 @@ public:
 
     [[nodiscard]] RefusedCounters refused() const;
 
-private:
     struct Refusal {
         int status = 0;
         std::string text;
@@ -103,6 +103,7 @@ private:
         bool lacks_key = false;  // see access::OidcRefusal
     };
 
+private:
     void admit_as(tl::expected<access::Principal, Refusal> known, Call call, const Right& right,
                   Handler go);
     [[nodiscard]] tl::expected<access::Principal, Refusal> identify(const io::HttpRequest& request,
@@ -110,8 +111,6 @@ private:
     [[nodiscard]] tl::expected<access::Principal, Refusal> by_certificate(
         const io::HttpRequest& request) const;
     [[nodiscard]] tl::expected<access::Principal, Refusal> by_token(std::string_view text) const;
-    [[nodiscard]] tl::expected<access::Principal, Refusal> by_loopback(
-        const io::HttpRequest& request, std::string_view peer) const;
     void refuse(const Refusal& refusal, const io::HttpRequest& request,
                 io::HttpResponder& responder, std::string_view peer);
     void note(const Refusal& refusal, const io::HttpRequest& request, std::string_view peer);

@@ -19,6 +19,7 @@
 #include <utility>
 
 #include "core/base/shortage.h"
+#include "core/message/usage.h"
 #include "gateway/admin/audit/files.h"
 
 namespace causeway::audit {
@@ -73,7 +74,7 @@ public:
     Result<> open();
     // Of what is there, if open() fails.
     [[nodiscard]] bool damaged() const { return damaged_; }
-    void append(Event event, Done done);
+    bool append(Event event, Done done);
     // Effect: `job` is called with true on the log's thread, or with false now: too many wait.
     using Asked = absl::AnyInvocable<void(bool may_read)>;
     void ask(Asked job);
@@ -90,6 +91,8 @@ private:
     Result<std::uint64_t> follow(const LogFile& file);
     Result<> recover(const LogFile& newest);
     Result<> begin_file(std::uint64_t number);
+    // Effect: the event counts for its caller. False: that has too many. Under the lock.
+    bool take_place(const Event& event);
     void run();
     void write(std::vector<Waiting>& batch);
     void rotate();
@@ -105,6 +108,8 @@ private:
     std::mutex mutex_;  // Guards what follows.
     std::condition_variable wake_;
     std::vector<Waiting> waiting_;
+    std::size_t counted_ = 0;                        // those that wait and are no results
+    std::map<std::string, std::size_t> counted_of_;  // the same by caller
     std::deque<Asked> asked_;
     bool stopping_ = false;
     std::thread thread_;  // Last: it uses all of the above.
@@ -218,16 +223,30 @@ Result<> Log::Writer::begin_file(std::uint64_t number) {
     return {};
 }
 
-void Log::Writer::append(Event event, Done done) {
+bool Log::Writer::take_place(const Event& event) {
+    if (event.of != 0) {
+        return true;
+    }
+    const auto own = counted_of_.find(event.who);
+    if (fair_room({counted_, options_.waiting_max}, own == counted_of_.end() ? 0 : own->second) == 0) {
+        return false;
+    }
+    ++counted_;
+    ++counted_of_[event.who];
+    return true;
+}
+
+bool Log::Writer::append(Event event, Done done) {
     {
         const std::lock_guard lock(mutex_);
-        if (waiting_.size() < options_.waiting_max && !stopping_) {
+        if (!stopping_ && take_place(event)) {
             waiting_.push_back({std::move(event), std::move(done)});
             wake_.notify_one();
-            return;
+            return true;
         }
     }
     done(0);
+    return false;
 }
 
 void Log::Writer::ask(Asked job) {
@@ -253,6 +272,8 @@ void Log::Writer::run() {
             std::unique_lock lock(mutex_);
             wake_.wait(lock, [this] { return stopping_ || !waiting_.empty() || !asked_.empty(); });
             batch.swap(waiting_);
+            counted_ = 0;
+            counted_of_.clear();
             if (!asked_.empty()) {
                 asked = std::move(asked_.front());
                 asked_.pop_front();
@@ -348,7 +369,7 @@ tl::expected<std::unique_ptr<Log>, OpenError> Log::open(const LogOptions& option
     return std::unique_ptr<Log>(new Log(std::move(writer)));
 }
 
-void Log::append(Event event, Done done) { writer_->append(std::move(event), std::move(done)); }
+bool Log::append(Event event, Done done) { return writer_->append(std::move(event), std::move(done)); }
 
 void Log::read(std::uint64_t from, std::size_t max, Take take) {
     writer_->ask(

@@ -23,7 +23,9 @@ struct LogOptions {
     std::string node;
     std::uint64_t file_bytes_max = 64U << 20;
     std::uint32_t files_max = 16;
-    std::size_t waiting_max = 4'096;  // appended and not yet written
+    // Appended and not yet written. Callers share it by fair_room(). Results do not count and are
+    // always taken, since their changes are made and each had a record before.
+    std::size_t waiting_max = 4'096;
 };
 
 struct Page {
@@ -48,9 +50,9 @@ public:
 
     // Effect: appends the event; then `done` is called with its number, or 0: it is not in the log,
     // because the disk refused it or too many wait. On the log's thread, or within this call when
-    // too many wait. Any thread; records of one thread stay in order.
+    // too many wait, and then it returns false. Any thread; records of one thread stay in order.
     using Done = absl::AnyInvocable<void(std::uint64_t seq)>;
-    void append(Event event, Done done);
+    bool append(Event event, Done done);
 
     // Effect: `take` is called with at most `max` (up to 1,000) records from number `from` on; 0:
     // the newest. On the log's thread. Any thread.

@@ -149,6 +149,7 @@ Json live_json(const LiveFacts& facts, const std::string& node) {
     counters["bytes_in"] = facts.online.bytes_in;
     counters["bytes_out"] = facts.online.bytes_out;
     counters["denied_publishes"] = facts.tally.denied_publishes;
+    counters["refused_publishes"] = facts.tally.refused_publishes;
     counters["dropped_qos0"] = facts.tally.dropped_qos0;
     return json;
 }

@@ -45,6 +45,9 @@ ConnectedPage<HeardConnection> hear_node(const api::NodeSays& says, Evidence& ev
         one.at("address").get_to(row.live.address);
         one.at("connected_ms").get_to(row.live.since_ms);
         one.at("counters").at("denied_publishes").get_to(row.live.denied_publishes);
+        // Programs up to 1.17 do not count these.
+        row.live.refused_publishes =
+            one.at("counters").value("refused_publishes", std::uint64_t{0});
         one.erase("epoch");
         row.json = std::move(one);
     }

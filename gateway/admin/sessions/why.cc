@@ -145,6 +145,12 @@ private:
                            history::remedy(one.cause, one.detail));
             }
         }
+        if (live.refused_publishes > live.denied_publishes) {
+            return say("connected",
+                       state + ", but the hub had no room for " +
+                           std::to_string(live.refused_publishes) + " of its publishes",
+                       history::remedy(Cause::kNotStored, {}));
+        }
         if (live.denied_publishes != 0) {
             return say("connected",
                        state + ", but its permissions denied " +

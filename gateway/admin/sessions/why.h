@@ -26,6 +26,7 @@ struct Evidence {
         std::string address;
         std::uint64_t since_ms = 0;
         std::uint64_t denied_publishes = 0;
+        std::uint64_t refused_publishes = 0;
     };
 
     std::string client_id;

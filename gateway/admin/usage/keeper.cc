@@ -23,46 +23,12 @@ bool has_allowances(const UsageView& view) {
 
 }  // namespace
 
-class Keeper::OwnLink final : public SubmitterEvents {
-public:
-    OwnLink(io::Loop& loop, node::Node& node)
-        : link_(node.link(loop, *this)),
-          sets_(*link_, [&loop] { return loop.now_ms(); }),
-          timer_(loop, [this] { sets_.on_timer(); }),
-          hook_(loop.at_turn_end([this] { end_turn(); })) {}
-
-    [[nodiscard]] SetClient& sets() { return sets_; }
-
-    void on_result(const CommandTag& tag, ResultCode code, std::string_view detail) override {
-        sets_.on_result(tag, code, detail);
-    }
-    void on_result_lost(const CommandTag& tag, bool sent) override {
-        sets_.on_result_lost(tag, sent);
-    }
-    void on_outputs(const StreamOutputs&) override {}
-    void on_room() override { sets_.on_room(); }
-    void on_home_lost(GroupId) override { sets_.on_room(); }
-
-private:
-    void end_turn() {
-        link_->flush();
-        if (const MonoMs at = sets_.deadline(); at != 0) {
-            timer_.start(at - std::min(at, sets_.now()));
-        }
-    }
-
-    std::unique_ptr<Submitter> link_;
-    SetClient sets_;
-    io::Timer timer_;
-    io::TurnHook hook_;
-};
-
 Keeper::Keeper(io::Loop& loop, node::Node& node, const registry::Directory& directory,
                SetClient* sets)
     : loop_(loop),
       node_(node),
       directory_(directory),
-      own_link_(sets == nullptr ? std::make_unique<OwnLink>(loop, node) : nullptr),
+      own_link_(sets == nullptr ? std::make_unique<api::SetLink>(loop, node) : nullptr),
       sets_(sets == nullptr ? &own_link_->sets() : sets),
       timer_(loop, [this] { tick(); }) {
     node.watch_documents(loop, [this](const node::Node::SharedDocuments&) { on_documents(); });

@@ -9,6 +9,7 @@
 
 #include "cluster/node/node.h"
 #include "core/io/timer.h"
+#include "gateway/admin/api/set_link.h"
 #include "gateway/admin/registry/directory.h"
 #include "gateway/admin/usage/summary.h"
 
@@ -28,8 +29,6 @@ public:
     [[nodiscard]] const std::string& metrics() const { return metrics_; }
 
 private:
-    class OwnLink;
-
     void on_documents();
     void tick();
     void read();
@@ -40,7 +39,7 @@ private:
     io::Loop& loop_;
     node::Node& node_;
     const registry::Directory& directory_;
-    std::unique_ptr<OwnLink> own_link_;
+    std::unique_ptr<api::SetLink> own_link_;
     SetClient* sets_;
     io::Timer timer_;
     Quotas quotas_;

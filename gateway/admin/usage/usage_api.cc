@@ -86,6 +86,7 @@ struct UsageRoutes {
     node::Node& node;
     const registry::Directory& directory;
     SetClient& sets;
+    const NodeUse& node_use;
 
     [[nodiscard]] const control::Document* document_of(const std::string& owner) const {
         const control::Documents& all = *directory.documents();
@@ -143,10 +144,6 @@ struct UsageRoutes {
             token != nullptr && !token->user.empty()) {
             return api::error(400, "this token is a sign-in, whose owner is oidc:" + token->user);
         }
-        if (document_of(owner) == nullptr &&
-            directory.catalogue()->quotas.size() >= auth::kQuotasMax) {
-            return api::error(507, "there are 1024 quotas: delete some");
-        }
         return std::nullopt;
     }
 
@@ -183,14 +180,32 @@ struct UsageRoutes {
             call.responder.respond(api::error(400, quota.error().message));
             return;
         }
-        const control::Document* held = document_of(owner);
-        const std::string text = auth::to_json(*quota);
-        io::HttpResponse answer = api::ok(Json::parse(text), held == nullptr ? 201 : 200);
+        store(call, *quota, *expected);
+    }
+
+    // A quota without a limit is none.
+    void store(api::Call& call, const auth::Quota& quota, std::uint64_t expected) const {
+        const control::Document* held = document_of(quota.owner);
+        const bool empty = quota == auth::Quota{quota.owner};
+        const std::string text = auth::to_json(quota);
+        io::HttpResponse answer = api::ok(Json::parse(text), held == nullptr && !empty ? 201 : 200);
         answer.notes.emplace_back("quota", text);
-        propose(call,
-                control::PutDocument{std::string(auth::kQuotaDocuments),
-                                     auth::quota_document_name(owner), *expected, text},
-                std::move(answer));
+        if (empty && held != nullptr) {
+            propose(call, control::DeleteDocument{held->kind, held->name, expected},
+                    std::move(answer));
+        } else if (empty) {
+            call.responder.respond(
+                expected == 0 || expected == control::kAnyDocument
+                    ? std::move(answer)
+                    : api::error(409, "this owner has no quota of that revision"));
+        } else if (held == nullptr && directory.catalogue()->quotas.size() >= auth::kQuotasMax) {
+            call.responder.respond(api::error(507, "there are 1024 quotas: delete some"));
+        } else {
+            propose(call,
+                    control::PutDocument{std::string(auth::kQuotaDocuments),
+                                         auth::quota_document_name(quota.owner), expected, text},
+                    std::move(answer));
+        }
     }
 
     void erase(api::Call& call) const {
@@ -208,13 +223,18 @@ struct UsageRoutes {
                 std::move(answer));
     }
 
-    [[nodiscard]] Json owner_json(const OwnerSum& sum) const {
+    [[nodiscard]] Json owner_json(const OwnerSum& sum, const Connected& connected) const {
         Json json{{"owner", sum.owner}, {"holdings", Json::array()}};
         std::vector<std::pair<Budget, HoldingSum>> sorted(sum.budgets.begin(), sum.budgets.end());
         std::ranges::stable_sort(sorted, std::greater{},
                                  [](const auto& one) { return one.second.nearness; });
         for (const auto& [budget, holding] : sorted) {
             json["holdings"].push_back(holding_json(budget, holding));
+        }
+        if (const auto found = connected.owners.find(sum.owner); found != connected.owners.end()) {
+            json["connections"] = found->second.connections;
+            json["busiest_node"] = found->second.busiest_node;
+            json["busiest_node_connections"] = found->second.busiest_node_connections;
         }
         if (const control::Document* quota = document_of(sum.owner)) {
             json["quota"] = quota_json(*quota);
@@ -228,9 +248,17 @@ struct UsageRoutes {
         return json;
     }
 
-    [[nodiscard]] Json usage_json(const Views& views, const std::optional<std::string>& only,
+    [[nodiscard]] Json usage_json(const Views& views, const Connected& connected,
+                                  const std::optional<std::string>& only,
                                   std::uint64_t limit) const {
         Summary summary = summary_of(views, directory.catalogue()->quotas);
+        auto only_connected = connected.owners;
+        for (const OwnerSum& one : summary.owners) {
+            only_connected.erase(one.owner);
+        }
+        for (const auto& one : only_connected) {
+            summary.owners.push_back({one.first});
+        }
         if (only) {
             std::erase_if(summary.owners, [&](const OwnerSum& one) { return one.owner != *only; });
             if (summary.owners.empty()) {
@@ -239,12 +267,13 @@ struct UsageRoutes {
         }
         Json owners = Json::array();
         for (std::size_t i = 0; i < std::min<std::uint64_t>(summary.owners.size(), limit); ++i) {
-            owners.push_back(owner_json(summary.owners[i]));
+            owners.push_back(owner_json(summary.owners[i], connected));
         }
         return {{"owners", std::move(owners)},
                 {"more", summary.owners.size() > limit},
                 {"budgets", budgets_json(summary)},
                 {"splitting", std::ranges::any_of(views.parts, &UsageView::divided)},
+                {"missing_nodes", connected.missing_nodes},
                 {"missing_sets", api::missing_sets(views.missing)}};
     }
 
@@ -262,18 +291,27 @@ struct UsageRoutes {
         }
         std::optional<std::string> only = call.request.query_value("owner");
         if (only) {
-            only = owner_meant(*directory.documents(), *only);
+            // The key of a device stands for its product.
+            only = std::string(owner_in(owner_meant(*directory.documents(), *only)));
         }
+        node_use.ask_all([self = *this, only, limit,
+                          to = std::move(call.responder)](Connected connected) mutable {
+            self.read_sets(std::move(connected), only, limit, std::move(to));
+        });
+    }
+
+    void read_sets(Connected connected, const std::optional<std::string>& only, std::uint64_t limit,
+                   io::HttpResponder responder) const {
         sets.read_all<UsageView>(
-            std::string(kUsageQuery),
-            [self = *this, only, limit, to = std::move(call.responder)](Views views) mutable {
+            std::string(kUsageQuery), [self = *this, at_nodes = std::move(connected), only, limit,
+                                       to = std::move(responder)](Views views) mutable {
                 // A set reaches a level a moment after the control group.
                 for (const GroupId set : self.sets.all()) {
                     if (!std::ranges::binary_search(views.answered, set)) {
                         views.missing.push_back(set);
                     }
                 }
-                to.respond(api::ok(self.usage_json(views, only, limit)));
+                to.respond(api::ok(self.usage_json(views, at_nodes, only, limit)));
             });
     }
 };
@@ -290,10 +328,10 @@ bool is_gone(const control::Documents& documents, std::string_view owner) {
 }
 
 void add_routes(api::Routes& routes, node::Node& node, const registry::Directory& directory,
-                SetClient& sets) {
+                SetClient& sets, const NodeUse& node_use) {
     const auto use = [&](auto method) {
-        return api::with_documents(directory,
-                                   std::bind_front(method, UsageRoutes{node, directory, sets}));
+        return api::with_documents(
+            directory, std::bind_front(method, UsageRoutes{node, directory, sets, node_use}));
     };
     constexpr api::Right kEdit = api::changes(api::Area::kProducts);
     // clang-format off
@@ -303,14 +341,16 @@ void add_routes(api::Routes& routes, node::Node& node, const registry::Directory
                   "devices:int device_bytes:int shadow_bytes:int sessions:int inbox_bytes:int "
                   "stream_bytes:int groups:int group_member_bytes:int offset_bytes:int "
                   "queue_bytes:int topics:int queues:int streams:int partitions:int "
+                  "births:int birth_bytes:int "
                   "per_device:{retained_messages:int retained_bytes:int inbox_bytes:int}}");
     routes.add("quotas.md", {
         {"GET /v1/usage?owner limit:1..100000", api::kReader, use(&UsageRoutes::usage),
          "Show usage",
-         "{owners!:[{owner! description gone:bool quota:Quota holdings!:[{budget! used!:int "
+         "{owners!:[{owner! description gone:bool connections:int busiest_node "
+         "busiest_node_connections:int quota:Quota holdings!:[{budget! used!:int "
          "quota:int device_quota:int largest largest_used:int}]}] more!:bool "
          "budgets!:[{budget! used!:int limit:int fullest_percent:int fullest_set:int}] "
-         "splitting!:bool missing_sets!:[int]}"},
+         "splitting!:bool missing_nodes!:[text] missing_sets!:[int]}"},
         {"GET /v1/quotas?limit", api::kReader, use(&UsageRoutes::list), "List quotas",
          "{quotas!:[Quota]}"},
         {"GET /v1/quotas/{owner}", api::kReader, use(&UsageRoutes::show), "Show a quota", "Quota"},

@@ -5,6 +5,7 @@
 
 #include "cluster/node/node.h"
 #include "gateway/admin/registry/directory.h"
+#include "gateway/admin/usage/node_use.h"
 #include "gateway/calls/set_client.h"
 #include "gateway/http/routes.h"
 
@@ -12,7 +13,7 @@ namespace causeway::usage {
 
 // All must outlive the requests.
 void add_routes(api::Routes& routes, node::Node& node, const registry::Directory& directory,
-                SetClient& sets);
+                SetClient& sets, const NodeUse& node_use);
 
 // Whether the owner is a product or a token that the documents lack.
 [[nodiscard]] bool is_gone(const control::Documents& documents, std::string_view owner);

@@ -11,6 +11,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include "gateway/access/auth/rate_book.h"
+#include "gateway/access/identity/quota_hits.h"
 
 namespace causeway::net {
 
@@ -27,6 +28,8 @@ public:
         }
         return part.accounts[account].pay(cost, now);
     }
+    void count_hit(const std::string& owner) override { hits_.add(owner); }
+    [[nodiscard]] identity::QuotaHits::ByOwner hits() const override { return hits_.all(); }
 
 private:
     static constexpr std::size_t kSweepAtMin = 64;
@@ -36,6 +39,7 @@ private:
         std::size_t sweep_at = kSweepAtMin;  // Accounts that are paid for go at this size.
     };
     std::array<Part, 64> parts_;
+    identity::QuotaHits hits_;
 };
 
 }  // namespace causeway::net

@@ -51,7 +51,11 @@ MonoMs charge(Context& c, auth::Traffic sent) {
     }
     if (c.limits->quotas != nullptr && c.access() != nullptr) {
         const auth::Quota* quota = c.limits->quotas->quota(owner_in(c.access()->device_key()));
-        wait_ms = std::max(wait_ms, c.limits->rates->pay_within(quota, sent, now));
+        const MonoMs of_quota_ms = c.limits->rates->pay_within(quota, sent, now);
+        if (of_quota_ms != 0 && (sent.messages != 0 || c.inbound.held_until() == 0)) {
+            c.limits->rates->count_hit(quota->owner);
+        }
+        wait_ms = std::max(wait_ms, of_quota_ms);
     }
     return wait_ms;
 }
@@ -297,6 +301,7 @@ void Inbound::published(Context& c, std::uint64_t what, ResultCode code, Effects
     if (code == ResultCode::kNoSubscribers) {
         reason = ReasonCode::kNoMatchingSubscribers;
     } else if (!ok) {
+        c.tally.refused_publishes += code == ResultCode::kQuotaExceeded ? 1 : 0;
         reason = code == ResultCode::kQuotaExceeded ? ReasonCode::kQuotaExceeded
                                                     : ReasonCode::kUnspecifiedError;
     }

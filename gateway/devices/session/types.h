@@ -237,6 +237,7 @@ struct Tally {
     std::uint64_t messages_in = 0;
     std::uint64_t messages_out = 0;
     std::uint32_t denied_publishes = 0;
+    std::uint32_t refused_publishes = 0;  // because there was no room for them
     std::uint32_t dropped_qos0 = 0;
 };
 

@@ -54,8 +54,8 @@ kafka::DriverOptions kafka_options(const Config& config, const KafkaLoops::Parts
     options.tokens = [&directory = parts.directory] { return directory.shared_tokens(); };
     options.rates = &parts.gateway.rates();
     options.audit = [&log = parts.log](const kafka::Administered& what) {
-        log.append({what.who, what.host, "KAFKA " + what.api, 202, 0, {{"name", what.name}}},
-                   [](std::uint64_t) {});
+        return log.append({what.who, what.host, "KAFKA " + what.api, 202, 0, {{"name", what.name}}},
+                          [](std::uint64_t) {});
     };
     options.declared = [&rules = parts.rules](std::string_view stream) {
         const auto active = rules.active();

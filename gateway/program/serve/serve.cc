@@ -278,7 +278,8 @@ Result<> Hub::open() {
         }
     }
     upkeep_.attach(*node_, api_ ? &api_->served() : nullptr, routes_);
-    upkeep_.keep_quotas(admin_, *node_, directory_, api_ ? &api_->served() : nullptr, routes_);
+    upkeep_.keep_quotas(admin_, *node_, directory_, api_ ? &api_->served() : nullptr, routes_,
+                        {gateway_->counts(), gateway_->rates(), *questions_});
     rule_watch_.attach(
         *node_, sets, routes_, *questions_,
         {std::bind_front(&Sinks::health, &sinks_), std::bind_front(&Sinks::retry_now, &sinks_)},

@@ -1,12 +1,11 @@
 #include "gateway/program/serve/upkeep.h"
 
-#include <algorithm>
 #include <thread>
 #include <utility>
 
 #include "core/crypto/crypto.h"
 #include "core/io/thread_name.h"
-#include "core/io/timer.h"
+#include "gateway/admin/api/set_link.h"
 #include "gateway/admin/rulewatch/backfill_api.h"
 #include "gateway/admin/usage/usage_api.h"
 #include "gateway/streams/jobs/keeper.h"
@@ -14,22 +13,19 @@
 
 namespace causeway::root {
 
-class Upkeep::Worker final : public SubmitterEvents {
+class Upkeep::Worker {
 public:
     Worker(node::Node& node, const Config& config, const router::RulesRouter& rules)
         : node_(node),
           rules_(rules),
           router_(config.node.name, crypto::random_number(), config.rules.limits),
-          link_(node.link(loop_, *this)),
-          sets_(*link_, [this] { return loop_.now_ms(); }),
-          client_(sets_),
+          link_(loop_, node),
+          client_(link_.sets()),
           keeper_(client_,
                   {std::bind_front(&Worker::leads, this), std::bind_front(&Worker::rule_of, this),
-                   config.gateway.shard.limits.packet_bytes_max}),
-          timer_(loop_, [this] { sets_.on_timer(); }),
-          hook_(loop_.at_turn_end([this] { end_turn(); })) {
+                   config.gateway.shard.limits.packet_bytes_max}) {
         router_.set_features(rules.features_of());
-        link_->records()->watch(
+        link_.submitter().records()->watch(
             [this](GroupId set, const auto& keys) { keeper_.on_changed(set, keys); });
         node.watch_queues(loop_, client_.news.waiters(),
                           [this](const auto& names) { client_.news.wake(names); });
@@ -48,18 +44,10 @@ public:
         thread_.join();
     }
 
-    void on_result(const CommandTag& tag, ResultCode code, std::string_view detail) override {
-        sets_.on_result(tag, code, detail);
-    }
-    void on_result_lost(const CommandTag& tag, bool sent) override {
-        sets_.on_result_lost(tag, sent);
-    }
-    void on_outputs(const StreamOutputs&) override {}
-    void on_room() override { sets_.on_room(); }
-    void on_home_lost(GroupId) override { sets_.on_room(); }
-
 private:
-    [[nodiscard]] bool leads(GroupId set) const { return link_->leader_of(set) == node_.self(); }
+    [[nodiscard]] bool leads(GroupId set) const {
+        return link_.submitter().leader_of(set) == node_.self();
+    }
 
     upkeep::Rule rule_of(const streaming::cursor::Job& job) {
         router::RulesRouter::Set active = rules_.active();
@@ -73,23 +61,13 @@ private:
         };
     }
 
-    void end_turn() {
-        link_->flush();
-        if (const MonoMs at = sets_.deadline(); at != 0) {
-            timer_.start(at - std::min(at, loop_.now_ms()));
-        }
-    }
-
     const node::Node& node_;
     const router::RulesRouter& rules_;
     io::Loop loop_;
     router::LaneRouter router_;
-    std::unique_ptr<Submitter> link_;
-    SetClient sets_;
+    api::SetLink link_;
     partitions::Client client_;
     upkeep::Keeper keeper_;
-    io::Timer timer_;
-    io::TurnHook hook_;
     std::thread thread_;
 };
 
@@ -115,10 +93,11 @@ void Upkeep::attach(node::Node& node, api::Api* served, api::Routes& routes) {
 }
 
 void Upkeep::keep_quotas(io::Loop& admin, node::Node& node, const registry::Directory& directory,
-                         api::Api* served, api::Routes& routes) {
+                         api::Api* served, api::Routes& routes, usage::NodeUse::Parts of_node) {
+    node_use_.emplace(of_node, directory);
     SetClient* sets = served != nullptr ? &served->streams().sets : nullptr;
     if (sets != nullptr) {
-        usage::add_routes(routes, node, directory, *sets);
+        usage::add_routes(routes, node, directory, *sets, *node_use_);
     }
     if (config_.node.core) {
         quotas_.emplace(admin, node, directory, sets);

@@ -8,6 +8,7 @@
 #include "cluster/node/node.h"
 #include "gateway/admin/api/api.h"
 #include "gateway/admin/usage/keeper.h"
+#include "gateway/admin/usage/node_use.h"
 #include "gateway/program/config/config.h"
 #include "gateway/routing/router/rules_router.h"
 #include "gateway/streams/jobs/jobs.h"
@@ -27,12 +28,14 @@ public:
     void attach(node::Node& node, api::Api* served, api::Routes& routes);
     // Effect: adds the routes of quotas and usage. A node that holds sets gets their keeper.
     void keep_quotas(io::Loop& admin, node::Node& node, const registry::Directory& directory,
-                     api::Api* served, api::Routes& routes);
+                     api::Api* served, api::Routes& routes, usage::NodeUse::Parts of_node);
     // For the alarms, as usage::Keeper::look().
     [[nodiscard]] alarms::UsageState look_at_usage(bool in_charge) {
         return quotas_ ? quotas_->look(in_charge) : alarms::UsageState{};
     }
-    [[nodiscard]] std::string metrics() const { return quotas_ ? quotas_->metrics() : ""; }
+    [[nodiscard]] std::string metrics() const {
+        return (quotas_ ? quotas_->metrics() : "") + (node_use_ ? node_use_->metrics() : "");
+    }
     // Another rule set is active.
     void on_rules();
     // Effect: the thread has ended. The next leader goes on with its work.
@@ -50,6 +53,7 @@ private:
     std::optional<upkeep::JobWatcher> watcher_;
     std::unique_ptr<Worker> worker_;
     std::optional<usage::Keeper> quotas_;
+    std::optional<usage::NodeUse> node_use_;
     bool stopped_ = false;
 };
 

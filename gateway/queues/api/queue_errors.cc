@@ -14,11 +14,13 @@ Error pattern_of(mq::Fault fault) {
         case F::kConflict:
             return Error::conflict("@");
         case F::kTooMany:
-            return {507, "too_many", "there are too many queues or topics for @: delete some"};
+            return {507, "too_many",
+                    "either there are too many queues or topics for @, or the caller is at its "
+                    "share or quota: delete some"};
         case F::kFull:
             return {507, "full",
-                    "quota exceeded: the queue @ is full; consume from it, or raise its "
-                    "max_messages or max_bytes"};
+                    "quota exceeded: either the queue @ is full, or its owner is at its share or "
+                    "quota; consume from it, or raise its max_messages or max_bytes, or the quota"};
         case F::kTooLarge:
             return {413, "too_large",
                     "the payload exceeds max_message_bytes of @: send less, or raise that"};

@@ -51,7 +51,8 @@ bool TopicRequest::refuse_topic_fault(mq::Fault fault) {
     } else if (fault == mq::Fault::kConflict) {
         why.text = sentence({"the topic ", queue, " has another revision; read it, and try again"});
     } else if (fault == mq::Fault::kTooMany) {
-        why.text = "the set holds " + std::to_string(mq::kTopicsMax) + " topics; delete some";
+        why.text = "either the set holds " + std::to_string(mq::kTopicsMax) +
+                   " topics, or the caller is at its share or quota; delete some";
         why.text += kSeeUsage;
     }
     refuse(why);

@@ -21,14 +21,15 @@ Error stream_error(streaming::Fault fault, std::string_view stream) {
             return Error::invalid(sentence({"this does not fit the settings of ", stream}));
         case F::kTooMany:
             return {507, "too_many",
-                    sentence(
-                        {"the hub has too many streams, partitions, groups or offsets: delete some",
-                         kSeeUsage})};
+                    sentence({"either the hub has too many streams, partitions, groups or offsets, "
+                              "or their owner is at its share or quota: delete some",
+                              kSeeUsage})};
         case F::kFull:
             return {
                 507, "full",
-                sentence({"quota exceeded: the streams of a set are at limits.streams_bytes_max; "
-                          "shorten their retention, truncate one, or raise the limit",
+                sentence({"quota exceeded: either the streams of a set are at "
+                          "limits.streams_bytes_max, or this one's owner is at its share or quota; "
+                          "shorten their retention, truncate one, or raise the limit or the quota",
                           kSeeUsage})};
         case F::kTooLarge:
             return {413, "too_large",

@@ -45,10 +45,15 @@ bool Call::may_see(std::string_view stream) const {
            may(Right::kAdminister, stream);
 }
 
-void Call::note_administered(std::string_view name) const {
-    if (!gone()) {
-        connection_->peer_.on_administered(api_.name, name);
+bool Call::note_administered(std::string_view name) {
+    if (gone()) {
+        return false;
     }
+    const bool noted = connection_->peer_.on_administered(api_.name, name);
+    if (!noted) {
+        abandon("too many of its changes wait for the audit log");
+    }
+    return noted;
 }
 
 void Call::count_items(std::size_t items) {

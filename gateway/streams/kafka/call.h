@@ -74,8 +74,9 @@ public:
     // Effect: the next request may begin if it is of the same API.
     void let_next_begin();
     // Effect: tells the audit log that this call changes a stream or a group. Call it before the
-    // command, since the client may be gone when that is answered.
-    void note_administered(std::string_view name) const;
+    // command, since the client may be gone when that is answered. False: the log has not taken it,
+    // the call is abandoned, and nothing may be changed.
+    [[nodiscard]] bool note_administered(std::string_view name);
 
 private:
     friend class Connection;

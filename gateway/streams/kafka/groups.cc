@@ -68,8 +68,9 @@ void ask_group(const CallPtr& call, cg::Command command, GroupDone done) {
     partitions::Groups& groups = call->streams().groups;
     const bool polls = std::holds_alternative<cg::Join>(command.what) ||
                        std::holds_alternative<cg::Sync>(command.what);
-    if (std::holds_alternative<cg::Erase>(command.what)) {
-        call->note_administered(command.group);
+    if (std::holds_alternative<cg::Erase>(command.what) &&
+        !call->note_administered(command.group)) {
+        return;
     }
     if (std::holds_alternative<cg::Join>(command.what) ||
         std::holds_alternative<cg::Commit>(command.what)) {
@@ -257,7 +258,9 @@ void serve(const CallPtr& call, const kafka::DeleteGroupsRequest& request) {
             response->groups[place].error = group_error(fault, answer.refusal);
             then();
         };
-        call->note_administered(name);
+        if (!call->note_administered(name)) {
+            return;
+        }
         call->streams().groups.call({name, cg::Erase{}}, std::move(done));
     };
     for_each_place(call, request.groups.size(), erase,

@@ -103,7 +103,9 @@ void create_if_missing(const InquiryPtr& inquiry, std::size_t place, Next next) 
         next();
         return;
     }
-    inquiry->call->note_administered(name);
+    if (!inquiry->call->note_administered(name)) {
+        return;
+    }
     inquiry->call->streams().catalog.create(
         name, {.holder = inquiry->call->holder()},
         [&broker, inquiry, place, owner = inquiry->call->owner(), then = std::move(next)](

@@ -156,8 +156,9 @@ void serve(const CallPtr& call, kafka::DeleteRecordsRequest request) {
                      std::set<streaming::Id> noted;
                      for (const Found& topic : found) {
                          if (screen_truncation(topic, 0) == Error::kNone &&
-                             noted.insert(topic.stream->id).second) {
-                             call->note_administered(topic.stream->name);
+                             noted.insert(topic.stream->id).second &&
+                             !call->note_administered(topic.stream->name)) {
+                             return;
                          }
                      }
                      ask_partitions<kafka::DeleteRecordsResponse>(call, std::move(kept), found,

@@ -65,8 +65,9 @@ public:
                                                    std::string_view password) = 0;
     // Whether the client has the right. Asked anew for every request.
     [[nodiscard]] virtual bool may(Right right, std::string_view name) const = 0;
-    // For the audit log: the client changes a stream or a group by this API.
-    virtual void on_administered(std::string_view api, std::string_view name) = 0;
+    // For the audit log: the client changes a stream or a group by this API. False: the log has not
+    // taken it.
+    virtual bool on_administered(std::string_view api, std::string_view name) = 0;
     // Whose the client is (core/message/usage.h); empty: nobody's.
     [[nodiscard]] virtual const std::string& owner() const = 0;
     // Whether the cluster has kLevelOfOwners, so that commands may name the owner.

@@ -119,8 +119,7 @@ void create_stream(const CallPtr& call, const kafka::CreateTopicsRequest::Wanted
                 then(admin_refusal_of(stream ? Fault::kExists : fault));
             } else if (validate_only || call->gone()) {
                 then({});
-            } else {
-                call->note_administered(name);
+            } else if (call->note_administered(name)) {
                 settings.holder = call->holder();
                 call->streams().catalog.create(
                     name, settings,
@@ -160,7 +159,9 @@ void alter_stream(const CallPtr& call, const std::string& name, bool validate_on
             then(*refusal);
             return;
         }
-        call->note_administered(stream.name);
+        if (!call->note_administered(stream.name)) {
+            return;
+        }
         call->streams().catalog.change(
             stream.name,
             [alter, refusal](Settings& settings) {
@@ -187,7 +188,9 @@ void delete_stream(const CallPtr& call, const std::string& name, Verdict verdict
                   "its records, or ask an operator to delete it"});
             return;
         }
-        call->note_administered(stream.name);
+        if (!call->note_administered(stream.name)) {
+            return;
+        }
         call->streams().catalog.erase(
             stream.name,
             [call, last = std::move(then)](Fault fault) mutable { conclude(*call, fault, last); });

@@ -225,10 +225,16 @@ bool Connection::stores_owners() const {
 
 MonoMs Connection::pay(std::uint64_t records, std::uint64_t bytes) {
     const auto catalogue = services_.authenticator.memberships().known_catalogue();
-    return catalogue == nullptr || parts_.options.rates == nullptr
-               ? 0
-               : parts_.options.rates->pay_within(catalogue->quota(owner_), {records, bytes},
-                                                  services_.loop.now_ms());
+    auth::RateBook* rates = parts_.options.rates;
+    if (catalogue == nullptr || rates == nullptr) {
+        return 0;
+    }
+    const MonoMs wait_ms =
+        rates->pay_within(catalogue->quota(owner_), {records, bytes}, services_.loop.now_ms());
+    if (wait_ms != 0 && records != 0) {
+        rates->count_hit(owner_);
+    }
+    return wait_ms;
 }
 
 bool Connection::may(broker::Right right, std::string_view name) const {
@@ -245,8 +251,8 @@ bool Connection::may(broker::Right right, std::string_view name) const {
     return false;
 }
 
-void Connection::on_administered(std::string_view api, std::string_view name) {
-    parts_.options.audit({who_.id, host_, std::string(api), std::string(name)});
+bool Connection::on_administered(std::string_view api, std::string_view name) {
+    return parts_.options.audit({who_.id, host_, std::string(api), std::string(name)});
 }
 
 void Connection::tell(std::string_view cause, std::string_view more) const {

@@ -35,8 +35,8 @@ struct DriverOptions {
     MonoMs idle_timeout_ms = 600'000;
     // Returns the tokens, or null if the node does not know them yet.
     std::function<std::shared_ptr<const access::Tokens>()> tokens{};
-    auth::RateBook* rates = nullptr;  // of the node; null: no quota has rates
-    std::function<void(const Administered&)> audit{};
+    auth::RateBook* rates = nullptr;                   // of the node; null: no quota has rates
+    std::function<bool(const Administered&)> audit{};  // false: the log has not taken it
     Declared declared{};
 };
 
@@ -94,7 +94,7 @@ private:
     tl::expected<void, std::string> log_in(std::string_view user,
                                            std::string_view password) override;
     [[nodiscard]] bool may(broker::Right right, std::string_view name) const override;
-    void on_administered(std::string_view api, std::string_view name) override;
+    bool on_administered(std::string_view api, std::string_view name) override;
     [[nodiscard]] const std::string& owner() const override { return owner_; }
     [[nodiscard]] bool stores_owners() const override;
     MonoMs pay(std::uint64_t records, std::uint64_t bytes) override;

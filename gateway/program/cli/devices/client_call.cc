@@ -143,7 +143,8 @@ void print_client(Json& client) {
           Names{"tls", "websocket", "scheme", "product", "device", "username"},
           Names{"user", "filter_deliveries"},
           Names{"certificate_end_ms", "keep_alive_s", "messages_in", "messages_out", "bytes_in"},
-          Names{"bytes_out", "denied_publishes", "dropped_qos0", "set", "session_expiry_s"},
+          Names{"bytes_out", "denied_publishes", "refused_publishes", "dropped_qos0"},
+          Names{"set", "session_expiry_s"},
           Names{"expires_ms", "inbox_messages", "inbox_bytes", "in_flight", "receive_maximum"},
           Names{"dropped", "subscription_count"}}) {
         const display::Rows more = display::rows_of(client, some);

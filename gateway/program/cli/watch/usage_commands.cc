@@ -69,14 +69,33 @@ void print_budgets_in_use(const Json& budgets) {
     }
 }
 
+// Connections and rates, whose quotas are for each node.
+void add_rows_of_nodes(const Json& owner, display::Rows& rows) {
+    const Json quota = owner.value("quota", Json::object());
+    const auto of_node = [&quota](const char* key) {
+        return quota.contains(key) ? amount_text(key, quota.at(key)) + " a node" : "-";
+    };
+    if (owner.contains("connections")) {
+        rows.push_back({owner_text(owner), "connections", owner.at("connections").dump(),
+                        of_node("connections"),
+                        "node " + owner.value("busiest_node", "") + " (" +
+                            owner.at("busiest_node_connections").dump() + ")"});
+    } else if (quota.contains("connections")) {
+        rows.push_back({owner_text(owner), "connections", "0", of_node("connections"), "-"});
+    }
+    for (const char* rate : {"publish_rate", "publish_bytes_rate"}) {
+        if (quota.contains(rate)) {
+            rows.push_back({owner_text(owner), rate, "-", of_node(rate), "-"});
+        }
+    }
+}
+
 void print_owners_of_usage(const Json& usage, std::size_t holdings_max) {
     display::Rows rows{{"OWNER", "BUDGET", "USED", "QUOTA", "LARGEST"}};
     for (const Json& owner : usage.at("owners")) {
         auto holdings = owner.at("holdings").get<Json::array_t>();
         holdings.resize(std::min(holdings.size(), holdings_max));
-        if (holdings.empty()) {
-            rows.push_back({owner_text(owner), "-", "0", "-", "-"});
-        }
+        const std::size_t before = rows.size();
         for (const Json& one : holdings) {
             std::string quota = one.contains("quota") ? amount_in(one, "quota") : "";
             if (one.contains("device_quota")) {
@@ -88,6 +107,10 @@ void print_owners_of_usage(const Json& usage, std::size_t holdings_max) {
                                 ? first_words(one.value("largest", ""), kUsageNameBytesMax) + " (" +
                                       amount_in(one, "largest_used") + ")"
                                 : "-"});
+        }
+        add_rows_of_nodes(owner, rows);
+        if (rows.size() == before) {
+            rows.push_back({owner_text(owner), "-", "0", "-", "-"});
         }
     }
     if (rows.size() == 1) {
@@ -120,7 +143,16 @@ int show_usage(const UsageArguments& arguments) {
         std::cout << "\n`causeway usage OWNER` shows all budgets of one"
                   << (usage->at("more") == true ? ", and --limit shows more owners.\n" : ".\n");
     }
+    if (arguments.owner && arguments.owner->find('/') != std::string::npos &&
+        !usage->at("owners").at(0).value("owner", "").starts_with('@')) {
+        std::cout << "\nThis is the whole product. LARGEST names the device that holds most, and "
+                     "`causeway client show` has the inbox of any one.\n";
+    }
     queue_cli::warn_of_missing_sets(*usage);
+    for (const Json& node : usage->at("missing_nodes")) {
+        std::cerr << "node " << node.get<std::string>()
+                  << " did not answer: its connections are not counted\n";
+    }
     if (usage->at("splitting") == true) {
         std::cerr << "a set has just split: some things are counted twice\n";
     }

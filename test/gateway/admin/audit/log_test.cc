@@ -257,6 +257,36 @@ TEST_F(AuditLog, TooManyThatWaitAreRefusedAtOnce) {
     EXPECT_EQ(read(*log, 0, 10).head.seq, 0U);
 }
 
+TEST_F(AuditLog, ACallerThatFillsWhatWaitsIsRefusedAlone) {
+    std::promise<void> stalled;
+    std::promise<void> go_on;
+    std::size_t written = 0;
+    auto log = open();
+    log->append({}, [&](std::uint64_t) {
+        stalled.set_value();
+        go_on.get_future().wait();
+    });
+    stalled.get_future().wait();
+    const auto taken = [&](const char* who, std::uint64_t of, std::size_t tries) {
+        std::size_t count = 0;
+        for (; tries != 0; --tries) {
+            const auto note = [&written](std::uint64_t seq) { written += seq != 0 ? 1 : 0; };
+            count += log->append({who, "", "PUT /v1/queues/q", {}, of, {}}, note) ? 1 : 0;
+        }
+        return count;
+    };
+    EXPECT_EQ(taken("token:greedy", 0, 5'000), 4'096U);
+    EXPECT_EQ(taken("token:greedy", 1, 1'000), 1'000U) << "the results of what was done";
+    EXPECT_EQ(taken("token:other", 0, 5'000), 455U);
+    EXPECT_EQ(taken("local", 0, 10), 10U);
+    EXPECT_EQ(taken("local", 1, 10), 10U);
+    go_on.set_value();
+    read(*log, 0, 1);
+    EXPECT_EQ(taken("token:greedy", 0, 1), 1U);
+    log.reset();
+    EXPECT_EQ(written, 4'096U + 1'000 + 455 + 20 + 1);
+}
+
 TEST_F(AuditLog, AChangeWaitsForOneReadAtMost) {
     std::vector<std::string> order;
     std::promise<void> queued;

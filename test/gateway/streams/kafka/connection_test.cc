@@ -203,6 +203,15 @@ TEST_F(KafkaBroker, ACommandOfAGroupIsAuditedFirstAndOutlastsItsClient) {
     EXPECT_FALSE(client.ended);
 }
 
+TEST_F(KafkaBroker, NothingIsDeletedThatTheAuditLogDoesNotTake) {
+    client.audit_has_room = false;
+    client.send(kafka::DeleteTopicsRequest{{"s"}});
+    turn();
+    EXPECT_EQ(client.audited, "DeleteTopics");
+    EXPECT_TRUE(set.commands.empty());
+    EXPECT_EQ(client.ended, Ending::kUnanswerable);
+}
+
 TEST_F(KafkaBroker, OnlyASetWithoutALeaderFailsAFetch) {
     for (int step = 0; step < 3; ++step) {
         set.late = step >= 1;

@@ -117,13 +117,17 @@ struct ManualClient final : Peer {
         return {};
     }
     [[nodiscard]] bool may(Right, std::string_view) const override { return true; }
-    void on_administered(std::string_view api, std::string_view) override { audited += api; }
+    bool on_administered(std::string_view api, std::string_view) override {
+        audited += api;
+        return audit_has_room;
+    }
     [[nodiscard]] const std::string& host() const override { return address; }
     [[nodiscard]] const std::string& owner() const override { return logged_in_as; }
     [[nodiscard]] bool stores_owners() const override { return true; }
     MonoMs pay(std::uint64_t, std::uint64_t) override { return 0; }
 
     std::string logged_in_as;
+    bool audit_has_room = true;
 
     // In the highest version that has the classic encoding.
     template <typename Request>

@@ -30,6 +30,9 @@ interface Owner {
   description?: string;
   gone?: boolean;
   holdings: Holding[];
+  connections?: number;
+  busiest_node?: string;
+  busiest_node_connections?: number;
   quota?: { revision: number; connections?: number; publish_rate?: number; publish_bytes_rate?: number };
 }
 
@@ -167,6 +170,8 @@ function OneOwner({ owner, budgets }: { owner: Owner; budgets: Budget[] }) {
       <Holdings owner={owner} />
       <Facts
         of={{
+          Connections: owner.connections,
+          "Most at one node": owner.busiest_node && `${owner.busiest_node_connections} at ${owner.busiest_node}`,
           "Quota of connections to each node": connections,
           "Quota of messages a second at each node": publish_rate,
           "Quota of bytes a second at each node": publish_bytes_rate && bytes(publish_bytes_rate),
@@ -190,6 +195,7 @@ function Most({ owner }: { owner: Owner }) {
           )}
         </div>
       ))}
+      {owner.connections !== undefined && <div>Connections: {number(owner.connections)}</div>}
     </>
   );
 }

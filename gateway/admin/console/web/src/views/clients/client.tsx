@@ -29,6 +29,7 @@ function ConnectionCard({ identity, counters, ...connection }: Connection) {
           "It sent": `${count(counters.messages_in, "message")}, ${bytes(counters.bytes_in)}`,
           "It got": `${count(counters.messages_out, "message")}, ${bytes(counters.bytes_out)}`,
           "Denied publishes": alarming(counters.denied_publishes),
+          "Publishes without room": alarming(counters.refused_publishes ?? 0),
           "Dropped at QoS 0": alarming(counters.dropped_qos0),
         }}
       />

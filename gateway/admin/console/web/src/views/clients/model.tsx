@@ -16,7 +16,7 @@ export interface Connection {
   counters: Record<
     "messages_in" | "messages_out" | "bytes_in" | "bytes_out" | "denied_publishes" | "dropped_qos0",
     number
-  >;
+  > & { refused_publishes?: number };
 }
 
 export interface ClientRow {

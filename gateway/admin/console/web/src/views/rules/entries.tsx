@@ -8,7 +8,7 @@ import { Diff } from "./diff";
 import { check, draft } from "./draft";
 import { type Canary, type Diagnostic, type RuleFile, type RuleSets, CANARY_PATH, activeFiles } from "./model";
 
-/** Takes all that forms create, because a version has at most 64 files. */
+/** Takes all that forms create, because the files of a version are limited in number. */
 const OWN_FILE = "console.json";
 
 /** The key that names an entry, which also tells its kind. */
