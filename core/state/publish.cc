@@ -26,6 +26,14 @@ trace::Copy copy_for(const RouteOutput& output) {
                                            : steps::queue(output.target);
 }
 
+// Most publishes name no holder. The client id of a device begins with its product.
+WayReserves::Claim claim_of(const Publish& command, WayReserves::Kind kind) {
+    const std::string_view name = command.holder.empty() ? command.client_id : command.holder;
+    const bool has_owner = !command.holder.empty() || !member_in(name).empty();
+    return {kind, has_owner ? owner_in(name) : "", name,
+            name.size() + command.topic.size() + command.body.size() + command.outputs.size()};
+}
+
 }  // namespace
 
 Item Publisher::item_of(const RouteOutput& output, const Origin& origin) {
@@ -62,11 +70,10 @@ std::string Publisher::shortage_for(const Publish& command) const {
     return full;
 }
 
-ResultCode Publisher::check(const Publish& command, const Origin& origin) const {
+std::optional<std::string> Publisher::lack(const Publish& command, const Origin& origin) const {
     if (context_.shortages.any()) {
         if (const std::string full = shortage_for(command); !full.empty()) {
-            steps::refused(context_, command.body, full + " is full");
-            return ResultCode::kQuotaExceeded;
+            return full + " is full";
         }
     }
     Needs needs(context_, retained_);
@@ -85,17 +92,14 @@ ResultCode Publisher::check(const Publish& command, const Origin& origin) const 
             needs.add_republish(output, command.client_id);
         } else if (is_for_stream(output)) {
             if (const auto full = streams_.lack(output, record_of(output, origin)); !full.empty()) {
-                steps::refused(context_, command.body, full + " is full");
-                return ResultCode::kQuotaExceeded;
+                return full + " is full";
             }
         } else if (output.kind == RouteKind::kObservation || output.kind == RouteKind::kShadow) {
             const bool observes = output.kind == RouteKind::kObservation;
             if (!context_.layout.owns(output.target)) {
                 needs.add_forwarded(output.target, output.body, {});
             } else if (observes ? !keys_.has_room() : !shadows_.has_room()) {
-                steps::refused(context_, command.body,
-                               observes ? "too much waits for the rules" : "too many ask at once");
-                return ResultCode::kQuotaExceeded;
+                return observes ? "too much waits for the rules" : "too many ask at once";
             }
         } else if (output.kind != RouteKind::kParked) {
             const std::uint64_t bytes = item_of(output, origin).bytes();
@@ -107,13 +111,23 @@ ResultCode Publisher::check(const Publish& command, const Origin& origin) const 
         }
     }
     if (in.failed()) {
+        return std::nullopt;
+    }
+    const auto full = needs.lack(queues_, peers_, command.holder);
+    return full ? *full + " is full" : "";
+}
+
+ResultCode Publisher::check(const Publish& command, const Origin& origin) const {
+    const std::optional<std::string> cause = lack(command, origin);
+    if (!cause) {
         return ResultCode::kInvalid;
     }
-    if (const auto full = needs.lack(queues_, peers_, command.holder)) {
-        steps::refused(context_, command.body, *full + " is full");
-        return ResultCode::kQuotaExceeded;
+    const auto fits = [&] { return lack(command, origin) == ""; };
+    if (cause->empty() || peers_.reserves().lend(claim_of(command, WayReserves::kWays), fits)) {
+        return ResultCode::kOk;
     }
-    return ResultCode::kOk;
+    steps::refused(context_, command.body, *cause);
+    return ResultCode::kQuotaExceeded;
 }
 
 bool Publisher::reaches_all() const {
@@ -374,7 +388,8 @@ ResultCode Publisher::publish_covered(const Publish& command, const Origin& orig
     std::string held;
     encode(CommandHeader{}, part, held);
     const GroupId owner = context_.layout.owner(command.key());
-    if (code == ResultCode::kOk && !covering_.has_room(owner, held.size())) {
+    if (code == ResultCode::kOk && !covering_.has_room(owner, held.size()) &&
+        !peers_.reserves().lend(claim_of(part, WayReserves::kCovers), [] { return true; })) {
         steps::refused(context_, command.body, "its set has no leader, and the partner is full");
         code = ResultCode::kQuotaExceeded;
     }

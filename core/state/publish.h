@@ -102,6 +102,8 @@ private:
     // kOk, kQuotaExceeded or kInvalid (bytes that are no outputs). The message, unless it goes to
     // subscribers only, and all outputs must fit together, before anything is done.
     [[nodiscard]] ResultCode check(const Publish& command, const Origin& origin) const;
+    // Why it is refused, in words; empty: all fits. Nullopt: its outputs are invalid.
+    [[nodiscard]] std::optional<std::string> lack(const Publish& command, const Origin& origin) const;
     // What this set or another is known to have no room for, in words; empty: nothing that the
     // publish needs.
     [[nodiscard]] std::string shortage_for(const Publish& command) const;

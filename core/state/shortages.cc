@@ -199,6 +199,24 @@ void Shortages::review_shares() {
     }
 }
 
+// A reserve is whole again once a 16th of all that it stands behind is free.
+void Shortages::review_reserves() {
+    WayReserves& reserves = uses_.peers.reserves();
+    const auto has_full_ways = [](const ShortageRow::Heard& one) { return one.shortage.ways; };
+    if (reserves.has_lent(WayReserves::kWays) && !uses_.peers.any_is_full(true) &&
+        std::ranges::none_of(row_.heard, has_full_ways)) {
+        reserves.refill(WayReserves::kWays);
+    }
+    const std::uint64_t limit = context_.meta.limits.cover_bytes_max;
+    const auto has_full_cover = [limit](const auto& known) {
+        return known.second.cover.bytes > limit - limit / 16;
+    };
+    if (reserves.has_lent(WayReserves::kCovers) &&
+        std::ranges::none_of(uses_.peers.all(), has_full_cover)) {
+        reserves.refill(WayReserves::kCovers);
+    }
+}
+
 void Shortages::end_entry() {
     if (!context_.since(kLevelOfBackpressure)) {
         return;
@@ -210,6 +228,7 @@ void Shortages::end_entry() {
     };
     set_flag(own.disk, meta.limits.disk_low);
     set_flag(own.ways, uses_.peers.any_is_full(own.ways));
+    review_reserves();
     const bool above = meta.retained_messages > meta.limits.retained.messages_max ||
                        meta.retained_bytes > meta.limits.retained.bytes_max;
     set_flag(own.retained, above && uses_.retained.is_beyond({}));
@@ -241,7 +260,7 @@ std::string Shortages::lack(const Outgoing& message, bool at_home) const {
     const bool ours = context_.layout.owns(message.topic);
     if (!ours && (!at_home || message.retain || uses_.fanout.is_wanted_by_owner(message.topic))) {
         const GroupId owner = context_.layout.owner(message.topic);
-        if (row_.of(owner).ways && message.qos != 0) {
+        if (row_.of(owner).ways && message.qos != 0 && !uses_.peers.reserves().is_open()) {
             return "a way from set " + std::to_string(owner.value());
         }
         const std::string_view holder = context_.holder_of(message.holder);

@@ -64,6 +64,7 @@ private:
     [[nodiscard]] FullInbox describe(const Session& session) const;
     void review_inboxes();
     void review_shares();
+    void review_reserves();
     void store();
 
     Context& context_;

@@ -286,7 +286,7 @@ bool Splitting::walk_sessions(bool ghosts) {
     SessionParts& sessions = uses_.sessions;
     std::uint64_t after = ByteReader(row_.cursor).varint();
     const std::uint64_t made = context_.counters().peer.made;
-    for (std::size_t done = 0; done < kSplitSlice && !uses_.peers.slice_is_full(made);) {
+    for (std::size_t done = 0; done < kSplitSlice && !slice_is_full(context_, made);) {
         const auto next = sessions.table.all().upper_bound(after);
         if (next == sessions.table.all().end()) {
             return true;

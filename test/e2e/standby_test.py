@@ -137,7 +137,7 @@ class Scene:
         self.others = [cluster.node(number) for number in voters[self.partner] - voters[self.away]]
         self.names = itertools.count()
         permissions = [{"effect": "allow", "action": "both", "topics": ["${product}/${device}/#", "shared/#"]}]
-        for product, standby in (("meter", True), ("plain", False)):
+        for product, standby in (("meter", True), ("plain", False), ("valve", True)):
             ask(self.first, "PUT", f"/v1/products/{product}",
                 {"auth": ["password"], "permissions": permissions, "standby": standby})
         self.app = next(name for name in map("app{}".format, self.names) if self.subscribes(name) == self.partner)
@@ -156,17 +156,17 @@ class Scene:
         """Returns its home, and keeps the session if that is the partner."""
         app = Wire(self.first, name).accepted()
         if (home := self.home_of(name)) == self.partner:
-            app.subscribe("meter/+/up", 1)
+            app.subscribe("+/+/up", 1)
         app.close()
         return home
 
-    def device(self, node, product="meter"):
-        """One that is at home in the set, and connected to that node."""
+    def device(self, node, product="meter", home=None):
+        """One that is at home in the set, or in `home`, and connected to that node."""
         while True:
             key = f"{product}/d{next(self.names)}"
             ask(self.first, "PUT", f"/v1/devices/{key}", {"password": PASSWORD})
             device = online(node, key)
-            if self.home_of(key) == self.away:
+            if self.home_of(key) == (home or self.away):
                 return device
             device.close()
 
@@ -194,8 +194,8 @@ class Scene:
         wait_until("all is handed back", lambda: self.total("held_bytes") + self.total("covers") == 0,
                    5 * PATIENCE_S, 0.2)
 
-    def inbox(self):
-        app, got = Wire(self.others[0], self.app).accepted(), []
+    def inbox(self, client_id=None):
+        app, got = Wire(self.others[0], client_id or self.app).accepted(), []
         while arrived := app.read(3):
             body = arrived[1]
             at = 2 + struct.unpack(">H", body[:2])[0]
@@ -213,10 +213,11 @@ class Scene:
 
 
 @contextlib.contextmanager
-def five_nodes(rules=()):
+def five_nodes(rules=(), limits=None):
     with tempfile.TemporaryDirectory(prefix="causeway-standby-") as folder:
         pathlib.Path(folder, "all.json").write_text(json.dumps(rules))
-        overrides = {"cluster": {"balance_leaders_after_s": 0}, "alarms": {"interval_ms": 500, "raise_after_s": 1}}
+        overrides = {"cluster": {"balance_leaders_after_s": 0}, "alarms": {"interval_ms": 500, "raise_after_s": 1},
+                     "limits": limits or {}}
         cluster = LocalCluster.fresh(PROGRAM, 3, 4, folder, overrides)
         for node in cluster.nodes:
             config = json.loads((node.folder / "config.json").read_text())
@@ -338,6 +339,8 @@ def test_a_long_outage_fills_the_partner():
     """More messages than the way between two sets holds, and then all the bytes that a partner holds by default."""
     with five_nodes() as scene:
         device = scene.device(scene.others[0])
+        neighbours = [scene.device(scene.others[0], product) for product in ("meter", "valve")]
+        sender = Sender(scene.others[0], scene.queue(ordered=True))
         for victim in scene.victims:
             victim.kill()
         while device.acknowledged < 150_000:
@@ -346,12 +349,39 @@ def test_a_long_outage_fills_the_partner():
         while device.send_more(8, "bulk", "x" * 250_000):
             assert device.acknowledged < small + 5_000
         assert scene.total("held_bytes", [scene.survivor, *scene.others]) > (1 << 30) - 300_000
+        assert all(one.send_more(20, padding="x" * 100_000) for one in neighbours)
+        sender.send_more(1)
+        assert not device.send_more(8, "bulk", "x" * 250_000)
         began = time.monotonic()
         scene.await_hand_back()
         print(f"        the nodes started and took back 1 GiB in {time.monotonic() - began:.1f} s")
         device.acknowledged = small
         assert device.send_more(10)
-        assert judge(scene.inbox(), [device]) == 0
+        assert judge(scene.inbox(), [device, *neighbours]) == 0
+        assert judge(scene.browse(sender.queue), [sender]) == 0
+
+
+def test_neighbours_go_on_beside_a_device_that_fills_the_way():
+    """The devices' own set lives, but that of their subscriber is away."""
+    with five_nodes(limits={"ways_bytes_max": 64 << 20}) as scene:
+        wild, *neighbours = (scene.device(scene.others[0], product, scene.partner)
+                             for product in ("meter", "meter", "plain"))
+        for name in map("far{}".format, scene.names):
+            app = Wire(scene.first, name).accepted()
+            if scene.home_of(name) == scene.away:
+                app.subscribe("+/+/far", 1)
+                app.close()
+                break
+            app.close()
+        for victim in scene.victims:
+            victim.kill()
+        while wild.send_more(1, "far", "x" * 20_000):
+            assert wild.acknowledged < 4_000
+        assert all(one.send_more(10, "far", "x" * 5_000) for one in neighbours)
+        assert not wild.send_more(1, "far", "x" * 20_000)
+        wild.acknowledged -= 2
+        scene.await_hand_back()
+        assert judge(scene.inbox(name), [wild, *neighbours]) == 0
 
 
 if __name__ == "__main__":

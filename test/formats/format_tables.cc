@@ -22,6 +22,7 @@
 #include "core/state/table/ledger_fields.h"
 #include "core/state/table/row_fields.h"
 #include "core/state/table/spread_row.h"
+#include "core/state/table/way_reserves.h"
 #include "core/store/extent_fields.h"
 #include "core/streaming/cursor_fields.h"
 #include "core/streaming/settings.h"
@@ -108,6 +109,7 @@ std::string state_rows() {
         row<state::SpreadRow>("spread"),
         row<state::AccountRow>("account"),
         row<state::RetainerRow>("retainer"),
+        row<state::ReserveRow>("reserve"),
     });
 }
 

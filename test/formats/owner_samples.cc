@@ -2,14 +2,17 @@
 #include <string>
 #include <vector>
 
+#include "core/keyed/model.h"
 #include "core/message/peer.h"
 #include "core/message/run.h"
 #include "core/message/usage.h"
 #include "core/queue/fields.h"
+#include "core/state/partition/fields.h"
 #include "core/state/partition/group_fields.h"
 #include "core/state/queue/fields.h"
 #include "core/state/table/context.h"
 #include "core/state/table/ledger_fields.h"
+#include "core/state/table/way_reserves.h"
 #include "core/streaming/fields.h"
 #include "test/core/message/runs.h"
 #include "test/formats/samples.h"
@@ -39,6 +42,10 @@ void add_samples_of_apps(std::vector<Sample>& all) {
     state::ConsumerGroupRow group;
     group.holder = "@token:a";
     all.push_back(flat_sample("owners/group_row", group));
+    all.push_back(flat_sample("owners/producer", state::ProducerRow{1, 300, {{2, 3, 4}}, 5, 6}));
+    keyed::Observation birth;
+    birth.holder = "red/d1";
+    all.push_back(record_sample("owners/birth", birth));
 }
 
 }  // namespace
@@ -78,6 +85,7 @@ void add_owner_samples(std::vector<Sample>& all) {
     all.push_back(flat_sample("owners/retainer", state::RetainerRow{2, 300}));
     all.push_back(
         flat_sample("owners/account", state::AccountRow{{{3, {0, 1, 2}, "d1", 2}}, allowances}));
+    all.push_back(flat_sample("owners/reserve", state::ReserveRow{300, {{7, 200}}}));
     state::Shortage shortage;
     shortage.shares = {{Budget::kStreamBytes, "@token:a/s"}};
     all.push_back(flat_sample("owners/shortage", shortage));

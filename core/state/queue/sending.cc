@@ -72,7 +72,16 @@ mq::Fault Sending::check(std::string_view queue, const mq::Message& message, Amo
     }
     ++before.messages;
     before.bytes += message.bytes();
-    return has_room(queue, forwards(queue, message), before) ? mq::Fault::kNone : mq::Fault::kFull;
+    const bool forwarded = forwards(queue, message);
+    const auto fits = [&] { return has_room(queue, forwarded, before); };
+    const auto borrows = [&] {
+        return peers_.reserves().lend(
+            {before.cover != 0 ? WayReserves::kCovers : WayReserves::kWays,
+             part == nullptr ? owner_in(holder) : owner_in(part->settings().holder), queue,
+             message.bytes()},
+            fits);
+    };
+    return fits() || (forwarded && borrows()) ? mq::Fault::kNone : mq::Fault::kFull;
 }
 
 mq::Outcome Sending::put(std::string_view queue, Stored stored, CoverNumber cover,

@@ -69,7 +69,8 @@ GroupId Covering::set_of(CoverNumber number) const {
 bool Covering::has_room(GroupId owner, std::uint64_t bytes) const {
     const Peer* peer = peers_.find(owner);
     return (peer == nullptr ? 0 : peer->cover.bytes) + bytes + kCoveredHeadBytes <=
-           context_.meta.limits.cover_bytes_max;
+               context_.meta.limits.cover_bytes_max ||
+           peers_.reserves().is_open();
 }
 
 void Covering::hold(CoverNumber number, GroupId owner, std::string_view command) {

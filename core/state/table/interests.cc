@@ -139,7 +139,7 @@ void Interests::drop(std::string_view filter) {
 bool Interests::fit_slice(std::string& after) {
     constexpr int kFilters = 1'024;
     const std::uint64_t made = context_.counters().peer.made;
-    for (int i = 0; i < kFilters && !peers_.slice_is_full(made); ++i) {
+    for (int i = 0; i < kFilters && !slice_is_full(context_, made); ++i) {
         const auto next = asked_.upper_bound(after);
         if (next == asked_.end()) {
             return true;

@@ -48,7 +48,7 @@ constexpr std::uint64_t kItemBytes = 32;
 // Each way has a part of the share for itself, so that a set which is away cannot use up the room
 // of the ways to those that are alive. The rest goes to whichever way needs it.
 bool way_fits(const Context& context, const Peers& peers, GroupId set, std::uint64_t messages,
-              std::uint64_t bytes) {
+              std::uint64_t bytes, bool in_reserve = false) {
     const StateLimits& limits = context.meta.limits;
     bytes += messages * kItemBytes;
     if (const Peer* peer = peers.find(set)) {
@@ -64,7 +64,7 @@ bool way_fits(const Context& context, const Peers& peers, GroupId set, std::uint
             bytes += other == set ? 0 : std::max(reserved, peer == nullptr ? 0 : peer->own_bytes());
         }
     }
-    return messages <= limits.peer.messages_max && bytes <= limits.peer.bytes_max;
+    return messages <= limits.peer.messages_max && (in_reserve || bytes <= limits.peer.bytes_max);
 }
 
 bool is_above(const Context& context, const Peer* peer, std::uint64_t messages,
@@ -95,7 +95,7 @@ bool Peers::load() {
             context_.with_covers.insert(set);
         }
     }
-    return ok;
+    return ok && reserves_.load();
 }
 
 void Peers::acknowledge(Peer& peer, std::uint64_t upto) {
@@ -125,6 +125,7 @@ void Peers::flush() {
         peer.dirty = false;
     }
     dirty_.clear();
+    reserves_.flush();
 }
 
 void Peers::mark(Peer& peer) {
@@ -155,7 +156,7 @@ const Peer* Peers::find(GroupId set) const {
 }
 
 bool Peers::has_room(GroupId set, std::uint64_t messages, std::uint64_t bytes) const {
-    return way_fits(context_, *this, set, messages, bytes) && !context_.shortages.of(set).disk;
+    return way_fits(context_, *this, set, messages, bytes, reserves_.is_open()) && !context_.shortages.of(set).disk;
 }
 
 bool Peers::any_is_full(bool nearly) const {
@@ -247,9 +248,9 @@ std::uint64_t Peers::signal(GroupId set, PeerItemKind kind, std::uint64_t number
     return append(set, item);
 }
 
-bool Peers::slice_is_full(std::uint64_t made) const {
-    return context_.counters().peer.made - made >
-           std::min(context_.meta.limits.peer.messages_max / 8, 4 * kBatchItemsMax);
+bool slice_is_full(const Context& context, std::uint64_t made) {
+    return context.meta.counters.peer.made - made >
+           std::min(context.meta.limits.peer.messages_max / 8, 4 * kBatchItemsMax);
 }
 
 void Peers::end_slice(std::uint64_t made) {

@@ -22,6 +22,7 @@
 #include "core/message/peer.h"
 #include "core/state/table/item.h"
 #include "core/state/table/peer_wills.h"
+#include "core/state/table/way_reserves.h"
 
 namespace causeway::state {
 
@@ -77,6 +78,10 @@ struct PeerBatch {
     std::string items;
 };
 
+// The interests that a split tells must not push out messages. So a slice ends once it has appended
+// its share since Counters::peer_made was `made`.
+[[nodiscard]] bool slice_is_full(const Context& context, std::uint64_t made);
+
 class Peers {
 public:
     Peers(Context& context, Items& items) : context_(context), items_(items) {}
@@ -90,6 +95,7 @@ public:
     // Whether so many more items of so many bytes (peer_item_bytes_max) fit, and that set has room
     // on its disk.
     [[nodiscard]] bool has_room(GroupId set, std::uint64_t messages, std::uint64_t bytes) const;
+    [[nodiscard]] WayReserves& reserves() { return reserves_; }
     [[nodiscard]] bool has_room_for_control(GroupId set) const;
     // Some stream is beyond its bound. With `nearly`, that holds until a 16th of it is free.
     [[nodiscard]] bool any_is_full(bool nearly) const;
@@ -103,10 +109,7 @@ public:
 
     // The same for an item that has at most a number. A kMark without one says nothing.
     std::uint64_t signal(GroupId set, PeerItemKind kind, std::uint64_t number = 0);
-    // The interests that a split tells must not push out messages. So a slice ends once it has
-    // appended its share since Counters::peer_made was `made`, and the next waits until they
-    // arrived.
-    [[nodiscard]] bool slice_is_full(std::uint64_t made) const;
+    // After a slice of a split (slice_is_full), the next waits until its items have arrived.
     void end_slice(std::uint64_t made);
     [[nodiscard]] bool slice_has_arrived() const;
     // Effect: these items are removed as applied, though earlier ones are not acknowledged.
@@ -155,6 +158,7 @@ private:
     std::map<GroupId, Peer> peers_;
     std::vector<GroupId> dirty_;
     PeerWills wills_{context_};
+    WayReserves reserves_{context_};
     std::string scratch_;
 };
 

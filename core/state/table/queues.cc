@@ -238,6 +238,8 @@ void Queues::emit(const Event& event) {
     if (!context_.wants(event.kind)) {
         return;
     }
+    // One message can make an event for each of its copies, and gateways need beats meanwhile.
+    context_.spend(kSliceCost / 2'048);
     Queue& self = open(QueueKind::kSelf, "self");
     std::string encoded;
     causeway::encode(event, encoded);

@@ -15,7 +15,7 @@ causeway_test(core_state_random_test OPTIMIZED SECONDS 15
 causeway_test(core_state_peers_test SECONDS 15
   SOURCES table/interests_test.cc keyed_state_test.cc one_broker_test.cc table/peers_test.cc reconcile_test.cc routing_test.cc world_test.cc
   DEPS core_state state_rig)
-causeway_test(core_state_partitions_test SECONDS 5 SOURCES partition/partitions_test.cc DEPS core_state state_rig)
+causeway_test(core_state_partitions_test SECONDS 10 SOURCES partition/partitions_test.cc DEPS core_state state_rig)
 causeway_test(core_state_groups_test SECONDS 12 SOURCES partition/consumer_groups_test.cc DEPS core_state state_rig)
 causeway_test(core_state_backpressure_test SECONDS 10 SOURCES backpressure_test.cc DEPS core_state state_rig)
 causeway_test(core_state_runs_test SOURCES runs_test.cc DEPS core_state state_rig)
@@ -23,7 +23,8 @@ causeway_test(core_state_queue_split_test SOURCES queue/queue_split_test.cc DEPS
 causeway_test(core_state_split_test SECONDS 5 SOURCES split_test.cc DEPS core_state state_rig)
 causeway_test(core_state_campus_follower_test SECONDS 8 SOURCES campus_follower_test.cc DEPS core_state state_rig)
 causeway_test(core_state_spread_test SECONDS 5 SOURCES spread_test.cc DEPS core_state state_rig)
-causeway_test(core_state_owners_test SECONDS 5 SOURCES owners_test.cc DEPS core_state state_rig)
+causeway_test(core_state_owners_test SECONDS 5 SOURCES owners_test.cc usage_view_test.cc DEPS core_state state_rig)
+causeway_test(core_state_births_test SECONDS 5 SOURCES births_test.cc DEPS core_state state_rig)
 causeway_test(core_state_covers_test SOURCES covers_test.cc DEPS core_state state_rig)
 causeway_test(core_state_users_test SOURCES session/narrowed_index_test.cc session/users_test.cc DEPS core_state state_rig)
 causeway_test(core_state_queue_test

@@ -122,6 +122,57 @@ TEST_P(Backpressure, AFullWayRefusesOnlyWhatNeedsItAndKeepsWills) {
     EXPECT_EQ(a.publish(in_a + "/b", "x"), kOk);
 }
 
+// INV-fair-share.
+TEST_P(Backpressure, AFullWayHasAReserveForThoseWithLittle) {
+    limits = {.peer = {.bytes_max = 1'000'000}, .level = kLevelOfOwners};
+    sets.limits(limits);
+    subscribe(in_b, in_a + "/#");
+    std::uint64_t accepted = 0;
+    const auto flood = [&](const std::string& client, std::uint64_t most = 1'000,
+                           std::size_t bytes = 1'000) {
+        Publish command;
+        command.client_id = client;
+        command.topic = in_a;
+        const std::uint64_t before = accepted;
+        while (accepted - before < most && a.publish(0, command, std::string(bytes, 'x')) == kOk) {
+            ++accepted;
+        }
+        return accepted - before;
+    };
+    for (int outage = 0; outage < 2; ++outage) {
+        EXPECT_GE(flood("red/d1", 1'000, 50'000), 18U);
+        EXPECT_GT(flood("red/d1"), 10U);
+        EXPECT_EQ(flood("red/d2", 5), 5U);
+        for (int device = 0; device < 70; ++device) {
+            flood("red/n" + std::to_string(device), 1);
+        }
+        EXPECT_EQ(flood("red/newcomer"), 0U) << "its product has had half of the reserve";
+        EXPECT_EQ(flood("blue/d1", 5), 5U);
+        EXPECT_EQ(flood("red/d1"), 0U);
+        for (int product = 0; product < 40; ++product) {
+            flood(std::to_string(product) + "/d1");
+        }
+        EXPECT_LE(a.machine().peers().at(0).bytes, 1'125'000U);
+        sets.pump();
+        EXPECT_EQ(b.statistics().inbox_messages, accepted);
+    }
+}
+
+TEST_P(Backpressure, ASetWithAFullWayIsForwardedALittleOfEachClient) {
+    limits = {.peer = {.bytes_max = 100'000}, .level = kLevelOfOwners};
+    sets.limits(limits);
+    subscribe(in_b, in_a + "/#");
+    while (fill(in_a) != 0) {
+    }
+    const PeerBatch notice = a.machine().read_peer(GroupId(3), 0, 1U << 20);
+    sets.lead(3, PeerItems{GroupId(1), notice.first, notice.items});
+    int accepted = 0;
+    while (accepted < 100 && forward(in_c, in_a) == kOk) {
+        ++accepted;
+    }
+    EXPECT_THAT(accepted, ::testing::AllOf(::testing::Gt(5), ::testing::Lt(15)));
+}
+
 TEST_P(Backpressure, TheWaysOfASetShareTheirBound) {
     subscribe(in_b, in_a + "/b");
     subscribe(in_c, "$share/g/" + in_a + "/c");

@@ -175,6 +175,7 @@ void Rig::new_leader() { apply(SharedBytes{}); }
 void Rig::apply(const SharedBytes& entry) {
     index_ = machine_->applied().next();
     out_.clear();
+    out_.meter = &meter_;
     machine_->apply(index_, entry, out_);
     machine_->commit();
     last_entry_ = entry;

@@ -87,6 +87,8 @@ public:
     void pass_s(SetMs s);
 
     [[nodiscard]] const Outputs& out() const { return out_; }
+    // Of all entries so far (core/state/table/cost.h).
+    [[nodiscard]] std::uint64_t cost() const { return meter_.spent; }
     // The deliveries of the last entry to a stream, as text.
     [[nodiscard]] std::vector<std::string> delivered(StreamId stream) const;
     [[nodiscard]] const StreamOutputs& outputs(StreamId stream) const;
@@ -116,6 +118,7 @@ private:
     Index index_;
     SetMs now_ = 1'000'000;
     Outputs out_;
+    CostMeter meter_;
     SharedBytes last_entry_;
     std::map<StreamId, std::uint64_t> seqs_;
 };

@@ -161,6 +161,26 @@ TEST_P(Storms, StepsEndTheConnectionsOfAFleetThatDisconnectsAtOnce) {
     EXPECT_EQ(rig.counters().self_made, 0U);
 }
 
+TEST_P(Storms, RetainedMessagesPassTheStepsThatEndAFleet) {
+    rig.publish("large", std::string(kReplayAtOnceBytes, 'x'), 0, true);
+    rig.publish("kept", "1", 0, true);
+    const auto sent_by_first_step = [&](std::uint32_t level) {
+        set_level(level);
+        Subscribe large{rig.open(s, "first" + std::to_string(level), ++nonce), {}};
+        large.filters.emplace_back().filter = "large";
+        Subscribe other{rig.open(s, "second" + std::to_string(level), ++nonce), {}};
+        other.filters.emplace_back().filter = "kept";
+        come_and_leave(1'000);
+        rig.entry({rig.numbered(s, large), rig.numbered(s, other)});
+        rig.step();
+        const std::size_t sent = rig.delivered(s).size();
+        rig.settle();
+        return sent;
+    };
+    EXPECT_EQ(sent_by_first_step(kLevelOfOwners - 1), 0U);
+    EXPECT_EQ(sent_by_first_step(kLevelOfOwners), 1U);
+}
+
 TEST_P(Storms, ADisconnectThatWaitsCancelsTheWillThoughItsClientReturnsOrItsGatewayDies) {
     set_level(kLevelOfGoodbyes);
     const StreamId other = rig.hello(2);

@@ -263,6 +263,18 @@ TEST_P(EventsTest, DroppedForAReason) {
                                     "payload=late from=p qos=1"));
 }
 
+// Else the events of one slice of copies take longer than gateways wait for a beat.
+TEST_P(EventsTest, CountAsCostOfTheirEntry) {
+    const auto cost_of_a_drop = [this] {
+        const std::uint64_t before = rig.cost();
+        rig.publish("nobody", "x");
+        return rig.cost() - before;
+    };
+    const std::uint64_t without = cost_of_a_drop();
+    ask(mask_of(EventKind::kMessageDropped));
+    EXPECT_GE(cost_of_a_drop(), without + 16);
+}
+
 TEST_P(EventsTest, DeadLettersOfQueuesAndSinks) {
     ask(mask_of(EventKind::kQueueDeadLetter));
     QueueDeclare declare;

@@ -1,0 +1,99 @@
+#include "core/state/table/way_reserves.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "core/base/hash.h"
+#include "core/state/table/row_codec.h"
+#include "core/state/table/tables.h"
+
+namespace causeway::state {
+
+template struct RowCodec<ReserveRow>;
+
+namespace {
+
+// Above what an item adds to the bytes of its message.
+constexpr std::uint64_t kItemHeadBytes = 128;
+
+using Borrower = ReserveRow::Borrower;
+
+std::uint64_t lent_to(const ReserveRow& row, std::uint64_t hash) {
+    const auto found = std::ranges::find(row.borrowers, hash, &Borrower::hash);
+    return found == row.borrowers.end() ? 0 : found->bytes;
+}
+
+void count_loan(std::vector<Borrower>& borrowers, Borrower loan) {
+    if (const auto found = std::ranges::find(borrowers, loan.hash, &Borrower::hash);
+        found != borrowers.end()) {
+        found->bytes += loan.bytes;
+        return;
+    }
+    borrowers.push_back(loan);
+    if (borrowers.size() > ReserveRow::kBorrowersMax) {
+        const std::uint64_t least = std::ranges::min(borrowers, {}, &Borrower::bytes).bytes;
+        for (Borrower& one : borrowers) {
+            one.bytes -= least;
+        }
+        std::erase_if(borrowers, [](const Borrower& one) { return one.bytes == 0; });
+    }
+}
+
+}  // namespace
+
+bool WayReserves::load() {
+    std::string bytes;
+    return std::ranges::all_of(std::array{kWays, kCovers}, [&](Kind kind) {
+        return !context_.kv.get(key_of(Table::kReserve, kind), bytes) ||
+               read_row(bytes, rows_[kind]);
+    });
+}
+
+void WayReserves::flush() {
+    for (const Kind kind : {kWays, kCovers}) {
+        if (!std::exchange(changed_[kind], false)) {
+            continue;
+        }
+        if (has_lent(kind)) {
+            put_row(context_.kv, key_of(Table::kReserve, kind), rows_[kind]);
+        } else {
+            context_.kv.erase(key_of(Table::kReserve, kind));
+        }
+    }
+}
+
+// An owner may have as much as is still free, and a member an eighth of that.
+bool WayReserves::lend(const Claim& claim, absl::FunctionRef<bool()> fits) {
+    if (!context_.since(kLevelOfOwners)) {
+        return false;
+    }
+    const StateLimits& limits = context_.meta.limits;
+    ReserveRow& row = rows_[claim.kind];
+    const std::uint64_t size =
+        (claim.kind == kWays ? limits.peer.bytes_max : limits.cover_bytes_max) / kReserveParts;
+    const std::uint64_t free = size - std::min(size, row.lent);
+    const std::uint64_t bytes = claim.bytes + kItemHeadBytes;
+    const std::uint64_t owner = hash64(claim.owner);
+    const std::uint64_t member = 3 * owner + hash64(claim.member) + 1;
+    if (lent_to(row, owner) + bytes > free || lent_to(row, member) + bytes > free / kReserveParts) {
+        return false;
+    }
+    open_ = true;
+    const bool is_lent = fits();
+    open_ = false;
+    if (is_lent) {
+        row.lent += bytes;
+        count_loan(row.borrowers, {owner, bytes});
+        count_loan(row.borrowers, {member, bytes});
+        changed_[claim.kind] = true;
+    }
+    return is_lent;
+}
+
+void WayReserves::refill(Kind kind) {
+    rows_[kind] = {};
+    changed_[kind] = true;
+}
+
+}  // namespace causeway::state
