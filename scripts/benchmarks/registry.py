@@ -12,7 +12,7 @@ from pathlib import Path
 from benchmarks import arguments
 from rig.cluster import own_hosts
 from rig.hub import Hub
-from rig.process import output_of, require, resident_bytes, wait_until
+from rig.process import bytes_in, output_of, require, resident_bytes, wait_until
 from rig.report import Json, quantile
 
 
@@ -51,7 +51,7 @@ def run(options: argparse.Namespace, folder: Path) -> None:
         chance = random.Random(1)
         times = [lookup_ms(hub, chance.randrange(options.devices)) for _ in range(1_000)]
     # The hub has flushed its store as it stopped.
-    stored = sum(path.stat().st_size for path in (hub.data / "store").rglob("*") if path.is_file())
+    stored = bytes_in(hub.data / "store")
     figures = {"devices": summary["done"], "refused": summary["failed"], "seconds": round(seconds, 1),
                "devices_per_s": round(summary["done"] / seconds), "rss_before_mib": before >> 20,
                "rss_after_mib": after >> 20, "store_mib": stored >> 20,

@@ -16,7 +16,7 @@ from pathlib import Path
 from benchmarks import arguments, machine
 from rig.hub import Hub
 from rig.mqtt import connect_packet
-from rig.process import cpu_s_at_rest, require, wait_until
+from rig.process import bytes_in, cpu_s_at_rest, require, wait_until
 from rig.report import Json, in_turns, spread, table
 
 RULE = {"id": "open", "sql": "SELECT topic FROM 'door/+/up' WHERE held_for(payload.open, '1d')",
@@ -73,7 +73,7 @@ def measure(options: argparse.Namespace, folder: Path, with_rule: bool) -> Json:
         time.sleep(options.settle)
         figures["settled"] = memory(hub)
         hub.stop()
-        figures["disk"] = sum(file.stat().st_size for file in (hub.data / "store").rglob("*") if file.is_file())
+        figures["disk"] = bytes_in(hub.data / "store")
         figures["start_s"] = start()
         figures["restarted"] = memory(hub)
         publish_to_each(hub, options.keys)

@@ -1,4 +1,5 @@
 """Runs commands, waits for conditions, and reads what a process has used."""
+import contextlib
 import subprocess
 import time
 from pathlib import Path
@@ -23,6 +24,15 @@ def wait_until(what: str, condition: Callable[[], Any], seconds: float = 20, eve
             return value
         require(time.monotonic() <= end, f"{what}: not within {seconds} s")
         time.sleep(every_s)
+
+
+def bytes_in(folder: Path, pattern: str = "*") -> int:
+    """The size of the files below `folder`, of which a running hub may delete some meanwhile."""
+    total = 0
+    for path in folder.rglob(pattern):
+        with contextlib.suppress(FileNotFoundError):
+            total += path.stat().st_size if path.is_file() else 0
+    return total
 
 
 def output_of(*words: object) -> str:

@@ -14,6 +14,7 @@ from campus_test import expect_inbox, fill_inbox, online, two_campuses
 from hub import wait_until
 from raw_client import DISCONNECT, PUBACK
 from rig.campuses import PATIENCE_S, edit_configs, far_link
+from rig.process import bytes_in
 from runner import chosen_tests, run_tests, skip
 
 
@@ -44,8 +45,8 @@ def test_the_line_is_cut_for_longer_than_the_log_is_kept():
         both.link.cut()
         sent = {f"app{number}": fill_inbox(east, f"app{number}", 900) for number in range(12)}
         wait_until("the lag is told", lambda: east.metrics()["causeway_campus_lag_bytes"] > 50 << 20, PATIENCE_S, 0.2)
-        wait_until("the log is freed", lambda: sum(
-            file.stat().st_size for file in (east.folder / "data/wal").glob("*")) <= 64 << 20, PATIENCE_S, 0.2)
+        wait_until("the log is freed", lambda: bytes_in(
+            east.folder / "data/wal") <= 64 << 20, PATIENCE_S, 0.2)
         assert "would work" in both.do(both.west, "check")
         both.link.heal()
         both.await_copy(both.west)

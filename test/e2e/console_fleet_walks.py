@@ -32,7 +32,8 @@ def test_fleet_a_device_has_shadows_and_commands(walk, page):
     add_device(walk, "pump/p1")
     walk.open("products/pump")
     page.ask("Edit")
-    page.do("evaluate", "document.querySelector('dialog summary').click()")
+    page.do("evaluate", "[...document.querySelectorAll('dialog summary')]"
+                        ".find(one => one.textContent === 'Shadows and commands').click()")
     page.click("Its devices have shadows")
     page.click("Its devices take commands")
     page.inspect("form-product-shadows")

@@ -26,6 +26,7 @@ from crash_test import check
 from hub import Hook, Hub, wait_until
 from log_files import batches, flip
 from ports import reserved_port
+from rig.process import bytes_in
 from raw_client import (CONNACK, DISCONNECT, PUBACK, PUBLISH, SUBSCRIBE, RawPublisher, RawSubscriber, connect_packet,
                         cut_packet, packet, text)
 from runner import run_tests, skip
@@ -332,7 +333,7 @@ def start_on_full_disk(hub):
 
 def test_a_stream_has_a_share_of_the_disk_and_gives_it_back_when_that_is_full():
     def held():
-        return sum(file.stat().st_size for file in (hub.data / "store").iterdir())
+        return bytes_in(hub.data / "store")
     with small_disk("700m") as disk, hub_on(disk) as hub:
         wait_until("the stream", lambda: hub.send("PUT", "/v1/streams/films", {"captures": ["camera/#"]})[0] < 300)
         camera = Wire(hub.tcp).connect(5, "camera")

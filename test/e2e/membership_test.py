@@ -17,6 +17,7 @@ from hub import wait_until
 from local_cluster import LocalCluster
 from log_files import batches, flip
 from rig.cluster import Node
+from rig.process import bytes_in
 from runner import run_tests
 
 SETS = 4
@@ -214,7 +215,7 @@ def test_a_drained_node_erases_its_replicas_and_gets_them_back():
 
     def stored_bytes():
         left.stop()  # which flushes
-        size = sum(file.stat().st_size for file in (left.folder / "data/store").glob("*.sst"))
+        size = bytes_in(left.folder / "data/store", "*.sst")
         left.start(cluster.program)
         wait_serving(left)
         return size

@@ -16,6 +16,7 @@ from hub import Hook, Hub, wait_until
 from lanes_test import threads_of
 from local_cluster import STEADY_LEADERS, LocalCluster
 from raw_client import PUBACK
+from rig.process import bytes_in
 from runner import chosen_tests, run_tests
 from wire import Wire
 
@@ -139,14 +140,6 @@ def fill_inboxes(node, names, count):
                 for _ in range(number):
                     assert device.expect(PUBACK)[2:3] in (b"", b"\0")
     return sent
-
-
-def bytes_in(folder):
-    total = 0
-    for file in folder.rglob("*"):
-        with contextlib.suppress(FileNotFoundError):
-            total += file.stat().st_size
-    return total
 
 
 def test_eight_sets_take_the_room_of_one():
