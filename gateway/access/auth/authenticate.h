@@ -89,10 +89,10 @@ struct Claim {
 
 // What let a session in, to be held against the record when that changes.
 struct Proof {
-    Scheme scheme{};
     std::string credential;  // which of the record's did it, or whose key a token's; empty: none
     std::string client_id;   // as it was shown, or as the scheme says
     std::string subject;     // kX509: of the certificate
+    Scheme scheme{};
     bool certificate_names = false;
     bool user = false;
     bool unregistered = false;  // it has no record, and its product needs none

@@ -47,6 +47,10 @@ std::shared_ptr<const auth::Device> stand_in(std::string_view device_key,
     return device;
 }
 
+std::uint32_t short_seconds(std::uint64_t since_1970) {
+    return static_cast<std::uint32_t>(std::min<std::uint64_t>(since_1970, ~std::uint32_t{0}));
+}
+
 std::uint64_t hash_of_client(std::string_view device_key, std::string_view client_id) {
     return hash64(client_id, hash64(device_key));
 }
@@ -169,8 +173,8 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
     }
     verdict.grant.limits =
         own && device.limits != auth::DeviceLimits{} ? device.limits : product->limits.device;
-    membership->expires_s = attempt.claim.expires_s;
-    membership->until_s = auth::until_of(proof.scheme, proof.credential, device);
+    membership->expires_s = short_seconds(attempt.claim.expires_s);
+    membership->until_s = short_seconds(auth::until_of(proof.scheme, proof.credential, device));
     verdict.grant.expires_at = end_of(*membership);
     verdict.membership = std::move(membership);
     return Denial::kNone;
@@ -394,7 +398,7 @@ Memberships::Rights Memberships::recheck(Membership& membership, std::string_vie
         membership.places.named = std::make_unique<ProductCounts::Named>(counts_, hash_of_client(device_key, proof.client_id));
     }
     if (device != nullptr) {
-        membership.until_s = auth::until_of(proof.scheme, proof.credential, *device);
+        membership.until_s = short_seconds(auth::until_of(proof.scheme, proof.credential, *device));
         const bool own = !device->permissions.empty() || device->limits != auth::DeviceLimits{};
         membership.own = own ? std::move(device) : nullptr;
     }

@@ -63,14 +63,17 @@ struct Membership {
     auth::Proof proof;
     std::shared_ptr<const ScramProof> scram;  // kScram: the credential is there
     std::string host;
-    std::uint64_t expires_s = 0;              // of a token or certificate
-    std::uint64_t until_s = 0;                // of the credential
+    // These two stop at the year 2106.
+    std::uint32_t expires_s = 0;              // of a token or certificate
+    std::uint32_t until_s = 0;                // of the credential
     std::shared_ptr<const auth::Device> own;  // its record, if it has permissions or limits itself
     std::unique_ptr<const auth::Brought> brought;  // null: its product read nothing of its login
     std::shared_ptr<const auth::Product> product;
     std::shared_ptr<const std::vector<auth::Permission>> listener;
     Places places;
 };
+// A million connected devices have one each: with malloc's own, 256 bytes.
+static_assert(sizeof(Membership) <= 248);
 
 // What PasswordLogins keeps of a CONNECT.
 struct PasswordAttempt {

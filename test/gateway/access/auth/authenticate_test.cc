@@ -286,7 +286,7 @@ TEST(Admit, TencentClientIdsAreOfTenCharacterProducts) {
 TEST(StillGood, AfterAChange) {
     Catalogue all = catalogue();
     Device one = device();
-    Proof hmac{Scheme::kHmac, kSecret, "thermo/d1", {}, false};
+    Proof hmac{kSecret, "thermo/d1", {}, Scheme::kHmac, false};
     EXPECT_TRUE(still_good(hmac, one, all, kNow));
     one.secrets = {{"QUFBQUFBQUFBQUFBQUFBQQ==", 0}, {kSecret, kNow + 5}};
     EXPECT_TRUE(still_good(hmac, one, all, kNow));
@@ -295,7 +295,7 @@ TEST(StillGood, AfterAChange) {
     EXPECT_FALSE(still_good(hmac, one, all, kNow));
     one.client_id = "legacy";
     EXPECT_TRUE(still_good(hmac, one, all, kNow));
-    Proof token{Scheme::kJwt, "", "thermo/d1", {}, false};
+    Proof token{"", "thermo/d1", {}, Scheme::kJwt, false};
     EXPECT_TRUE(still_good(token, one, all, kNow));
     one.enabled = false;
     EXPECT_FALSE(still_good(token, one, all, kNow));
@@ -305,8 +305,8 @@ TEST(StillGood, ACertificateByWhatLetItIn) {
     const Catalogue all = catalogue();
     const std::string print(64, 'b');
     Device one = device();
-    Proof named{Scheme::kX509, print, "thermo/d1", "CN=thermo/d1", true};
-    Proof pinned{Scheme::kX509, print, "thermo/d1", "CN=board-77", false};
+    Proof named{print, "thermo/d1", "CN=thermo/d1", Scheme::kX509, true};
+    Proof pinned{print, "thermo/d1", "CN=board-77", Scheme::kX509, false};
     one.certificates = {{print, 0}};
     EXPECT_TRUE(still_good(named, one, all, kNow));
     EXPECT_TRUE(still_good(pinned, one, all, kNow));
