@@ -5,6 +5,7 @@
 
 #include "cluster/client/streams.h"
 #include "core/message/run.h"
+#include "core/message/still_waiting.h"
 
 namespace causeway::node {
 namespace {
@@ -183,6 +184,12 @@ bool Receiver::answer(LoopStream& stream, const CommandResult& result) {
 }
 
 void Receiver::settle(LoopStream& stream, const Settled& settled) {
+    if (settled.detail == kStillWaiting) {
+        if (const auto later = stream.later.find(settled.seq); later != stream.later.end()) {
+            later->second.since = loop_.now_;
+        }
+        return;
+    }
     const auto found = stream.later.extract(settled.seq);
     if (found && found.mapped().ticket != 0) {
         publishes_.settle(found.mapped().tag, found.mapped().ticket, false);

@@ -12,7 +12,7 @@ namespace causeway::node {
 namespace {
 
 constexpr MonoMs kAckDelayMs = 20;
-// Twice what the core takes at most to settle a command.
+// Twice what the core takes at most to settle a command, or to say that it still waits.
 constexpr MonoMs kLaterMaxMs = 10'000;
 // So many windows of OPENs keep the core busy until newcomers have sent theirs.
 constexpr std::uint64_t kCrowdedWindows = 4;

@@ -11,6 +11,7 @@
 #include "core/state/partition/group_fields.h"
 #include "core/state/queue/fields.h"
 #include "core/state/table/context.h"
+#include "core/state/table/interests.h"
 #include "core/state/table/ledger_fields.h"
 #include "core/state/table/way_reserves.h"
 #include "core/streaming/fields.h"
@@ -86,6 +87,8 @@ void add_owner_samples(std::vector<Sample>& all) {
     all.push_back(
         flat_sample("owners/account", state::AccountRow{{{3, {0, 1, 2}, "d1", 2}}, allowances}));
     all.push_back(flat_sample("owners/reserve", state::ReserveRow{300, {{7, 200}}}));
+    all.push_back(
+        record_sample("owners/waiting", state::WaitingSubscribe{0, 1, 2, 3, 4, 300, "a", {}, 7}));
     state::Shortage shortage;
     shortage.shares = {{Budget::kStreamBytes, "@token:a/s"}};
     all.push_back(flat_sample("owners/shortage", shortage));

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/seeded_bug.h"
+#include "core/message/still_waiting.h"
 
 namespace causeway::state {
 namespace {
@@ -197,6 +198,17 @@ void LateAnswers::on_timer(std::uint64_t id) {
     }
     Session* session = table_.find(waiting->session);
     if (session != nullptr && still_asks(*waiting, *session)) {
+        // The sets are alive, and work off what another client has sent before it.
+        if (const std::uint64_t items = interests_.items_before(*waiting);
+            items != 0 && items < waiting->items_before) {
+            context_.out->stream(session->stream)
+                .settled.push_back(Settled{waiting->nonce, waiting->epoch, waiting->seq,
+                                           std::string(kStillWaiting)});
+            waiting->items_before = items;
+            waiting->deadline = context_.now() + kSubscribeWaitMs;
+            interests_.wait(std::move(*waiting));
+            return;
+        }
         for (const WaitingFilter& filter : waiting->filters) {
             if (filter.filter.empty() || interests_.applied(filter)) {
                 continue;  // an OPEN is not refused for what it waited for

@@ -90,6 +90,7 @@ ResultCode Subscriptions::subscribe(const Subscribe& command, const CommandHeade
         return ResultCode::kOk;
     }
     waiting.deadline = context_.now() + kSubscribeWaitMs;
+    waiting.items_before = interests_.items_before(waiting);
     interests_.wait(std::move(waiting));
     return ResultCode::kLater;
 }

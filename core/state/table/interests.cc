@@ -262,6 +262,17 @@ std::optional<WaitingSubscribe> Interests::expired(std::uint64_t id) {
     return waiting_.contains(id) ? std::optional(take(id)) : std::nullopt;
 }
 
+std::uint64_t Interests::items_before(const WaitingSubscribe& waiting) const {
+    std::uint64_t items = 0;
+    for (const WaitingFilter& filter : waiting.filters) {
+        for (const Asked& on : filter.on) {
+            const Peer* peer = peers_.find(on.set);
+            items += on.n - std::min(on.n, peer == nullptr ? 0 : peer->acked);
+        }
+    }
+    return context_.since(kLevelOfOwners) ? items : 0;
+}
+
 bool Interests::applied(const WaitingFilter& filter) const {
     return std::all_of(filter.on.begin(), filter.on.end(),
                        [&](const Asked& on) { return peers_.acknowledged(on.set, on.n); });

@@ -43,6 +43,8 @@ struct WaitingSubscribe {
     SetMs deadline = 0;
     std::string detail;
     std::vector<WaitingFilter> filters;
+    // Of a SUBSCRIBE, from level 17 on: Interests::items_before() when `deadline` was set.
+    std::uint64_t items_before = 0;
 };
 
 class Interests {
@@ -86,6 +88,8 @@ public:
     // Effect: takes one out whose time is over.
     std::optional<WaitingSubscribe> expired(std::uint64_t id);
     [[nodiscard]] bool applied(const WaitingFilter& filter) const;
+    // How many items the other sets have still to apply for it; 0 below level 17.
+    [[nodiscard]] std::uint64_t items_before(const WaitingSubscribe& waiting) const;
     [[nodiscard]] std::size_t asked() const { return asked_.size(); }
     [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
 

@@ -377,6 +377,8 @@ void fields(auto& a, flat::Is<WaitingSubscribe> auto& v) {
         a.string("filter", one.filter);
         fields(a, one.on);
     });
+    a.trailing("it is a SUBSCRIBE, from level 17", v.items_before != 0,
+               [&] { a.varint("items that were still to be applied", v.items_before); });
 }
 
 // --- records ------------------------------------------------------------------------------------

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/message/still_waiting.h"
 #include "test/core/message/runs.h"
 
 namespace causeway::node {
@@ -829,6 +830,11 @@ TEST_F(StreamsTest, ASubscribeThatNeverSettlesIsLostOnce) {
             streams->on_tick(now);
         }
     };
+    pass_s(9);
+    auto still = std::make_shared<StreamOutputs>();
+    still->stream = 7;
+    still->settled = {Settled{5, 1, 1, std::string(kStillWaiting)}};
+    tell(LocalNews{kSet, attached, Index(12), still});
     pass_s(10);
     EXPECT_THAT(events.take(), IsEmpty());
     pass_s(1);
@@ -836,7 +842,7 @@ TEST_F(StreamsTest, ASubscribeThatNeverSettlesIsLostOnce) {
     auto later = std::make_shared<StreamOutputs>();
     later->stream = 7;
     later->settled = {Settled{5, 1, 1, "\x01"}};
-    tell(LocalNews{kSet, attached, Index(12), later});
+    tell(LocalNews{kSet, attached, Index(13), later});
     pass_s(20);
     EXPECT_THAT(events.take(), IsEmpty());
 }

@@ -7,6 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "core/message/still_waiting.h"
 #include "test/core/state/sets.h"
 
 namespace causeway::state {
@@ -254,6 +255,41 @@ TEST_P(LateAnswer, IsRefusedAfterFiveSeconds) {
     sets.pump();
     EXPECT_EQ(sets.interests_differ(), "") << "the refused one is withdrawn";
     EXPECT_EQ(sets.rig(3).statistics().exchange.held_interests, 0U);
+}
+
+TEST_P(LateAnswer, WaitsForASetThatWorksOffItsBacklog) {
+    const std::uint64_t reader = sets.open(in_2, 9);
+    sets.subscribe(in_2, reader, in_1 + "/flood", 1);
+    const auto after_five_seconds = [&](bool advances) {
+        if (advances) {
+            const PeerBatch batch = sets.rig(1).machine().read_peer(GroupId(2), 0, 1);
+            sets.lead(2, PeerItems{GroupId(1), batch.first, batch.items});
+            sets.lead(1, PeerAcked{GroupId(2), batch.last});
+        }
+        sets.pass_ms(5'000);
+        sets.step(1);
+        const std::vector<Settled> got = settled();
+        return got.size() == 1 ? got[0].detail : "none";
+    };
+    const auto subscribe_behind_flood = [&](std::uint32_t level, const std::string& filter) {
+        sets.limits(StateLimits{.level = level});
+        sets.pump();
+        for (int i = 0; i < 10; ++i) {
+            sets.rig(1).publish(in_1 + "/flood", "x");
+        }
+        EXPECT_EQ(sets.subscribe(in_1, epoch, filter, 1).code, ResultCode::kLater);
+    };
+    subscribe_behind_flood(kLevelOfOwners - 1, in_2 + "/a");
+    EXPECT_EQ(after_five_seconds(true), "\x80");
+    subscribe_behind_flood(kLevelOfOwners, in_2 + "/b");
+    EXPECT_EQ(after_five_seconds(true), kStillWaiting);
+    EXPECT_EQ(after_five_seconds(false), "\x80");
+    subscribe_behind_flood(kLevelOfOwners, in_2 + "/c");
+    for (int round = 0; round < 3; ++round) {
+        EXPECT_EQ(after_five_seconds(true), kStillWaiting);
+    }
+    sets.pump();
+    EXPECT_THAT(settled(), ::testing::ElementsAre(::testing::Field(&Settled::detail, "\1")));
 }
 
 TEST_P(LateAnswer, OfAnOlderSubscribeLeavesTheNewerOneAlone) {
