@@ -175,9 +175,9 @@ void QueueRequest::await(std::uint64_t poll) {
 
 void QueueRequest::let_go() {
     shrink();
-    std::string id = std::move(who.id);  // A refusal tells the caller's quota.
+    std::string caller = std::move(who.id);  // A refusal tells the caller's quota.
     who = {};
-    who.id = std::move(id);
+    who.id = std::move(caller);
     definitions_.clear();
 }
 
