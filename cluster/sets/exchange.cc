@@ -76,12 +76,15 @@ void SetReplica::take(const Sender& from, wire::PeerItems& items) {
 }
 
 void SetReplica::propose_items(NodeId from, const wire::PeerItems& items) {
-    if (!arrivals_.is_due(items)) {
+    if (arrivals_.holds(from, items) || !arrivals_.is_due(items)) {
         return;
     }
     const auto number_part = [&](bool feed) {
         return await([this, from, set = items.from, feed](const CommandResult& result) {
             ways_.acknowledge(from, set, ByteReader(result.detail).varint(), feed);
+            for (PeerArrivals::Held& held : arrivals_.on_part_applied(set)) {
+                take(Sender{held.from}, held.items);
+            }
         });
     };
     arrivals_.take_items(items, number_part, now());

@@ -10,6 +10,9 @@
 namespace causeway::node {
 namespace {
 
+// Twice a sender's window. It sends again what is dropped beyond that.
+constexpr std::size_t kHeldFramesMax = 64;
+
 // Calls visit(command, the item it comes behind, its client) for each publish.
 void each_copy(std::string_view frames, auto visit) {
     ByteReader in(frames);
@@ -92,6 +95,29 @@ bool PeerArrivals::is_due(const wire::PeerItems& items) {
     return items.first <= proposed + 1 && n > proposed;
 }
 
+bool PeerArrivals::holds(NodeId from, const wire::PeerItems& items) {
+    Sender& sender = senders_[items.from];
+    if (!items.ahead) {
+        sender.held.clear();  // The sender has gone back, and sends them again.
+    }
+    if (!items.ahead || sender.cost < state::kSliceCost) {
+        return false;
+    }
+    if (sender.held.size() < kHeldFramesMax) {
+        sender.held.push_back({from, items});
+    }
+    return true;
+}
+
+std::vector<PeerArrivals::Held> PeerArrivals::on_part_applied(GroupId sender) {
+    Sender& known = senders_[sender];
+    if (known.parts == 0 || --known.parts != 0) {
+        return {};
+    }
+    known.cost = 0;
+    return std::exchange(known.held, {});
+}
+
 // Nothing else is put into the entry meanwhile, so a part can be added to it after its items were
 // noted.
 void PeerArrivals::take_items(const wire::PeerItems& items, NumberPart number_part, SetMs now) {
@@ -104,6 +130,7 @@ void PeerArrivals::take_items(const wire::PeerItems& items, NumberPart number_pa
                    PeerItems{part.from, part.first, part.items.substr(0, bytes)}, out);
         });
         part.items.remove_prefix(bytes);
+        sender.parts += answer_seq != 0 ? 1 : 0;
     };
     ByteReader in(items.items);
     std::uint64_t n = 0;
@@ -125,7 +152,9 @@ void PeerArrivals::take_items(const wire::PeerItems& items, NumberPart number_pa
             order_.note_logged(client);
             feed = feed || item.kind == PeerItemKind::kPublish ||
                    item.kind == PeerItemKind::kObservation || item.kind == PeerItemKind::kShadow;
-            replica_.add_cost(costs_.of(item.topic));
+            const std::uint64_t cost = costs_.of(item.topic);
+            replica_.add_cost(cost);
+            sender.cost += cost;
         }
         release(sender, n);
         next = n + 1;

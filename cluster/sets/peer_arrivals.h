@@ -9,6 +9,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <absl/functional/function_ref.h>
 
@@ -39,6 +40,16 @@ public:
     using NumberPart = absl::FunctionRef<std::uint64_t(bool feed)>;
     void take_items(const wire::PeerItems& items, NumberPart number_part, SetMs now);
 
+    // Items for very many subscribers would keep the set's own clients waiting for a whole window.
+    // So once a sender's unapplied items cost a slice, the frames that it sends ahead wait here.
+    struct Held {
+        NodeId from;
+        wire::PeerItems items;
+    };
+    [[nodiscard]] bool holds(NodeId from, const wire::PeerItems& items);
+    // Call with the result of each part. Returns the frames that are to be taken again.
+    [[nodiscard]] std::vector<Held> on_part_applied(GroupId sender);
+
     [[nodiscard]] std::size_t waiting_bytes() const { return waiting_bytes_; }
 
 private:
@@ -46,6 +57,9 @@ private:
         std::uint64_t proposed = 0;                    // the last item that this leader knows of
         Term term;                                     // of the leader that sent what waits
         std::map<std::uint64_t, std::string> waiting;  // frames, by the item they come after
+        std::uint64_t parts = 0;                       // proposed and not applied
+        std::uint64_t cost = 0;                        // of the items since there was no such part
+        std::vector<Held> held;
     };
     // Effect: passes on the QoS 0 publishes that wait for items up to `n`.
     void release(Sender& sender, std::uint64_t n);

@@ -301,7 +301,7 @@ def test_ten_thousand_rules():
         publisher.publish("other/x", '{"v": 2}')
         assert hub.drain_queue("q") == ['{"v":1}']
         assert len(hub.get("/v1/rules/metrics")[1]["rules"]) == 10_000
-        status, answer = hub.send("PUT", "/v1/rules", files(*rules, *rules[:2000]))
+        status, answer = hub.send("PUT", "/v1/rules", files(*rules))
         assert status == 413 and "KiB" in answer["error"], (status, answer)
 
 

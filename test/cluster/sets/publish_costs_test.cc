@@ -47,6 +47,7 @@ protected:
         if (outputs != nullptr) {
             delivered += outputs->deliveries.size();
             most_in_entry = std::max<std::uint64_t>(most_in_entry, outputs->deliveries.size());
+            delivered_at_answer = outputs->results.empty() ? delivered_at_answer : delivered;
         }
     }
     void publish_all(const std::string& to) {
@@ -69,6 +70,7 @@ protected:
     std::string body = make_body({}, "x");
     std::uint64_t delivered = 0;
     std::uint64_t most_in_entry = 0;
+    std::uint64_t delivered_at_answer = 0;
 };
 
 TEST_F(WideTopic, SinglePublishes) {
@@ -106,6 +108,28 @@ TEST_F(WideTopic, ItemsOfAnotherSet) {
     core->on_frame(NodeId(2), frame);
     expect_bounded_entries();
     EXPECT_GT(acks_sent_, 1) << "the sender hears of progress within the frame";
+}
+
+TEST_F(WideTopic, TheSetsOwnClientsPassTheFramesThatAnotherSetSendsAhead) {
+    constexpr std::uint64_t kFrameItems = 70;
+    PeerItem item;
+    item.kind = PeerItemKind::kMessage;
+    item.topic = topic;
+    item.body = body;
+    std::string bytes;
+    encode(item, bytes);
+    for (std::uint64_t first = 1; first <= 4 * kFrameItems; first += kFrameItems) {
+        std::string items;
+        for (std::uint64_t n = first; n < first + kFrameItems; ++n) {
+            append_peer_item(n, bytes, items);
+        }
+        wire::Frame frame = wire::PeerItems{kOther, kSet, first, items, Term(5), 0, first != 1};
+        core->on_frame(NodeId(2), frame);
+    }
+    publish_all(topic + "/other");
+    run(100);
+    EXPECT_EQ(delivered_at_answer, kSessions * kFrameItems);
+    EXPECT_EQ(delivered, 4 * kSessions * kFrameItems);
 }
 
 TEST_F(WideTopic, OtherTopicsStillShareOneEntry) {
