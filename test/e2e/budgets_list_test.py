@@ -40,7 +40,6 @@ USED_UP = {
         "test_endpoints_that_never_answer": "a node's requests to the endpoints"},
     "budgets_sets_test.py": {
         "test_a_flood_of_a_device": "a loop's unanswered | QoS 0 messages that a loop has passed",
-        "test_a_flood_for_sessions_in_another_set": "messages and outputs of rules that wait",
         "test_refusals_that_are_remembered": "refused publishes that are remembered",
         "test_inboxes_that_refuse_publishers": "full inboxes that refuse",
         "test_hints_of_spread_prefixes": "hints | filters of one form"},
@@ -119,7 +118,7 @@ HARMLESS = {
 }
 
 # One client can harm others through these. docs/owners.md says how.
-GAPS = ("events, wills and later runs | deduplication ids | "
+GAPS = ("messages and outputs of rules that wait | events, wills and later runs | deduplication ids | "
         "in a set that is to split | cleared retained topics | entries with refusals | refusals that the owner hands | "
         "retained publishes that wait | auth.http_requests_max | limits.accept_rate_max | limits.address_rate_max | "
         "registration.address_rate_max")

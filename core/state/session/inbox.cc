@@ -8,7 +8,6 @@
 
 #include "core/state/session/push_window.h"
 #include "core/state/table/steps.h"
-#include "core/state/table/tables.h"
 
 namespace causeway::state {
 namespace {
@@ -281,7 +280,7 @@ bool Inboxes::make_room(Session& session, std::uint64_t bytes, bool for_event,
     if (fits()) {
         return true;
     }
-    const auto visit = [&](std::uint64_t n, std::string_view record) {
+    store_.scan_oldest(session, [&](std::uint64_t n, std::string_view record) {
         Item item;
         if (decode(record, item) && !item.received) {
             oldest.push_back(
@@ -292,13 +291,7 @@ bool Inboxes::make_room(Session& session, std::uint64_t bytes, bool for_event,
             }
         }
         return !fits() && oldest.size() < evicted_max;
-    };
-    // The next item is mostly enough, and a scan takes the store several times as long.
-    std::string first;
-    if (const std::uint64_t next = inbox.cursor + 1;
-        !context_.kv.get(ItemKey(session.id, next).view(), first) || visit(next, first)) {
-        store_.scan(session, next, visit);
-    }
+    });
     const bool fitting = fits();
     if (!fitting && oldest.size() < evicted_max) {
         return false;  // nothing more that can be read

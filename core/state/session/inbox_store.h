@@ -54,6 +54,8 @@ public:
     void erase(Session& session, std::uint64_t n, std::uint64_t body_id, std::uint64_t bytes);
     // Visits the items after the number `after`, as Items::scan() does.
     void scan(const Session& session, std::uint64_t after, Items::Visitor visitor) const;
+    // The same after the cursor, for a visitor that mostly stops at the first.
+    void scan_oldest(const Session& session, Items::Visitor visitor) const;
     // The number before the first item that the inbox may hold.
     [[nodiscard]] std::uint64_t before_first(const Inbox& inbox) const;
 

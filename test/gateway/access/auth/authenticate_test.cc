@@ -133,7 +133,7 @@ TEST(Prove, TheKeyOfTheHandshakeIsStillASecret) {
     // Taken back between the handshake and CONNECT, and later.
     rotated.secrets.pop_back();
     EXPECT_EQ(attempt(rotated), Denial::kExpired);
-    EXPECT_FALSE(still_good({Scheme::kPsk, kSecret, {}, {}, false}, rotated, catalogue(), kNow));
+    EXPECT_FALSE(still_good({kSecret, {}, {}, Scheme::kPsk, false}, rotated, catalogue(), kNow));
     presented.psk_secret = {};  // a key of the file, which has its own end
     EXPECT_EQ(attempt(rotated), Denial::kNone);
 }
