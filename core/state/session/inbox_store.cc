@@ -236,9 +236,6 @@ std::uint64_t InboxStore::before_first(const Inbox& inbox) const {
     return context_.since(1) ? front_of(inbox) : 0;
 }
 
-// A message that is not acknowledged stays at the front, and each connection begins there: it would
-// pass in the store all that was taken out behind it. So the widest gap that was seen is
-// remembered; a number is never used again.
 // A scan takes the store several times as long as a look-up.
 void InboxStore::scan_oldest(const Session& session, Items::Visitor visitor) const {
     const std::uint64_t next = session.inbox->cursor + 1;
@@ -248,6 +245,9 @@ void InboxStore::scan_oldest(const Session& session, Items::Visitor visitor) con
     }
 }
 
+// A message that is not acknowledged stays at the front, and each connection begins there: it would
+// pass in the store all that was taken out behind it. So the widest gap that was seen is
+// remembered; a number is never used again.
 void InboxStore::scan(const Session& session, std::uint64_t after, Items::Visitor visitor) const {
     Inbox& inbox = *session.inbox;
     const std::uint64_t gap_end = inbox.gap_end;

@@ -37,6 +37,9 @@ struct OpenDoor final : Authorizer {
     [[nodiscard]] bool tls() const override { return false; }
 
     Right asked;
+    [[nodiscard]] std::string quota_in_words(const access::Principal& /*who*/) const override {
+        return {};
+    }
 };
 
 class RoutesTest : public testing::Test {
