@@ -274,6 +274,7 @@ TEST_P(LateAnswer, WaitsForASetThatWorksOffItsBacklog) {
     const auto subscribe_behind_flood = [&](std::uint32_t level, const std::string& filter) {
         sets.limits(StateLimits{.level = level});
         sets.pump();
+        settled();
         for (int i = 0; i < 10; ++i) {
             sets.rig(1).publish(in_1 + "/flood", "x");
         }
