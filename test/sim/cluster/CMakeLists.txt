@@ -30,7 +30,7 @@ function(simulate group)
     if(module STREQUAL gateway_queues_client)
       list(FILTER sources INCLUDE REGEX "/(calls|older_level|polls)\\.cc$")
     elseif(module STREQUAL gateway_auth)  # what a session may
-      list(FILTER sources INCLUDE REGEX "/(acl|device_key|topic_template)\\.cc$")
+      list(FILTER sources INCLUDE REGEX "/(acl|device_key|rate_book|topic_template)\\.cc$")
     endif()
     set_source_files_properties(${sources} PROPERTIES UNITY_GROUP ${group})
     list(APPEND product ${sources})
