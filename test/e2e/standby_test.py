@@ -183,7 +183,7 @@ class Scene:
     def lead(self, node):
         def leads():
             self.first.post("/v1/cluster/transfer", {"set": self.away, "node": f"n{node.number}"})
-            return self.cluster.leaders()[self.away] == node.number
+            return self.cluster.leaders().get(self.away) == node.number
         wait_until(f"n{node.number} leads", leads, PATIENCE_S, 0.3)
 
     def total(self, metric, nodes=None):
