@@ -28,6 +28,7 @@ void add_samples_of_apps(std::vector<Sample>& all) {
     mq::Send send;
     send.holder = "@token:a";
     all.push_back(flat_sample("owners/send", send));
+    all.push_back(flat_sample("owners/tally", state::RecollectionTally{"@token:a/q", 300}));
     all.push_back(flat_sample("owners/prepare", mq::Prepare{"t", {}, "@token:a"}));
     all.push_back(flat_sample("owners/decide", mq::Decide{"t", false, "@token:a"}));
     mq::DefineTopic topic;

@@ -1,9 +1,13 @@
 // Remembers ids for a fixed time, in the table and not in memory. After the table's letter, the key
-// `i` owner id holds a Recollection, `n` number holds that key in order of arrival, and the letter
-// alone holds the RecollectionRange. Apply thread only.
+// `i` scope id holds a Recollection, `n` number holds that key in order of arrival, `t` scope holds
+// a RecollectionTally, and the letter alone holds the RecollectionRange. Apply thread only.
+//
+// From kLevelOfOwners on the ids count as Budget::kQueueBytes until they are forgotten, even if
+// their queue is deleted before.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,26 +20,43 @@ namespace causeway::state {
 
 class DedupWindow {
 public:
+    // The queue or topic within which an id is unique.
+    struct Scope {
+        std::uint64_t id = 0;
+        std::string_view holder;
+        std::string_view name;
+
+        static Scope of(const Part& part) { return {part.id, part.settings().holder, part.name}; }
+    };
+
     DedupWindow(Context& context, Table table, SetMs window_ms)
         : context_(context), table_(table), window_ms_(window_ms) {}
-    void load() { get_row(context_.kv, key_of(table_), range_); }
+    // False: a row is damaged.
+    bool load();
     void flush();
 
     // The empty id is never remembered.
-    [[nodiscard]] std::optional<Recollection> find(std::uint64_t owner, std::string_view id) const;
-    void add(std::uint64_t owner, std::string_view id, std::uint64_t n, std::uint64_t uid);
+    [[nodiscard]] std::optional<Recollection> find(std::uint64_t scope, std::string_view id) const;
+    // Whether the share and the quota of its owner leave room to remember the id.
+    [[nodiscard]] bool has_room(const Scope& scope, std::string_view id) const;
+    void add(const Scope& scope, std::string_view id, std::uint64_t n, std::uint64_t uid);
 
     // Effect: erases up to `max` ids that have expired.
     void forget(std::uint32_t max);
     [[nodiscard]] SetMs next_timer() const { return range_.timer_at; }
-    // Effect: in one slice of the numbers from `from` up to `end`, erases the ids whose owner
+    // Effect: in one slice of the numbers from `from` up to `end`, erases the ids whose scope
     // `is_ghost`. Returns where the next slice begins.
     std::uint64_t erase_ghosts(std::uint64_t from, std::uint64_t end,
-                               absl::FunctionRef<bool(std::uint64_t owner)> is_ghost);
+                               absl::FunctionRef<bool(std::uint64_t scope)> is_ghost);
     [[nodiscard]] const RecollectionRange& range() const { return range_; }
 
 private:
     void pass_gap();
+    [[nodiscard]] RecollectionTally tally_of(std::uint64_t scope) const;
+    RecollectionTally& changing(std::uint64_t scope);
+    void charge(const Scope& scope, std::string_view id);
+    void refund(std::string_view by_id);
+    void set_bytes(RecollectionTally& tally, std::uint64_t bytes);
     [[nodiscard]] std::string key(char kind, std::uint64_t number, std::string_view id = {}) const;
 
     Context& context_;
@@ -43,6 +64,7 @@ private:
     SetMs window_ms_;
     RecollectionRange range_;
     bool dirty_ = false;
+    std::map<std::uint64_t, RecollectionTally> changed_;  // by scope, since the last flush()
 };
 
 }  // namespace causeway::state

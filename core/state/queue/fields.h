@@ -85,6 +85,11 @@ void fields(auto& a, flat::Is<Recollection> auto& v) {
     a.fixed("uid", v.uid);
 }
 
+void fields(auto& a, flat::Is<RecollectionTally> auto& v) {
+    a.string("owner and name", v.holder);
+    a.varint("bytes", v.bytes);
+}
+
 void fields(auto& a, flat::Is<RecollectionRange> auto& v) {
     a.varint("first", v.first);
     a.varint("end", v.end);

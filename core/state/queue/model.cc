@@ -14,6 +14,7 @@ template struct RowCodec<MarksRow>;
 template struct RowCodec<KeyRow>;
 template struct RowCodec<TransactionRow>;
 template struct RowCodec<Recollection>;
+template struct RowCodec<RecollectionTally>;
 template struct RowCodec<RecollectionRange>;
 template struct RowCodec<TopicRow>;
 template struct RowCodec<TopicCounts>;

@@ -129,6 +129,11 @@ struct Recollection {
     std::uint64_t n = 0;
     std::uint64_t uid = 0;
 };
+// What the remembered ids of one queue or topic take together.
+struct RecollectionTally {
+    std::string holder;  // OWNER/NAME
+    std::uint64_t bytes = 0;
+};
 struct RecollectionRange {
     std::uint64_t first = 0;
     std::uint64_t end = 0;

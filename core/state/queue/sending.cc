@@ -73,6 +73,11 @@ mq::Fault Sending::check(std::string_view queue, const mq::Message& message, Amo
     ++before.messages;
     before.bytes += message.bytes();
     const bool forwarded = forwards(queue, message);
+    if (const std::string_view id = deduplication_id_of(message);
+        !id.empty() && !forwarded && part != nullptr &&
+        !ids_.has_room(DedupWindow::Scope::of(*part), id)) {
+        return mq::Fault::kFull;
+    }
     const auto fits = [&] { return has_room(queue, forwarded, before); };
     const auto borrows = [&] {
         return peers_.reserves().lend(
@@ -104,7 +109,7 @@ mq::Outcome Sending::put(std::string_view queue, Stored stored, CoverNumber cove
     }
     Part& part = parts_.open(queue, holder);
     const std::string_view id = deduplication_id_of(message);
-    if (const auto first = ids_.find(part.id, id)) {
+    if (const auto first = id.empty() ? std::nullopt : ids_.find(part.id, id)) {
         ++part.counts.duplicates;
         steps::spared(context_, message.body, steps::queue(queue), "its deduplication id is known");
         parts_.mark(part);
@@ -112,19 +117,21 @@ mq::Outcome Sending::put(std::string_view queue, Stored stored, CoverNumber cove
     }
     const std::uint64_t n = messages_.stage(part, stored);
     const std::uint64_t uid = message.uid != 0 ? message.uid : messages_.uid_of(part, n);
-    ids_.add(part.id, id, n, uid);
+    if (!id.empty()) {
+        ids_.add(DedupWindow::Scope::of(part), id, n, uid);
+    }
     return {{}, false, n, uid};
 }
 
 // The partner remembers the ids itself, because the home will see them all at once.
 mq::Outcome Sending::hold(std::string_view queue, const mq::Message& message, CoverNumber cover) {
-    const std::uint64_t owner = parts_.open(queue).id;
+    const auto scope = DedupWindow::Scope::of(parts_.open(queue));
     const std::string_view id = deduplication_id_of(message);
-    if (const auto first = ids_.find(owner, id)) {
+    if (const auto first = ids_.find(scope.id, id)) {
         steps::spared(context_, message.body, steps::queue(queue), "its deduplication id is known");
         return {{}, true, 0, first->uid};
     }
-    ids_.add(owner, id, 0, message.uid);
+    ids_.add(scope, id, 0, message.uid);
     std::string command;
     mq::encode(CommandHeader{}, {queue, mq::Send{{message}}}, command);
     Covering(context_, peers_).hold(cover, context_.layout.owner(queue), command);

@@ -271,8 +271,9 @@ bool QueueService::load() {
         return false;
     }
     w.parts.enter_all();
-    w.ids.load();
-    w.decisions.load();
+    if (!w.ids.load() || !w.decisions.load()) {
+        return false;
+    }
     w.trash.load();
     w.sending.load();
     return true;

@@ -117,13 +117,18 @@ mq::Fault Topics::fan_out(std::string_view name, const mq::FanOut& command, mq::
     }
     Topic& topic = found->second;
     std::set<std::string_view> refused_keys;  // some of its queues may be ordered
+    const DedupWindow::Scope scope{topic.counts.id, topic.holder, name};
     std::uint64_t cost = 0;
     for (const mq::Message& message : command.messages) {
         mq::Outcome outcome{mq::Fault::kFull};
-        if (const auto first = ids_.find(topic.counts.id, message.deduplication_id)) {
+        if (const auto first = ids_.find(scope.id, message.deduplication_id)) {
             outcome = {{}, true, first->n, first->uid};
-        } else if (cost < kFanOutCostMax && !refused_keys.contains(message.key)) {
+        } else if (cost < kFanOutCostMax && !refused_keys.contains(message.key) &&
+                   ids_.has_room(scope, message.deduplication_id)) {
             outcome = fan_out(topic, message, answer.blamed, cost);
+            if (outcome.fault == mq::Fault::kNone) {
+                ids_.add(scope, message.deduplication_id, outcome.n, outcome.uid);
+            }
         }
         if (outcome.fault == mq::Fault::kFull && !message.key.empty()) {
             refused_keys.insert(message.key);
@@ -172,7 +177,6 @@ mq::Outcome Topics::fan_out(Topic& topic, mq::Message message, std::string& blam
         cost += copy.message.bytes() / 4;
         sending_.put(queue, copy, 0, topic.holder);
     }
-    ids_.add(topic.counts.id, message.deduplication_id, queues.size(), message.uid);
     ++topic.counts.published;
     topic.counts.unmatched += queues.empty() ? 1 : 0;
     topic.counts.copies += queues.size();

@@ -69,6 +69,12 @@ mq::Fault Transactions::prepare(std::string_view queue, const mq::Prepare& comma
             return row_of(*found, known).content == row.content ? mq::Fault::kNone
                                                                 : mq::Fault::kConflict;
         }
+        if (!decisions_.has_room(DedupWindow::Scope::of(*found), command.transaction)) {
+            return mq::Fault::kFull;
+        }
+    } else if (!decisions_.has_room({0, context_.holder_of(command.holder), queue},
+                                    command.transaction)) {
+        return mq::Fault::kFull;
     }
     Sending::Amount amount;
     std::string messages;
@@ -111,7 +117,11 @@ mq::Fault Transactions::decide(Part& part, const mq::Decide& command, mq::Answer
         if (command.commit) {
             return mq::Fault::kNoTransaction;
         }
-        decisions_.add(part.id, command.transaction, static_cast<std::uint64_t>(decision), 0);
+        const auto scope = DedupWindow::Scope::of(part);
+        if (!decisions_.has_room(scope, command.transaction)) {
+            return mq::Fault::kFull;
+        }
+        decisions_.add(scope, command.transaction, static_cast<std::uint64_t>(decision), 0);
         return mq::Fault::kNone;
     }
     std::string messages;
@@ -138,7 +148,8 @@ void Transactions::end(Part& part, std::uint64_t number, mq::Decision decision) 
     if (transaction.check_at != 0) {
         due_lists_.erase(part.id, DueList::kChecks, {transaction.check_at, number});
     }
-    decisions_.add(part.id, transaction.id, static_cast<std::uint64_t>(decision), 0);
+    decisions_.add(DedupWindow::Scope::of(part), transaction.id,
+                   static_cast<std::uint64_t>(decision), 0);
     --part.counts.transactions;
     part.counts.prepared -= transaction.messages;
     part.counts.prepared_bytes -= transaction.bytes;

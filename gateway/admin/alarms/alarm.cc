@@ -144,7 +144,7 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "it with `causeway quota set`, or give the hub more room."},
     {"quota_full", "At its quota, the new writes of this owner or device are refused.",
      "`causeway usage` shows who holds what. Remove what is not needed, or raise the quota with "
-     "`causeway quota set`."},
+     "`causeway quota set`. The ids that queues remember go by themselves, within a day."},
 }};
 
 const Meaning& meaning_of(Kind kind) { return kMeanings.at(static_cast<std::size_t>(kind)); }

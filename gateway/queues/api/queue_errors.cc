@@ -20,7 +20,8 @@ Error pattern_of(mq::Fault fault) {
         case F::kFull:
             return {507, "full",
                     "quota exceeded: either the queue @ is full, or its owner is at its share or "
-                    "quota; consume from it, or raise its max_messages or max_bytes, or the quota"};
+                    "quota, in which remembered ids count too; consume from it, or raise its "
+                    "max_messages or max_bytes, or the quota"};
         case F::kTooLarge:
             return {413, "too_large",
                     "the payload exceeds max_message_bytes of @: send less, or raise that"};

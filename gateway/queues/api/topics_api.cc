@@ -93,7 +93,11 @@ void put_fanned_out(const mq::Outcome& outcome, std::string& out) {
 Error fan_out_error(mq::Fault fault, const std::string& blamed, bool the_only) {
     Error why = queue_error(fault, blamed);
     if (fault == mq::Fault::kFull && blamed.empty()) {
-        why.text = "the batch makes too many copies for one step; send this message again";
+        why.text =
+            "either the batch makes too many copies for one step, or the topic's owner has no room "
+            "to remember another deduplication id; send this message again, or raise the owner's "
+            "quota";
+        why.text += kSeeUsage;
     } else if (!the_only) {
         why.text +=
             " (of several failures in a batch, only the last queue is known; send this message "
@@ -140,7 +144,7 @@ void fan_out(const QueueRequestPtr& asked) {
                           request->answer(fan_out_results(problems, answer));
                       } else if (const mq::Fault fault = answer.outcomes.at(0).fault;
                                  fault != mq::Fault::kNone) {
-                          request->refuse(queue_error(fault, answer.blamed));
+                          request->refuse(fan_out_error(fault, answer.blamed, true));
                       } else {
                           std::string out;
                           put_fanned_out(answer.outcomes.front(), out);

@@ -246,6 +246,60 @@ TEST_P(Owners, QueuesAreSharedWhenTheDiskRunsShort) {
     EXPECT_EQ(send("@blue", "small"), mq::Fault::kNone);
 }
 
+TEST_P(Owners, DecidedTransactionsCountUntilTheyAreForgotten) {
+    limits.queues_bytes_max = 20'000;
+    rig.limits(limits);
+    int next = 1'000;
+    const auto roll_back = [&](const char* holder, const char* queue, int number) {
+        const std::string id = std::to_string(number);
+        mq::Decide decide;
+        decide.transaction = id;
+        decide.holder = holder;
+        mq::Answer answer;
+        EXPECT_TRUE(decode(rig.run(stream, mq::Command{queue, decide}).detail, answer));
+        return answer.fault;
+    };
+    EXPECT_EQ(successes([&] { return roll_back("@red", "many", next++) == mq::Fault::kNone; }),
+              20'000 / 72);
+    EXPECT_EQ(holding_in(rig, "@red", Budget::kQueueBytes).largest, "many");
+    EXPECT_EQ(roll_back("@red", "many", 1'000), mq::Fault::kNone) << "a repeat needs no room";
+    EXPECT_EQ(roll_back("@blue", "few", 1), mq::Fault::kNone);
+    EXPECT_EQ(send("@blue", "few"), mq::Fault::kNone);
+    rig.run(stream, mq::Command{"many", mq::Delete{}});
+    EXPECT_EQ(held("@red", Budget::kQueueBytes), 20'000 / 72 * 72);
+    rig.pass_s(mq::kDecisionMs / 1'000 + 2);
+    rig.pass_s(1);
+    EXPECT_EQ(held("@red", Budget::kQueueBytes), 0);
+}
+
+TEST_P(Owners, DeduplicationIdsCountAgainstAQuota) {
+    rig.run(0, SetQuota{"@red", {{Budget::kQueueBytes, 10 * 72}}});
+    mq::DefineTopic topic;
+    topic.holder = "@red";
+    rig.run(stream, mq::Command{"t", topic});
+    const std::string body = make_body({}, "x");
+    int next = 1'000;
+    const auto publishes = [&] {
+        const std::string id = std::to_string(next++);
+        mq::FanOut published;
+        published.messages.emplace_back().body = body;
+        published.messages.back().deduplication_id = id;
+        mq::Answer answer;
+        EXPECT_TRUE(decode(rig.run(stream, mq::Command{"t", published}).detail, answer));
+        return answer.outcomes.at(0).fault == mq::Fault::kNone;
+    };
+    EXPECT_EQ(successes(publishes), 10);
+    mq::Prepare prepare;
+    prepare.transaction = "1";
+    prepare.holder = "@red";
+    prepare.messages.emplace_back().body = body;
+    mq::Answer refusal;
+    EXPECT_TRUE(decode(rig.run(stream, mq::Command{"new", prepare}).detail, refusal));
+    EXPECT_EQ(refusal.fault, mq::Fault::kFull) << "a new queue is no way round it";
+    rig.pass_s(mq::kDeduplicationMs / 1'000 + 2);
+    EXPECT_EQ(successes(publishes), 10);
+}
+
 TEST_P(Owners, AQueueThatATopicMakesIsItsOwners) {
     mq::DefineTopic topic;
     topic.holder = "@red";

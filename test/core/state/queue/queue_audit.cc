@@ -270,6 +270,7 @@ private:
         get_row(kv_, key_of(table), range);
         need((range.first == range.end) == (range.timer_at == 0), "the timer of remembered ids");
         std::set<std::string, std::less<>> listed;
+        std::map<std::string, std::uint64_t> bytes;  // by scope
         each(key_of(table, "n"), [&](std::string_view key, std::string_view row) {
             const std::uint64_t n = number(key.substr(1), 0);
             need(has_split ? n >= range.first : n == range.first, "a gap among remembered ids");
@@ -277,11 +278,18 @@ private:
             ByteReader in(row);
             in.varint();
             listed.emplace(in.rest());
+            bytes[std::string(in.rest().substr(2, 8))] += 64 + 2 * (in.rest().size() - 10);
         });
         need(has_split ? range.first <= range.end : range.first == range.end,
              "the number of remembered ids");
         each(key_of(table, "i"),
              [&](auto key, auto) { need(listed.contains(key), "an id stays for ever"); });
+        each(key_of(table, "t"), [&](std::string_view key, std::string_view row) {
+            RecollectionTally tally;
+            need(read_row(row, tally) && tally.bytes != 0 &&
+                     tally.bytes <= bytes[std::string(key.substr(2))],
+                 "an owner is charged for ids that are forgotten");
+        });
     }
 
     void check_rows() {

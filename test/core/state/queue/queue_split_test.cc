@@ -269,7 +269,7 @@ TEST_P(QueueSplit, EachHalfKeepsOnlyTheIdsOfItsQueuesAndForgetsThemInTime) {
     split(1);
     for (const std::uint32_t half : {1, 3}) {
         Rig& rig = sets.rig(half);
-        EXPECT_EQ(rows_in(rig, Table::kDeduplication), 1 + 2 * ids.size());
+        EXPECT_EQ(rows_in(rig, Table::kDeduplication), 2 + 2 * ids.size());
         rig.pass_s(302);
         rig.settle();
         EXPECT_EQ(rows_in(rig, Table::kDeduplication), 1U);
