@@ -93,12 +93,14 @@ void Receiver::take_news(GroupId set, wire::Attachment attachment, Index upto,
         return;
     }
     stream->received = std::max(stream->received, upto);
+    const std::size_t unanswered = stream->commands.waiting().size();
     if (outputs == nullptr) {
+        stream->brake.hear(unanswered, 0, loop_.now_);
         return;
     }
     stream->level = std::max(stream->level, outputs->level);
     if (outputs->brake != Brake::kUnchanged) {
-        stream->set_brake(outputs->brake == Brake::kShut);
+        stream->brake.set(outputs->brake == Brake::kShut);
     }
     stream->unlogged.credit(outputs->unlogged_bytes_done, loop_.now_);
     // The next attach asks only for what follows these outputs, so all of them are taken first.
@@ -109,6 +111,8 @@ void Receiver::take_news(GroupId set, wire::Attachment attachment, Index upto,
             in_step = answer(*stream, result) && in_step;
         }
     }
+    const std::size_t left = std::min(unanswered, stream->commands.waiting().size());
+    stream->brake.hear(unanswered, unanswered - left, loop_.now_);
     if (outputs->leaps() && stream->id != 0 && !(in_step && stream->open)) {
         loop_.lose(*stream);  // nobody knows what was performed before the leap
     }

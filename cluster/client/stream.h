@@ -7,6 +7,7 @@
 
 #include <absl/container/flat_hash_set.h>
 
+#include "cluster/client/loop_brake.h"
 #include "cluster/client/pacer.h"
 #include "cluster/client/unanswered.h"
 #include "cluster/wire/frames.h"
@@ -51,7 +52,7 @@ struct LoopStream {
     bool open = false;             // attached: commands may be sent
     bool listed = false;           // among the channels with work
     mutable bool blocked = false;  // a caller was told that the channel is full
-    bool braked = false;
+    LoopBrake brake;
     // The connections, by slot, that had a publish refused while the commands below `upto`
     // were in flight. Only this set knows to refuse their later ones too (INV-refusal-order).
     struct Refusals {
@@ -70,10 +71,6 @@ struct LoopStream {
         unlogged = Uncredited(window_bytes);
         contact.welcomed_at = 0;
         split.newborn = split.owes_crossed = false;
-    }
-    void set_brake(bool shut) {
-        blocked = blocked || (braked && !shut);  // so that waiting callers are woken
-        braked = shut;
     }
     void note_refusal(const CommandTag& tag) {
         if (commands.first() >= std::exchange(refused.upto, commands.next())) {

@@ -189,6 +189,11 @@ bool Streams::has_room(GroupId set) const {
     return found != streams_.end() && has_room(found->second);
 }
 
+bool Streams::is_braked(GroupId set) const {
+    const auto found = streams_.find(set);
+    return found != streams_.end() && found->second.brake.holds(found->second.commands.waiting().size());
+}
+
 bool Streams::window_open(const Stream& stream) const {
     return stream.commands.waiting().size() < options_.window_commands &&
            stream.commands.bytes() < options_.window_bytes && stream.unlogged.has_room();
@@ -200,8 +205,9 @@ std::size_t Streams::run_messages_max(GroupId set) const {
         return 0;
     }
     const Stream& taker = covers_.wanted() ? streams_.at(taker_of(set)) : found->second;
-    const std::size_t used = std::min(taker.commands.waiting().size(), options_.window_commands);
-    return std::clamp<std::size_t>(options_.window_commands - used, 1, kRunMessagesMax);
+    const std::size_t window = std::min(taker.brake.window(), options_.window_commands);
+    const std::size_t used = std::min(taker.commands.waiting().size(), window);
+    return std::clamp<std::size_t>(window - used, 1, kRunMessagesMax);
 }
 
 bool Streams::has_room(const Stream& stream) const {
@@ -218,6 +224,7 @@ void Streams::tell_room() {
             stream.blocked = false;
             opened = true;
         }
+        opened = stream.brake.releases(stream.commands.waiting().size()) || opened;
     }
     if (opened) {
         events_.on_room();
@@ -319,7 +326,7 @@ void Streams::detach(Stream& stream) {
     stir();
     stream.open = false;
     stream.contact.closed_at = now_;
-    stream.set_brake(false);
+    stream.brake.reset();
     // QoS 0 that was under way is gone; everything else is sent again.
     stream.unlogged = Uncredited(options_.window_bytes);
     stream.commands.send_again();

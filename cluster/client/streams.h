@@ -75,10 +75,7 @@ public:
     void acknowledge(std::string_view client_id, const AckRange& range, bool urgent) override;
     bool submit_unlogged(std::string_view key, const Publish& publish) override;
     [[nodiscard]] bool has_room(GroupId set) const override;
-    [[nodiscard]] bool is_braked(GroupId set) const override {
-        const auto found = streams_.find(set);
-        return found != streams_.end() && found->second.braked;
-    }
+    [[nodiscard]] bool is_braked(GroupId set) const override;
     [[nodiscard]] std::size_t run_messages_max(GroupId set) const override;
     [[nodiscard]] bool available(GroupId set) const override;
     [[nodiscard]] bool all_available() const override;

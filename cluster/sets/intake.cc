@@ -150,6 +150,7 @@ void Intake::take(const Sender& from, const wire::OpenStream& open) {
         // The applied side answers, so that what it sends afterwards comes afterwards.
         const replica::Route route{{from.node, open.loop}, open.attachment};
         view_.ports.apply(set_.id(), replica::OpenRoute{route, stream});
+        loops_are_warned_ = false;
     });
     std::string command;
     encode(CommandHeader{CommandKind::kHello, 0, seq},
@@ -172,6 +173,7 @@ void Intake::take(const Sender& from, const wire::AttachStream& attach) {
                       wire::StreamNews{set_.id(), attach.loop, attach.attachment, {}, {}});
     const replica::Route route{{from.node, attach.loop}, attach.attachment};
     view_.ports.apply(set_.id(), replica::AttachRoute{route, attach.stream, attach.received});
+    loops_are_warned_ = false;
 }
 
 void Intake::perform(const Sender& from, wire::Commands& commands) {
@@ -214,7 +216,28 @@ void Intake::reset() {
     attached_.clear();
     pause_ = {};
     paused_.clear();
+    unapplied_ = {};
     prefixes_ = PrefixSampler(view_.clock.mono_ms());
+}
+
+void Intake::add_cost(std::uint64_t cost) {
+    replica_.add_cost(cost);
+    unapplied_.add(cost);
+}
+
+void Intake::adjust_brake() {
+    if (!costs_.has_wide_filters() || !set_.serving()) {
+        return;
+    }
+    if (replica_.waiting_bytes() == 0) {
+        unapplied_.proposed(replica_.raft().log().last());
+    }
+    unapplied_.applied(replica_.applied());
+    // A loop that has met the brake starts slowly, so not even the first burst is large.
+    if (!std::exchange(loops_are_warned_, true)) {
+        set_.ways().set_overloaded(true);
+    }
+    set_.ways().set_overloaded(unapplied_.is_high());
 }
 
 void Intake::go_on_spreading(std::optional<SpreadTurn> turn) {
@@ -346,7 +369,7 @@ void Intake::add_publish(std::string_view command, ByteReader fields, SetMs arri
                               view_.logs_senders(),
                               set_.level() >= kLevelOfOwners ? holder_to_log(publish, outputs_) : std::string());
     });
-    replica_.add_cost(costs_.of(publish.topic, outputs_));
+    add_cost(costs_.of(publish.topic, outputs_));
     if (const auto mark = trace::mark_in(publish.body)) {
         replica_.steps().add(*mark);
     }
@@ -373,7 +396,7 @@ void Intake::add_run(const CommandHeader& header, const PublishRun& run, SetMs a
         counters_.publishes += count;
         frame_in_place(order_.open_entry(UnloggedOrder::key_of(run.client_id), arrived),
                        [&](std::string& out) { parts.append_part(out, view_.logs_senders(), set_.level() >= kLevelOfOwners); });
-        replica_.add_cost(parts.part_cost());
+        add_cost(parts.part_cost());
     }
 }
 
@@ -460,7 +483,7 @@ void Intake::route_unlogged(std::string_view command) {
     frame_in_place(
         publish.qos0.live ? order_.open_entry(client[0], set_.now()) : replica_.open_entry(set_.now()),
         [&](std::string& out) { encode(CommandHeader{}, publish, out); });
-    replica_.add_cost(costs_.of(publish.qos0.live ? publish.topic : std::string_view(), outputs_));
+    add_cost(costs_.of(publish.qos0.live ? publish.topic : std::string_view(), outputs_));
     if (publish.qos0.live) {
         order_.was_logged(command);
     }

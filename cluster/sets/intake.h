@@ -18,6 +18,7 @@
 #include "cluster/sets/peer_arrivals.h"
 #include "cluster/sets/prefix_sampler.h"
 #include "cluster/sets/spread_pause.h"
+#include "cluster/sets/unapplied_cost.h"
 #include "cluster/sets/unlogged_order.h"
 #include "core/message/run.h"
 #include "core/replica/replica.h"
@@ -76,6 +77,8 @@ public:
     // Effect: begins or ends the pause in which the set spreads a prefix. Call with each report of
     // apply, and without `turn` at each tick.
     void go_on_spreading(std::optional<SpreadTurn> turn = {});
+    // Effect: brakes the publishers while costly publishes wait for apply. Call after each drain.
+    void adjust_brake();
     PrefixSampler& prefixes() { return prefixes_; }
 
 private:
@@ -100,6 +103,7 @@ private:
     void add_publish(std::string_view command, ByteReader fields, SetMs arrived);
     void add_run(const CommandHeader& header, const PublishRun& run, SetMs arrived);
     void add_refusal(const CommandHeader& header, ByteReader fields, std::string& entry);
+    void add_cost(std::uint64_t cost);
     void take_unlogged(ByteReader& unlogged, std::string_view next);
     void route_unlogged(std::string_view command);
     // The rules, with the captures of streams.
@@ -118,6 +122,8 @@ private:
     SpreadPause pause_;
     std::vector<std::pair<Sender, wire::Commands>> paused_;  // bounded by the gateways' windows
     PrefixSampler prefixes_;
+    UnappliedCost unapplied_;
+    bool loops_are_warned_ = false;  // All that are attached have met the brake.
     MonoMs awake_at_ = 0;
     std::string outputs_;
 };

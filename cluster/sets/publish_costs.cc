@@ -22,6 +22,13 @@ void PublishCosts::update(const state::WidthChanges& changes, bool anew) {
     }
 }
 
+void PublishCosts::weigh(EventMask events) {
+    constexpr std::uint64_t kCostWithEvent = 8;
+    constexpr EventMask kOfCopies =
+        mask_of(EventKind::kMessageDelivered) | mask_of(EventKind::kMessageDropped);
+    copy_cost_ = (events & kOfCopies) == 0 ? 1 : kCostWithEvent;
+}
+
 std::uint64_t PublishCosts::look_up(std::string_view topic, std::string_view outputs) const {
     std::uint64_t cost = 0;
     const auto add = [&cost](std::int64_t width) { cost += static_cast<std::uint64_t>(width); };
@@ -34,7 +41,7 @@ std::uint64_t PublishCosts::look_up(std::string_view topic, std::string_view out
             widths_->match(output.target, add);
         }
     }
-    return cost;
+    return cost * copy_cost_;
 }
 
 }  // namespace causeway::node

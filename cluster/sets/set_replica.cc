@@ -160,6 +160,7 @@ void SetReplica::drain() {
         follower_->go_on();
     }
     replica_.drain(delay_.holds());
+    intake_.adjust_brake();
     snapshots_.after_drain();
     feed_.answer();
 }
@@ -411,6 +412,7 @@ void SetReplica::on_applied(replica::Applied& applied) {
     }
     if (applied.reign == reign_) {
         costs_.update(applied.exchange.widths, applied.exchange.accepted.has_value());
+        costs_.weigh(applied.limits.events);
         std::move(applied.self_items.begin(), applied.self_items.end(),
                   std::back_inserter(in_order_));
         if (applied.exchange.accepted) {

@@ -10,7 +10,7 @@ namespace causeway::node {
 void Ways::reset() {
     ways_.clear();
     feeders_.clear();
-    behind_ = braked_ = false;
+    behind_ = overloaded_ = braked_ = false;
 }
 
 void Ways::on_applied(replica::Applied& applied) {
@@ -98,6 +98,12 @@ void Ways::acknowledge(NodeId leader, GroupId from, std::uint64_t accepted, bool
     view_.ports.send(leader, wire::PeerItemsAck{from, set_, accepted, behind});
 }
 
+void Ways::set_overloaded(bool overloaded) {
+    if (std::exchange(overloaded_, overloaded) != overloaded) {
+        adjust_brake();
+    }
+}
+
 MonoMs Ways::acked_at(GroupId set) const {
     const auto found = ways_.find(set);
     return found == ways_.end() ? 0 : found->second.acked_at();
@@ -130,7 +136,7 @@ void Ways::adjust_brake() {
             view_.ports.send(leader, wire::PeerItemsAck{set, set_, 0, false});
         }
     }
-    if (braked_ != (behind_ || feeds)) {
+    if (braked_ != (behind_ || feeds || overloaded_)) {
         braked_ = !braked_;
         view_.ports.apply(set_, replica::SetBrake{braked_});
     }

@@ -43,6 +43,9 @@ public:
     // set's peer channels and one of those is long, `from` brakes too.
     void acknowledge(NodeId leader, GroupId from, std::uint64_t accepted, bool feed);
 
+    // Effect: the publishers are also braked while the set itself has too much to apply.
+    void set_overloaded(bool overloaded);
+
     // When `set` last acknowledged something; 0: never.
     [[nodiscard]] MonoMs acked_at(GroupId set) const;
     [[nodiscard]] bool braked() const { return braked_; }
@@ -68,6 +71,7 @@ private:
     std::map<GroupId, NodeId> feeders_;  // the sets that were told to brake, and their leaders
     MonoMs ticked_at_ = 0;
     bool behind_ = false;  // one of the peer channels is long
+    bool overloaded_ = false;
     bool braked_ = false;
 };
 

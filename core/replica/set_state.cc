@@ -515,7 +515,7 @@ void SetState::report() {
     }
     outputs_.ready_peers.clear();
     news_.urgent =
-        serving_ && (news_.has_work || !news_.leader.empty() || !news_.self_items.empty() ||
+        serving_ && (braked_ || news_.has_work || !news_.leader.empty() || !news_.self_items.empty() ||
                      !news_.ready.sinks.empty() || !news_.ready.peers.empty() ||
                      !news_.exchange.unlogged_peers.empty() || !news_.exchange.peer_reads.empty() ||
                      news_.exchange.accepted || !news_.changed_records.empty() ||

@@ -329,6 +329,7 @@ std::size_t Connection::take_packets(std::string_view bytes) {
     wanted_ = 0;
     const MonoMs now = shared_.stopwatch.begin_packets();
     const bool& run_waits = shared_.effects.run.waits;
+    const Submitter& core = *shared_.effects.run.core;
     while (open() && taken < bytes.size() && enforce_output_limit()) {
         // A run keeps to the room that there was when it began.
         if (run_waits ? !session_.takes_packets() : paused_ || !shared_.host.may_read(*this)) {
@@ -349,8 +350,10 @@ std::size_t Connection::take_packets(std::string_view bytes) {
         }
         auto& decoded = std::get<mqtt::Decoded>(result);
         session_.to_own_form(decoded.packet, shared_.effects);
-        if (shared_.several_sets != nullptr &&
-            !session_.has_its_turn(decoded.packet, *shared_.several_sets, shared_.effects)) {
+        if (!shared_.has_turns && !run_waits) {
+            shared_.has_turns = core.is_braked(core.sets().front());
+        }
+        if (shared_.has_turns && !session_.has_its_turn(decoded.packet, core, shared_.effects)) {
             shared_.host.perform(*this);
             shared_.host.pause(*this);
             return taken;

@@ -52,7 +52,7 @@ public:
                                 [this](std::uint64_t nonce) { host.on_translator_due(nonce); }};
         Stopwatch stopwatch{loop, status};
         session::Effects effects{};               // of the step that is being made
-        const Submitter* several_sets = nullptr;  // null: there is one
+        bool has_turns = false;  // There are several sets, or the only one has braked.
         bool reads = true;                        // false: the gateway shuts down
     };
 

@@ -253,7 +253,7 @@ void Connections::on_home_covered(GroupId home) {
 }
 
 void Connections::on_split(GroupId parent, GroupId child) {
-    shared_.several_sets = submitter_;
+    shared_.has_turns = true;
     for (std::size_t slot = 0; slot < slots_.slot_count(); ++slot) {
         if (Connection* connection = slots_.at(slot)) {
             connection->session().on_split(parent, child, *submitter_);

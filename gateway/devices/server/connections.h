@@ -29,7 +29,7 @@ public:
     void attach(Submitter& submitter) {
         submitter_ = &submitter;
         shared_.effects.run.core = &submitter;
-        shared_.several_sets = submitter.sets().size() > 1 ? &submitter : nullptr;
+        shared_.has_turns = submitter.sets().size() > 1;
     }
 
     void add(transport::Lobby::Guest guest);

@@ -197,9 +197,15 @@ void Shard::on_outputs(const StreamOutputs& outputs) {
 }
 
 void Shard::on_room() {
+    // Whoever is first may take all the room. Multiples of the golden ratio give devices and apps
+    // half of the turns each, in no rhythm that a set's room could follow.
+    const bool apps_first = (++room_rounds_ * 0x9E37'79B9U) >> 31U != 0;
+    if (guest_.events != nullptr && apps_first) {
+        guest_.events->on_room();
+    }
     connections_.on_room();
     queues_.consumers().on_core_room(loop_.now_ms());
-    if (guest_.events != nullptr) {
+    if (guest_.events != nullptr && !apps_first) {
         guest_.events->on_room();
     }
 }

@@ -161,6 +161,7 @@ private:
     FanOut fan_out_;
     SessionChecks checks_;
     transport::Recheck recheck_;
+    std::uint32_t room_rounds_ = 0;
     ShutDown shut_down_;
     io::Timer grace_;
     io::TurnHook hook_;

@@ -173,7 +173,7 @@ public:
             session::translate_names(context_, packet, out);
         }
     }
-    // With several sets, before on_packet(). False: the packet could take effect before an earlier
+    // With several sets or a brake, before on_packet(). False: the packet could pass an earlier
     // one of this client, or is a PUBLISH for a set that brakes. Perform the effects, keep it, and
     // offer it again when takes_packets() and finds_room().
     [[nodiscard]] bool has_its_turn(const mqtt::Packet& packet, const Submitter& core,

@@ -177,6 +177,52 @@ TEST_F(StreamsTest, ABrakeStopsOnlyMessagesAndEndsWithItsLeader) {
     EXPECT_TRUE(streams->takes_messages(kSet));
 }
 
+TEST_F(StreamsTest, MessagesStartSlowlyAfterABrake) {
+    options.window_commands = 4096;
+    make();
+    open();
+    for (const Brake state : {Brake::kShut, Brake::kOpen}) {
+        wire::StreamNews told{kSet, 0, 1, Index(10), {}, 0};
+        told.outputs.brake = state;
+        tell(told);
+    }
+    std::uint32_t submitted = 0;
+    const auto fill = [&] {
+        const std::uint32_t before = submitted;
+        while (streams->takes_messages(kSet) && submit(++submitted)) {
+        }
+        streams->flush();
+        return submitted - before;
+    };
+    EXPECT_EQ(fill(), LoopBrake::kLeastWindow);
+    EXPECT_TRUE(streams->has_room(kSet));
+    events.take();
+    tell(news(1, 11, {1, 2}));
+    EXPECT_THAT(events.take(), testing::Contains("room"));
+    EXPECT_EQ(fill(), 4U);
+}
+
+TEST(LoopBrakeTest, ItsWindowDoublesOnlyWhileItIsUsedAndOpen) {
+    LoopBrake brake;
+    brake.hear(1, 1, 0);
+    EXPECT_GT(brake.window(), 4096U);
+    brake.set(true);
+    brake.hear(16, 16, 0);
+    EXPECT_EQ(brake.window(), 16U);
+    brake.set(false);
+    for (int i = 0; i < 6; ++i) {
+        brake.hear(brake.window(), brake.window(), 0);
+    }
+    EXPECT_EQ(brake.window(), 1024U);
+    brake.set(true);
+    brake.set(false);
+    EXPECT_EQ(brake.window(), 256U);
+    for (MonoMs now = 0; now < 5'000; ++now) {
+        brake.hear(1, 1, now);
+    }
+    EXPECT_EQ(brake.window(), 16U);
+}
+
 TEST_F(StreamsTest, AsksWhoeverLeadsForAStreamAndSendsWhatWaited) {
     EXPECT_TRUE(submit(1));
     streams->flush();

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -45,6 +47,9 @@ protected:
     void on_news(GroupId, const replica::Route&, Index,
                  std::shared_ptr<const StreamOutputs> outputs) override {
         if (outputs != nullptr) {
+            if (outputs->brake != Brake::kUnchanged) {
+                brakes.emplace_back(outputs->brake, delivered);
+            }
             delivered += outputs->deliveries.size();
             most_in_entry = std::max<std::uint64_t>(most_in_entry, outputs->deliveries.size());
             delivered_at_answer = outputs->results.empty() ? delivered_at_answer : delivered;
@@ -69,6 +74,7 @@ protected:
     std::string topic = own_topic();
     std::string body = make_body({}, "x");
     std::uint64_t delivered = 0;
+    std::vector<std::pair<Brake, std::uint64_t>> brakes;  // each with `delivered` by then
     std::uint64_t most_in_entry = 0;
     std::uint64_t delivered_at_answer = 0;
 };
@@ -76,6 +82,20 @@ protected:
 TEST_F(WideTopic, SinglePublishes) {
     publish_all(topic);
     expect_bounded_entries();
+}
+
+TEST_F(WideTopic, BrakesItsPublishersOnceAndThenWhileABurstWaitsForApply) {
+    using Brakes = decltype(brakes);
+    EXPECT_EQ(std::exchange(brakes, {}), (Brakes{{Brake::kShut, 0}, {Brake::kOpen, 0}}));
+    publish_all(topic + "/narrow");
+    run(100);
+    EXPECT_TRUE(brakes.empty());
+    publish_all(topic);
+    run(100);
+    ASSERT_EQ(brakes.size(), 2U);
+    EXPECT_EQ(brakes[0], std::pair(Brake::kShut, std::uint64_t{0}));
+    EXPECT_EQ(brakes[1].first, Brake::kOpen);
+    EXPECT_GE(brakes[1].second + state::kSliceCost / 4, kSessions * kMessages);
 }
 
 TEST_F(WideTopic, ARunAtALeaderThatWasElectedAgain) {

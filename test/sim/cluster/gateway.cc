@@ -250,7 +250,7 @@ void SimGateway::take_packets(Connection& connection) {
             perform(connection);  // as if the read had ended here
             continue;
         }
-        if (streams_.sets().size() > 1 &&
+        if ((streams_.sets().size() > 1 || streams_.is_braked(streams_.sets().front())) &&
             !connection.session.has_its_turn(decoded.packet, streams_, effects_)) {
             perform(connection);
             pause(connection);

@@ -1,0 +1,69 @@
+// Whether a gateway loop may give a set more messages (INV-brake). The set's word comes a round
+// trip late, so one greedy client could add a whole window of costly messages whenever the brake is
+// open. Once a set has braked, the loop therefore keeps a congestion window, as TCP does. Pure.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+#include "core/base/time.h"
+
+namespace causeway::node {
+
+class LoopBrake {
+public:
+    static constexpr std::size_t kLeastWindow = 16;
+
+    // Messages are taken only while fewer commands than this are unanswered.
+    [[nodiscard]] std::size_t window() const { return window_; }
+
+    // Effect: if it holds, releases() is true once when it no longer does.
+    [[nodiscard]] bool holds(std::size_t unanswered) const {
+        const bool held = shut_ || unanswered >= window_;
+        awaited_ = awaited_ || held;
+        return held;
+    }
+    [[nodiscard]] bool releases(std::size_t unanswered) {
+        return awaited_ && !shut_ && unanswered < window_ && std::exchange(awaited_, false);
+    }
+
+    // For a new leader. Effect: it is open, and has no window.
+    void reset() {
+        shut_ = false;
+        window_ = kNoWindow;
+    }
+    void set(bool shut) {
+        shut_ = shut;
+        awaited_ = awaited_ || shut;
+        if (shut) {
+            window_ = window_ == kNoWindow ? kLeastWindow : std::max(window_ / 4, kLeastWindow);
+        }
+    }
+
+    // Call whenever the set is heard. Effect: the window doubles in a round trip, but stays within
+    // four times what was lately in use.
+    void hear(std::size_t unanswered_before, std::size_t answered, MonoMs now) {
+        if (window_ == kNoWindow) {
+            return;
+        }
+        if (now >= forget_at_) {
+            forget_at_ = now + kForgetMs;
+            in_use_ /= 4;
+        }
+        in_use_ = std::max(in_use_, unanswered_before);
+        window_ = std::min(window_ + (shut_ ? 0 : answered), std::max(4 * in_use_, kLeastWindow));
+    }
+
+private:
+    static constexpr std::size_t kNoWindow = ~std::size_t{0};
+    static constexpr MonoMs kForgetMs = 1'000;
+
+    bool shut_ = false;
+    mutable bool awaited_ = false;
+    std::size_t window_ = kNoWindow;
+    std::size_t in_use_ = 0;
+    MonoMs forget_at_ = 0;
+};
+
+}  // namespace causeway::node
