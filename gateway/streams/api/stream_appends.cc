@@ -13,15 +13,23 @@ namespace {
 
 // Of one loop. A batch waits for room in the core even when its sender has left.
 constexpr std::size_t kAppendingBytesMax = std::size_t{64} << 20;
+// A set hears of a new stream or partition behind all that already waits for it in the way.
+constexpr MonoMs kDefinitionWaitMs = 120'000;
+constexpr MonoMs kAppendAgainMs = 200;
 
 using Batches = std::map<std::uint32_t, streaming::BatchBuilder>;  // by partition
 
-struct Appending {
+struct Appending : std::enable_shared_from_this<Appending> {
     StreamRequestPtr request;
-    std::vector<std::uint32_t> partition_of_record{};
-    std::map<std::uint32_t, streaming::Answer> answers{};
+    MonoMs until = 0;
+    std::vector<std::uint32_t> partition_of_record;
+    std::map<std::uint32_t, std::string> unsettled;  // batches, by partition
+    std::map<std::uint32_t, streaming::Answer> answers;
 
     Batches read_batches();
+    void send();
+    void await_definition();
+    void settle(std::uint32_t partition, const streaming::Answer& outcome);
     void release(std::size_t bytes) const;
     void answer();
 };
@@ -33,6 +41,55 @@ void Appending::release(std::size_t bytes) const {
     if (own->second == 0) {
         request->api.appending_of.erase(own);
     }
+}
+
+void Appending::settle(std::uint32_t partition, const streaming::Answer& outcome) {
+    release(unsettled.extract(partition).mapped().size());
+    answers[partition] = outcome;
+    if (unsettled.empty()) {
+        answer();
+    }
+}
+
+void Appending::send() {
+    const auto self = shared_from_this();
+    const auto all = after_all(unsettled.size(), [self] { self->await_definition(); });
+    const streaming::Definition& stream = *request->stream;
+    for (const auto& [index, batch] : unsettled) {
+        request->client.calls.call(
+            stream.slots[index], streaming::Append{{stream.id, index}, batch},
+            [self, all, partition = index](const streaming::Answer& outcome) {
+                if (outcome.fault != streaming::Fault::kNotFound) {
+                    self->settle(partition, outcome);
+                }
+                all->arrive();
+            });
+    }
+}
+
+// What is unsettled was refused by a set that lacks the partition. The stream's home tells whether
+// the stream is gone or its definition is still to come.
+void Appending::await_definition() {
+    if (unsettled.empty()) {
+        return;
+    }
+    SetClient& sets = request->client.sets;
+    const bool asks_home = sets.available(sets.home(request->name));
+    request->client.catalog.find_fresh(
+        request->name, [this, self = shared_from_this(), &sets, asks_home](
+                           streaming::Fault fault, const partitions::StreamPtr& stream) {
+            using streaming::Fault;
+            const bool is_there = stream && stream->id == request->stream->id;
+            if (is_there && sets.now() < until && !request->responder.gone()) {
+                sets.after(kAppendAgainMs, [self] { self->send(); });
+                return;
+            }
+            const bool is_gone = asks_home && !is_there && (stream || fault == Fault::kNotFound);
+            while (!unsettled.empty()) {
+                settle(unsettled.begin()->first,
+                       {is_gone ? Fault::kNotFound : Fault::kUnavailable});
+            }
+        });
 }
 
 Batches Appending::read_batches() {
@@ -88,7 +145,9 @@ void append_to_stream(const StreamRequestPtr& request) {
             {503, "unavailable", "nothing was done: too many records wait already; try again"});
         return;
     }
-    const auto appending = std::make_shared<Appending>(Appending{request});
+    const auto appending = std::make_shared<Appending>();
+    appending->request = request;
+    appending->until = request->client.sets.now() + kDefinitionWaitMs;
     Batches batches = appending->read_batches();
     if (request->refuse_problem()) {
         return;
@@ -106,21 +165,12 @@ void append_to_stream(const StreamRequestPtr& request) {
         return;
     }
     request->shrink();
-    partitions::Calls& calls = request->client.calls;
     for (auto& [index, builder] : batches) {
-        const std::string batch = builder.finish();
+        const std::string& batch = appending->unsettled[index] = builder.finish();
         api.appending_bytes += batch.size();
         api.appending_of[request->who.id] += batch.size();
-        calls.call(stream.slots[index], streaming::Append{{stream.id, index}, batch},
-                   [appending, partition = index, bytes = batch.size(),
-                    count = batches.size()](const streaming::Answer& answer) {
-                       appending->release(bytes);
-                       appending->answers[partition] = answer;
-                       if (appending->answers.size() == count) {
-                           appending->answer();
-                       }
-                   });
     }
+    appending->send();
 }
 
 }  // namespace
