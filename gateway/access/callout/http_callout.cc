@@ -1,5 +1,6 @@
 #include "gateway/access/callout/http_callout.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <absl/container/flat_hash_map.h>
@@ -10,6 +11,8 @@
 #include "core/crypto/crypto.h"
 #include "core/curl/client.h"
 #include "core/curl/url.h"
+#include "core/io/address.h"
+#include "core/message/usage.h"
 #include "gateway/access/auth/device.h"
 
 namespace causeway::callout {
@@ -87,7 +90,7 @@ public:
         : loop_(loop),
           options_(std::move(options)),
           key_(crypto::random_bytes(32)),
-          client_(loop, client_options(options_), options_.requests_max) {}
+          client_(loop, client_options(options_), options_.requests_max + options_.requests_max / kReserveParts + 1) {}
 
     std::optional<CalloutAnswer> cached(const CalloutQuestion& question) override {
         const std::string key = key_of(question);
@@ -105,9 +108,15 @@ public:
         request->key = key_of(question);
         request->body = body_of(question);
         request->answered = std::move(answered);
+        request->user_name = std::move(question.user_name);
+        request->host = io::responsible_for(question.host);
         const curl::Call call{options_.url, "POST", {{"Content-Type", "application/json"}}};
-        if (!client_.start(call, request->body,
+        if (has_room_for(*request) && client_.start(call, request->body,
                            [this, request](const curl::Reply& reply) { ended(*request, reply); })) {
+            ++under_way_;
+            ++of_user_[request->user_name];
+            ++of_host_[request->host];
+        } else {
             tell("more than auth.http_requests_max questions at once");
             loop_.post(
                 [given = std::move(request->answered)]() mutable { given(CalloutAnswer{}); });
@@ -119,12 +128,43 @@ private:
         std::string key;
         std::string body;
         Answered answered;
+        std::string user_name;
+        std::string host;
     };
     struct Kept {
         CalloutAnswer answer;
         MonoMs until = 0;
     };
     using Generation = absl::flat_hash_map<std::string, Kept>;
+
+    using Counts = absl::flat_hash_map<std::string, std::uint64_t>;
+
+    // Nothing is proven yet, so a request answers for those of its user name and of its address.
+    // Many clients may share an address, so a name that has half of the limit answers for itself.
+    [[nodiscard]] bool has_room_for(const Request& request) const {
+        const std::uint64_t limit = options_.requests_max;
+        if (under_way_ < limit) {
+            return true;
+        }
+        std::uint64_t heavy = 0;
+        for (const auto& [name, count] : of_user_) {
+            heavy = !name.empty() && count * 2 >= limit ? count : heavy;
+        }
+        const std::uint64_t of_user = request.user_name.empty() ? 0 : count_of(of_user_, request.user_name);
+        const std::uint64_t of_host = count_of(of_host_, request.host);
+        return fair_room({under_way_, limit}, std::max(of_user, of_host - std::min(of_host, heavy))) != 0;
+    }
+
+    static std::uint64_t count_of(const Counts& counts, const std::string& key) {
+        const auto found = counts.find(key);
+        return found == counts.end() ? 0 : found->second;
+    }
+
+    static void count_down(Counts& counts, const std::string& key) {
+        if (const auto found = counts.find(key); --found->second == 0) {
+            counts.erase(found);
+        }
+    }
 
     // What was asked, without keeping a password.
     [[nodiscard]] std::string key_of(const CalloutQuestion& question) const {
@@ -139,6 +179,9 @@ private:
     }
 
     void ended(Request& request, const curl::Reply& reply) {
+        --under_way_;
+        count_down(of_user_, request.user_name);
+        count_down(of_host_, request.host);
         CalloutAnswer answer;
         if (reply.fault == curl::Fault::kNone && reply.status == 200) {
             answer = read_answer(reply.body);
@@ -175,6 +218,9 @@ private:
     // Two halves: when the younger is full, the older is forgotten and the younger takes its place.
     Generation young_;
     Generation old_;
+    std::uint64_t under_way_ = 0;
+    Counts of_user_;
+    Counts of_host_;
     curl::Client client_;
 };
 

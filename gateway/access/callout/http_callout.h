@@ -20,7 +20,7 @@ struct HttpCalloutOptions {
     std::string ca_file{};  // PEM, of the service's CA; empty: the system's
     std::uint32_t timeout_ms = 3'000;
     std::uint32_t cache_s = 10;        // an answer is good for the same question; 0: not kept
-    std::uint32_t requests_max = 64;   // under way; one more is answered kUnavailable
+    std::uint32_t requests_max = 64;   // under way; the reserve on top is for those with few
     std::size_t cached_max = 16'384;   // answers kept
     std::shared_ptr<OutageLog> log{};  // null: nothing is logged
 };

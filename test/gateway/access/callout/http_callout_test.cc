@@ -124,6 +124,42 @@ TEST_F(HttpCalloutTest, TheServiceMayHaveACaOfItsOwn) {
     EXPECT_EQ(ask(*make_http_callout(loop, options)).result, CalloutAnswer::Result::kDeny);
 }
 
+TEST_F(HttpCalloutTest, TheAddressOrUserWithMostRequestsIsRefusedAlone) {
+    HttpServer service(loop, [](const rules::SeenRequest& seen) {
+        return seen.body.find("hangs") == std::string::npos ? answer(200, R"({"result":"allow"})")
+                                                            : std::string();
+    });
+    for (const bool one_name : {false, true}) {
+        HttpCalloutOptions options{service.url()};
+        options.timeout_ms = 60'000;
+        const auto callout = make_http_callout(loop, options);
+        std::uint32_t refused = 0;
+        for (std::uint32_t i = 0; i < 2 * options.requests_max; ++i) {
+            callout->ask(
+                {"c", one_name ? "bob" : std::to_string(i), "hangs", one_name ? "h" : "g", ""},
+                [&](const CalloutAnswer&) { ++refused; });
+        }
+        EXPECT_EQ(ask(*callout).result, CalloutAnswer::Result::kAllow);
+        EXPECT_EQ(refused, options.requests_max);
+    }
+}
+
+TEST_F(HttpCalloutTest, NewNamesBesideAHeavyOneLeaveRoomForOtherAddresses) {
+    HttpServer service(loop, [](const rules::SeenRequest& seen) {
+        return seen.body.find("hangs") == std::string::npos ? answer(200, R"({"result":"allow"})")
+                                                            : std::string();
+    });
+    HttpCalloutOptions options{service.url()};
+    options.timeout_ms = 60'000;
+    const auto callout = make_http_callout(loop, options);
+    for (std::uint32_t i = 0; i < 2 * options.requests_max; ++i) {
+        callout->ask(
+            {"c", i < options.requests_max / 2 ? "bob" : std::to_string(i), "hangs", "g", ""},
+            [](const CalloutAnswer&) {});
+    }
+    EXPECT_EQ(ask(*callout).result, CalloutAnswer::Result::kAllow);
+}
+
 TEST_F(HttpCalloutTest, OneTooManyIsAnsweredAtOnce) {
     HttpServer service(loop, [](const auto&) { return std::string(); });
     HttpCalloutOptions options{service.url()};
