@@ -180,6 +180,12 @@ def add_device(key):
     passwords[key] = operator("PUT", f"/v1/devices/{key}?generate=password")["password"]
 
 
+def add_rules(rules):
+    files = [{"name": "rules.json", "text": json.dumps([*RULES, *rules])}]
+    version = operator("PUT", "/v1/rules", {"files": files})["active"]
+    until("the rules", lambda: all(one.get("active") == version for one in first_node().read("/v1/rules")["nodes"]))
+
+
 def exhaust(attempt, refusal, threads=16, most=250_000):
     """Makes attempts until 64 in a row are refused, by when each set is full. Returns how many succeeded."""
     succeeded = 0
@@ -316,8 +322,6 @@ def run(cases, limits=None, rules=(), adjust=lambda node, config: None):
                 "permissions": [{"effect": "allow", "action": "both", "topics": ["${product}/#"]}]})
         for key in ("red/d1", "red/d2", "blue/app", "users/ann", "users/bob"):
             add_device(key)
-        files = [{"name": "rules.json", "text": json.dumps([*RULES, *rules])}]
-        version = operator("PUT", "/v1/rules", {"files": files})["active"]
-        until("the rules", lambda: all(one.get("active") == version for one in node.read("/v1/rules")["nodes"]))
+        add_rules(rules)
         scene.red, scene.blue = App.of(node, "red"), App.of(node, "blue")
         run_tests([*cases, test_the_neighbour_has_joined_its_groups], cluster)

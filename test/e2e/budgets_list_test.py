@@ -1,4 +1,4 @@
-"""Each limit of the manual has a case that uses it up, a reason why one client harms no other through it, or is a gap.
+"""Each limit of the manual has a case that uses it up, or a reason why one client harms no other through it.
 
 A name below is the beginning of one row of docs/limits.md or of a CoAP limit, or a key of docs/configuration.md.
 """
@@ -26,7 +26,16 @@ USED_UP = {
         "test_connections": "connections of devices | limits.connections_max",
         "test_long_polls": "connections of apps | api.connections_max",
         "test_streams_and_partitions": "streams; their partitions",
-        "test_queues_leave_room_on_the_disk": "store.disk_reserve_bytes"},
+        "test_queues_leave_room_on_the_disk": "store.disk_reserve_bytes",
+        "test_remembered_ids_leave_room_on_the_disk": "deduplication ids"},
+    "budgets_logins_test.py": {"test_requests_to_the_login_service": "auth.http_requests_max | requests to the login",
+                               "test_the_rate_of_new_connections": "limits.accept_rate_max"},
+    "budgets_time_test.py": {
+        "test_a_flood_for_sessions_in_another_set": "messages and outputs of rules that wait | frames that a leader",
+        "test_a_flood_for_sessions_in_its_own_set": "copies that the publishes",
+        "test_events_that_wait_for_rules": "events, wills and later runs",
+        "test_retained_publishes_that_wait_for_their_owner": "retained publishes that wait",
+        "test_shared_filters_that_hold_up_a_split": "in a set that is to split"},
     "budgets_node_test.py": {
         "test_connections_that_say_nothing": "limits.half_open_max | limits.lobby_max",
         "test_handshakes_that_stall": "limits.tls_handshakes_max",
@@ -42,7 +51,7 @@ USED_UP = {
         "test_a_flood_of_a_device": "a loop's unanswered | QoS 0 messages that a loop has passed",
         "test_refusals_that_are_remembered": "refused publishes that are remembered",
         "test_inboxes_that_refuse_publishers": "full inboxes that refuse",
-        "test_hints_of_spread_prefixes": "hints | filters of one form"},
+        "test_hints_of_spread_prefixes": "hints | filters of one form | refusals that the owner hands"},
     "budgets_core_test.py": {"test_births": "Sparkplug births", "test_producers": "pairs of idempotent"},
     "standby_test.py": {"test_neighbours_go_on_beside_a_device_that_fills_the_way": "limits.ways_bytes_max",
                         "test_a_long_outage_fills_the_partner": "limits.standby_bytes_max"},
@@ -113,15 +122,13 @@ HARMLESS = {
         "clients that wait for another set | registrations remembered",
     "Logins that wait count as half open, so they and the 1,024 reads of apps stay below it.": "lookups of devices",
     "test_large_messages_for_many_clean_sessions tries with 600 MB, and closes no neighbour.": "what one entry sends",
+    "Each address has its own, as nothing else is known of a client before its login.":
+        "limits.address_rate_max | registration.address_rate_max",
+    "No client is refused or waits. The export after a forced promotion becomes less exact.":
+        "cleared retained topics | entries with refusals",
     "An address may fill only half of it.": "auth.password_queue_max",
     "The kernel makes a client repeat its SYN.": "limits.listen_backlog",
 }
-
-# One client can harm others through these. docs/owners.md says how.
-GAPS = ("messages and outputs of rules that wait | events, wills and later runs | deduplication ids | "
-        "in a set that is to split | cleared retained topics | entries with refusals | refusals that the owner hands | "
-        "retained publishes that wait | auth.http_requests_max | limits.accept_rate_max | limits.address_rate_max | "
-        "registration.address_rate_max")
 
 
 def rows_of(text):
@@ -147,7 +154,7 @@ def limits():
 class Budgets(unittest.TestCase):
     def test_each_limit_has_one_entry(self):
         left = limits()
-        lists = [*(names for cases in USED_UP.values() for names in cases.values()), *HARMLESS.values(), GAPS]
+        lists = [*(names for cases in USED_UP.values() for names in cases.values()), *HARMLESS.values()]
         for name in " | ".join(lists).split(" | "):
             found = [name] if name in left else [what for what in left if what.startswith(name)]
             with self.subTest(name):

@@ -9,7 +9,7 @@ import sys
 
 from budgets import (REFUSED, Device, add_device, first_node, flood, metric, neighbours_go_on, operator, refusals,
                      repeating, run, scene, until, with_deaths_last)
-from fleet import far_from, names_in_each_set
+from fleet import names_in_each_set
 from rig.mqtt import packet, text
 
 INBOX_MAX = 100
@@ -26,17 +26,26 @@ def leave_sessions(key, clients, topic_filter):
 
 
 @contextlib.contextmanager
-def flooding(key, clients, topic, payload, qos):
+def flooding(key, clients, topic, payload, qos, retain=False):
     """Each client sends as fast as the hub reads, or with all that it may have unanswered."""
     def burst(number):
         if qos == 0:
             devices[number].socket.sendall(packet(0x30, text(topic) + b"\0" + payload) * 1000)
         else:
-            assert set(devices[number].publish_all([topic] * 1000, payload)) == {0}
+            assert set(devices[number].publish_all([topic] * 1000, payload, retain=retain)) == {0}
     with contextlib.ExitStack() as stack:
         devices = [stack.enter_context(Device(key, client, node=first_node())) for client in clients]
         with repeating(burst, len(clients)):
             yield
+
+
+def prefixes():
+    return {one["prefix"]: one for one in first_node().read("/v1/cluster/spread")["prefixes"]}
+
+
+def spread(prefix):
+    until("it begins", lambda: first_node().post("/v1/cluster/spread", {"prefix": prefix})[0] == 200)
+    until("it is spread", lambda: prefixes().get(prefix, {}).get("state") == "spread")
 
 
 def test_a_flood_of_a_device():
@@ -47,14 +56,6 @@ def test_a_flood_of_a_device():
             with flooding("red/d1", ["red/d1"], "red/d1/flood", bytes(size), qos):
                 until("the loop has no room", lambda: metric("reading_paused_total") > pauses)
                 neighbours_go_on(first_node())
-
-
-def fault_a_flood_for_sessions_in_another_set():
-    """It runs only when it is named. It fails because a new stream's definition waits in the way: see docs/gaps.md."""
-    leave_sessions("users/ann", [far_from("users/ann", f"away{n}-{{}}") for n in range(200)], "users/ann/wide")
-    with flooding("users/ann", [f"sender{n}" for n in range(4)], "users/ann/wide", bytes(2000), 1):
-        until("a set brakes its publishers", lambda: metric("core_braked_seconds_total"))
-        neighbours_go_on(first_node())
 
 
 def test_large_messages_for_many_clean_sessions():
@@ -131,12 +132,9 @@ def test_keys_and_target_of_a_rule_with_memory():
 
 
 def test_hints_of_spread_prefixes():
-    """Digits would make one form of all the filters."""
-    def prefixes():
-        return {one["prefix"]: one for one in first_node().read("/v1/cluster/spread")["prefixes"]}
-    for prefix in ("users/bob", "blue/site"):
-        until("it begins", lambda: first_node().post("/v1/cluster/spread", {"prefix": prefix})[0] == 200)
-        until("it is spread", lambda: prefixes().get(prefix, {}).get("state") == "spread")
+    """Digits would make one form of all the filters. The owner of users/ann has too many refusals to hand over."""
+    for prefix in ("users/ann", "users/bob", "blue/site"):
+        spread(prefix)
     letters = str.maketrans("0123456789", "abcdefghij")
     for client in range(16):
         with Device("users/bob", f"hints{client}", 86400) as phone:

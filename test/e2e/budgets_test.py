@@ -198,6 +198,34 @@ def test_queues_leave_room_on_the_disk():
             disk.umount()
 
 
+def test_remembered_ids_leave_room_on_the_disk():
+    """A file makes the disk short. Deduplication ids then fill the budget, as they come faster than decisions."""
+    def is_refused(n):
+        messages = [{"payload": "", "deduplication_id": f"{n}-{i}".ljust(128, "x")} for i in range(1000)]
+        return red.done("POST", "/v1/topics/red/messages", {"messages": messages})["results"][-1].get("code") == "full"
+    if os.geteuid() != 0:
+        return
+    with tempfile.TemporaryDirectory() as folder:
+        disk = SmallDisk(pathlib.Path(folder) / "disk", 1200)
+        try:
+            with open(disk.folder / "filler", "wb") as filler:
+                os.posix_fallocate(filler.fileno(), 0, 450 * MIB)
+            with Hub(PROGRAM, config={"store": {}}, folder=disk.folder / "hub") as hub:
+                red, blue = App.of(hub, "red"), App.of(hub, "blue")
+                red.done("PUT", "/v1/topics/red")
+                assert next(filter(is_refused, range(2000))) == 256 * MIB // (320 * 1000)
+                for attempt in ("before", "after"):
+                    red, blue = App(hub, red.token), App(hub, blue.token)
+                    assert is_refused(attempt)
+                    blue.done("PUT", f"/v1/queues/blue/transactions/{attempt}", {"messages": [{"payload": "7"}]})
+                    blue.done("POST", f"/v1/queues/blue/transactions/{attempt}/commit")
+                    blue.done("POST", "/v1/queues/blue/messages", {"payload": "x", "deduplication_id": attempt})
+                    hub.kill()
+                    hub.start()
+        finally:
+            disk.umount()
+
+
 # The cases of each part, with the budgets of /v1/usage that they use up.
 PARTS = {
     "messages": {test_retained_messages: ["retained_messages"], test_retained_bytes: ["retained_bytes"],
@@ -205,7 +233,8 @@ PARTS = {
                  test_records_of_devices: ["devices", "device_bytes"], test_shadows: ["shadow_bytes"],
                  test_what_rules_fill: [], test_bytes_of_streams: ["stream_bytes"], test_connections: [],
                  test_long_polls: [], test_queues_leave_room_on_the_disk: []},
-    "names": {test_topics: ["topics"], test_consumer_groups: ["groups", "offset_bytes", "group_member_bytes"],
+    "names": {test_topics: ["topics"], test_remembered_ids_leave_room_on_the_disk: [],
+              test_consumer_groups: ["groups", "offset_bytes", "group_member_bytes"],
               test_streams_and_partitions: ["streams", "partitions"]},
     "queues": {test_queues: ["queues"]},
 }
