@@ -17,7 +17,7 @@ constexpr SetMs kForgetLaterMs = 1'000;
 std::uint64_t number_in(std::string_view key) { return ByteReader(key.substr(2)).key_u64(); }
 std::string_view id_in(std::string_view key) { return key.substr(2 + sizeof(std::uint64_t)); }
 
-constexpr Budget kBudget = Budget::kQueueBytes;
+constexpr Budget kIdsBudget = Budget::kQueueBytes;
 
 // An id is in both of its rows.
 std::uint64_t bytes_of(std::string_view id) { return 2 * id.size() + 64; }
@@ -72,8 +72,8 @@ bool DedupWindow::has_room(const Scope& scope, std::string_view id) const {
     if (id.empty() || !context_.since(kLevelOfOwners)) {
         return true;
     }
-    Claim claim = claim_of(context_, kBudget, scope.holder);
-    if (limit_of(context_, kBudget) == kNoLimit && claim.account[kBudget].max == kNoLimit) {
+    Claim claim = claim_of(context_, kIdsBudget, scope.holder);
+    if (limit_of(context_, kIdsBudget) == kNoLimit && claim.account[kIdsBudget].max == kNoLimit) {
         return true;
     }
     claim.member_held = tally_of(scope.id).bytes;
@@ -97,8 +97,8 @@ RecollectionTally& DedupWindow::changing(std::uint64_t scope) {
 
 void DedupWindow::set_bytes(RecollectionTally& tally, std::uint64_t bytes) {
     if (bytes != tally.bytes) {
-        context_.ledger.enter(context_.ledger.open(tally.holder), kBudget, member_in(tally.holder),
-                              {std::exchange(tally.bytes, bytes), bytes});
+        context_.ledger.enter(context_.ledger.open(tally.holder), kIdsBudget,
+                              member_in(tally.holder), {std::exchange(tally.bytes, bytes), bytes});
     }
 }
 
