@@ -66,7 +66,7 @@ def test_requests_to_the_login_service():
 
 def test_the_rate_of_new_connections():
     pauses = metric("accept_pauses_total")
-    assert storm_of_logins(lambda: passwords["red/d1"])[ALLOWED] != 0
+    storm_of_logins(lambda: passwords["red/d1"], ALLOWED)
     assert metric("accept_pauses_total") > pauses
 
 

@@ -72,7 +72,8 @@ def test_connects_that_arrive_in_part():
         neighbours_go_on(first_node())
 
 
-def storm_of_logins(password):
+def storm_of_logins(password, code):
+    """Logins that wait already pass a lockout, so the code may come only in a later burst."""
     def burst(_):
         with contextlib.ExitStack() as stack:
             links = [leak(stack, DEVICES, connect_packet("red/d1", "red/d1", password())) for _ in range(1500)]
@@ -81,13 +82,12 @@ def storm_of_logins(password):
                     codes.update(link.recv(4)[3:])
     codes = collections.Counter()
     with repeating(burst, 2):
-        until("a burst is answered", lambda: codes.total() >= 1500)
+        until("a burst is answered", lambda: codes.total() >= 1500 and codes[code])
         neighbours_go_on(first_node())
-    return codes
 
 
 def test_a_device_that_connects_without_end():
-    assert storm_of_logins(lambda: passwords["red/d1"])[0] != 0
+    storm_of_logins(lambda: passwords["red/d1"], 0)
 
 
 def test_requests_that_arrive_in_part():
@@ -191,7 +191,7 @@ def test_endpoints_that_never_answer():
 
 def test_a_device_that_has_a_wrong_password():
     """It shares its address with the neighbours. Its lockout outlasts the case, which therefore comes last."""
-    assert storm_of_logins(lambda: f"wrong-{next(numbers)}")[0x9F] != 0
+    storm_of_logins(lambda: f"wrong-{next(numbers)}", 0x9F)
     with Device("red/d2", node=first_node()) as sibling:
         assert sibling.code == 0
 
