@@ -147,6 +147,15 @@ std::string campus_words() {
     });
 }
 
+std::string queue_rows() {
+    return records({row<state::PartRow>("part"), row<state::JobsRow>("jobs"),
+                    row<state::Stored>("stored message"), row<state::MarksRow>("marks"),
+                    row<state::KeyRow>("key line"), row<state::TransactionRow>("transaction"),
+                    row<state::Recollection>("recollection"),
+                    row<state::RecollectionTally>("tally"), row<state::RecollectionRange>("range"),
+                    row<state::TopicRow>("topic"), row<state::TopicCounts>("topic counts")});
+}
+
 std::string consumer_group_records() {
     namespace g = streaming::group;
     return records({row<g::Command>("command"), row<g::Answer>("answer"), row<g::Query>("query"),
@@ -218,13 +227,7 @@ std::vector<Table> tables() {
          records({row<mq::Command>("command"), row<mq::Answer>("answer"),
                   row<mq::Held>("held message"), row<mq::Attempt>("attempt"),
                   row<mq::Query>("query"), row<mq::View>("view")})},
-        {"queues.md", "rows",
-         records({row<state::PartRow>("part"), row<state::JobsRow>("jobs"),
-                  row<state::Stored>("stored message"), row<state::MarksRow>("marks"),
-                  row<state::KeyRow>("key line"), row<state::TransactionRow>("transaction"),
-                  row<state::Recollection>("recollection"), row<state::RecollectionTally>("tally"),
-                  row<state::RecollectionRange>("range"), row<state::TopicRow>("topic"),
-                  row<state::TopicCounts>("topic counts")})},
+        {"queues.md", "rows", queue_rows()},
         {"rule-state.md", "messages",
          records({row<keyed::Observation>("observation"), row<keyed::Recall>("recall"),
                   row<rules::KeptMessage>("kept message"), row<rules::Original>("original")})},

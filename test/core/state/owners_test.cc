@@ -273,7 +273,7 @@ TEST_P(Owners, DecidedTransactionsCountUntilTheyAreForgotten) {
 }
 
 TEST_P(Owners, DeduplicationIdsCountAgainstAQuota) {
-    rig.run(0, SetQuota{"@red", {{Budget::kQueueBytes, 10 * 72}}});
+    rig.run(0, SetQuota{"@red", {{Budget::kQueueBytes, 720}}});
     mq::DefineTopic topic;
     topic.holder = "@red";
     rig.run(stream, mq::Command{"t", topic});
