@@ -16,7 +16,7 @@ std::string_view holder_for(const Open& command) {
 }
 
 std::string_view device_name_of(const Session& session) {
-    const std::string_view name = *session.holder->name;
+    const std::string_view name = session.holder->name;
     if (session.holder->is_member) {
         return member_in(name);
     }
@@ -42,7 +42,7 @@ Claim inbox_claim(const Context& context, const Session& session, std::uint64_t 
 }
 
 void enter_inbox(Context& context, const Session& session, Change bytes) {
-    SessionHolder& holder = *session.holder;
+    const SessionHolder& holder = *session.holder;
     if (holder.is_member) {
         bytes = {holder.inbox_bytes, holder.inbox_bytes - bytes.before + bytes.after};
         holder.inbox_bytes = bytes.after;
@@ -92,7 +92,7 @@ bool SessionHolders::has_room(const Open& command) const {
 
 std::uint32_t SessionHolders::sessions_of(std::string_view device) const {
     const auto found = device.empty() ? holders_.end() : holders_.find(device);
-    return found == holders_.end() ? 0 : found->second.sessions;
+    return found == holders_.end() ? 0 : found->sessions;
 }
 
 void SessionHolders::opened(Session& session, const Open& command, std::string_view user) {
@@ -100,10 +100,11 @@ void SessionHolders::opened(Session& session, const Open& command, std::string_v
     const SessionHolder* const before = session.holder;
     std::string_view name = implied;
     if (user.empty() && context_.since(kLevelOfOwners)) {
-        const std::string_view kept = before == nullptr ? std::string_view() : *before->name;
+        const std::string_view kept =
+            before == nullptr ? std::string_view() : std::string_view{before->name};
         name = command.opener.device.empty() ? kept : holder_for(command);
     }
-    const bool stays = before == nullptr ? name.empty() : name == *before->name;
+    const bool stays = before == nullptr ? name.empty() : name == before->name;
     if (name != implied && !(stays && session.rows.has_holder)) {
         context_.kv.put(key_of(Table::kHolder, session.id), name);
     } else if (name == implied && session.rows.has_holder) {
@@ -127,7 +128,7 @@ void SessionHolders::assign(Session& session, std::string_view name) {
     if (session.holder != nullptr) {
         count(session, false);
         if (session.holder->sessions == 0) {
-            holders_.erase(holders_.find(*session.holder->name));
+            holders_.erase(holders_.find(std::string_view{session.holder->name}));
         }
         session.holder = nullptr;
     }
@@ -136,24 +137,24 @@ void SessionHolders::assign(Session& session, std::string_view name) {
     }
     auto at = holders_.find(name);
     if (at == holders_.end()) {
-        at = holders_.try_emplace(std::string(name)).first;
-        at->second = {.name = &at->first,
-                      .account = &context_.ledger.open(name),
-                      .is_member = !member_in(name).empty()};
+        at = holders_
+                 .insert(SessionHolder{.name = std::string(name),
+                                       .account = &context_.ledger.open(name),
+                                       .is_member = !member_in(name).empty()})
+                 .first;
     }
-    session.holder = &at->second;
+    session.holder = &*at;
     count(session, true);
 }
 
 void SessionHolders::count(Session& session, bool joins) {
-    SessionHolder& holder = *session.holder;
+    const SessionHolder& holder = *session.holder;
     if (const std::uint64_t bytes = session.inbox ? session.inbox->bytes : 0; bytes != 0) {
         enter_inbox(context_, session, joins ? Change{0, bytes} : Change{bytes, 0});
     }
     const Change sessions{holder.sessions, joins ? ++holder.sessions : --holder.sessions};
     if (holder.is_member) {
-        context_.ledger.enter(*holder.account, Budget::kSessions, member_in(*holder.name),
-                              sessions);
+        context_.ledger.enter(*holder.account, Budget::kSessions, member_in(holder.name), sessions);
     } else {
         context_.ledger.enter(*holder.account, Budget::kSessions, sessions);
     }

@@ -8,12 +8,12 @@
 //   level 17 on is the first level of its client id. Any other holder has a row in Table::kHolder.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <string_view>
 
-#include <absl/container/node_hash_map.h>
+#include <absl/container/node_hash_set.h>
 #include <absl/hash/hash.h>
 
 #include "core/state/session/session_table.h"
@@ -21,11 +21,12 @@
 
 namespace causeway::state {
 
+// There may be one for each session, and 56 bytes just fit a size class of malloc.
 struct SessionHolder {
-    const std::string* name = nullptr;
+    std::string name;
     Account* account = nullptr;
-    std::uint64_t inbox_bytes = 0;  // only of a member
-    std::uint32_t sessions = 0;
+    mutable std::uint64_t inbox_bytes = 0;  // only of a member
+    mutable std::uint32_t sessions = 0;
     bool is_member = false;
 };
 
@@ -53,8 +54,16 @@ public:
     void forget(Session& session);
 
 private:
-    struct ViewHash : absl::Hash<std::string_view> {
+    // It is both the hash and the equality of holders and their names.
+    struct ByName {
         using is_transparent = void;  // NOLINT(readability-identifier-naming): the library's name
+
+        static std::string_view of(std::string_view name) { return name; }
+        static std::string_view of(const SessionHolder& holder) { return holder.name; }
+        std::size_t operator()(const auto& one) const {
+            return absl::Hash<std::string_view>()(of(one));
+        }
+        bool operator()(const auto& one, const auto& other) const { return of(one) == of(other); }
     };
 
     [[nodiscard]] std::string_view implied_for(const Session& session, std::string_view user) const;
@@ -63,7 +72,7 @@ private:
 
     Context& context_;
     SessionTable& table_;
-    absl::node_hash_map<std::string, SessionHolder, ViewHash, std::equal_to<>> holders_;
+    absl::node_hash_set<SessionHolder, ByName, ByName> holders_;
 };
 
 }  // namespace causeway::state

@@ -132,7 +132,7 @@ struct Session {
     SetMs expires_at = 0;          // when detached; 0: not at all
     SetMs will_at = 0;             // 0: no will waits
     Pace pace;
-    SessionHolder* holder = nullptr;
+    const SessionHolder* holder = nullptr;
     std::unique_ptr<Will> will;
     std::unique_ptr<Inbox> inbox;  // null: it ends with its connection, and has needed none
     SubscriptionSet subscriptions;
