@@ -181,7 +181,8 @@ struct HttpServer::State final : HttpHost {
     std::unique_ptr<TcpListener> listener;
 };
 
-// The rule is that of docs/owners.md. A difference below zero wraps around, and so subtracts.
+// The rule is that of docs/concepts/owners.md. A difference below zero wraps around, and so
+// subtracts.
 bool HttpServer::State::hold(std::size_t sender, std::size_t before, std::size_t now) {
     if (now == before) {
         return true;

@@ -1,4 +1,4 @@
-// The numbers of Kafka's protocol: its APIs and error codes (docs/kafka.md). Pure; any thread.
+// The numbers of Kafka's protocol: its APIs and error codes (docs/apps/kafka.md). Pure; any thread.
 #pragma once
 
 #include <cstdint>

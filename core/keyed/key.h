@@ -1,7 +1,8 @@
 // How the state of one key changes, by a message and by time: the meaning of every function in
-// docs/rules.md, "Rules with memory". A set's state machine and the offline tools both call this,
-// and differ only in where they keep the rows. What comes out does not depend on when advance() is
-// called, because observe() first does what was due before its message. Pure; any thread.
+// docs/rules/rules.md, "Rules with memory". A set's state machine and the offline tools both call
+// this, and differ only in where they keep the rows. What comes out does not depend on when
+// advance() is called, because observe() first does what was due before its message. Pure; any
+// thread.
 #pragma once
 
 #include <optional>

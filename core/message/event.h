@@ -2,7 +2,7 @@
 // makes an event only when the active rules name its kind (StateLimits::events); it is an item of
 // the set's stream to itself, so it survives restarts and leader changes, and the leader gives it
 // to the rules in order. rule/failed alone is made by the rules themselves. Pure; any thread.
-// Source: docs/rules.md, "Events".
+// Source: docs/rules/rules.md, "Events".
 #pragma once
 
 #include <array>

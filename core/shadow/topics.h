@@ -1,5 +1,6 @@
-// The topics of a device's shadows and commands (docs/shadows.md, docs/commands.md). They begin
-// with the device's key, and so are in its set. Pure; any thread.
+// The topics of a device's shadows and commands (docs/devices/shadows.md,
+// docs/devices/commands.md). They begin with the device's key, and so are in its set. Pure; any
+// thread.
 #pragma once
 
 #include <cstdint>

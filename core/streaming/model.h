@@ -1,4 +1,5 @@
-// What a stream of records is (docs/streams.md): its definition, its partitions and its faults.
+// What a stream of records is (docs/apps/streams.md): its definition, its partitions and its
+// faults.
 //
 // The set of a stream's name is its *home*. The home decides on the definition and tells all other
 // sets. Each partition lives in a slot, and so in the set that owns that slot. Pure; any thread.

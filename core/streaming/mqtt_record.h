@@ -1,5 +1,5 @@
 // An MQTT message as a record, and back. The value is the payload. The headers are `mqtt.topic`,
-// `mqtt.client_id` and the message's properties (docs/stream-rules.md). Pure; any thread.
+// `mqtt.client_id` and the message's properties (docs/rules/stream-rules.md). Pure; any thread.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// The template of Settings::publish_topic (docs/stream-rules.md). Pure; any thread.
+// The template of Settings::publish_topic (docs/rules/stream-rules.md). Pure; any thread.
 #pragma once
 
 #include <cstdint>

@@ -44,7 +44,7 @@ MessagesApi::MessagesApi(Submitter& submitter, Marking& marking, Authorizer& aut
                          shadow::FeaturesOf features_of)
     : submitter_(submitter), marking_(marking), authorizer_(authorizer), features_of_(std::move(features_of)) {
     routes.add(
-        "api.md",
+        "reference/api.md",
         {{"POST /v1/publish",
           {access::Need::kPublish, Area::kPublish},
           by(this, &MessagesApi::publish),

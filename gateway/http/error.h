@@ -1,4 +1,4 @@
-// An error as the API answers it (docs/api.md). Pure; any thread.
+// An error as the API answers it (docs/reference/api.md). Pure; any thread.
 #pragma once
 
 #include <string>

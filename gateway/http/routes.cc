@@ -221,7 +221,7 @@ io::HttpResponse Routes::refusal(const io::HttpRequest& request) const {
         const Route* like = nearest(request);
         return ok({{"code", "not_found"},
                    {"error", "no such resource; docs/" +
-                                 std::string(like != nullptr ? like->page : "api.md") +
+                                 std::string(like != nullptr ? like->page : "reference/api.md") +
                                  " lists them, and a slash in a name is written %2F"}},
                   404);
     }

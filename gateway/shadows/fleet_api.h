@@ -1,4 +1,5 @@
-// The routes of shadows, commands and jobs (docs/shadows.md, docs/commands.md). One loop.
+// The routes of shadows, commands and jobs (docs/devices/shadows.md, docs/devices/commands.md). One
+// loop.
 #pragma once
 
 #include <functional>

@@ -88,9 +88,10 @@ public:
             rules += rule(theirs);
         }
         made_.notes = from_.notes.all();
-        made_.notes.push_back({Note::Kind::kCheck,
-                               "missing values, wrong types and decimals are treated in the hub's "
-                               "way: see \"What stays different\" in docs/converting-rules.md"});
+        made_.notes.push_back(
+            {Note::Kind::kCheck,
+             "missing values, wrong types and decimals are treated in the hub's "
+             "way: see \"What stays different\" in docs/rules/converting-rules.md"});
         made_.file = "[\n" + commented(made_.notes);
         for (const auto& [id, json] : definitions_) {
             made_.file += "  " + json + ",\n";
@@ -184,8 +185,9 @@ private:
         const std::string& type = schema["type"].text;
         const std::string& source = schema["source"].text;
         if (type != "protobuf" && (type != "avro" || !parse_json_text(source))) {
-            return notes.refuse("the input has no Protobuf or Avro schema '" + name +
-                                "'; declare it as docs/payloads.md says, and put the rule back in");
+            return notes.refuse(
+                "the input has no Protobuf or Avro schema '" + name +
+                "'; declare it as docs/rules/payloads.md says, and put the rule back in");
         }
         needed["schema " + name] =
             "{\"schema\": " + json_string(name) + ", \"type\": \"" + type +

@@ -1,5 +1,5 @@
 // Makes a rule file of what was written for another product: `causeway rules convert`. Pure; any
-// thread. Source: docs/converting-rules.md.
+// thread. Source: docs/rules/converting-rules.md.
 #pragma once
 
 #include <cstddef>

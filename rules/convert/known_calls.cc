@@ -15,7 +15,8 @@ constexpr StaticType kObjectType = StaticType::kObject;
 
 constexpr std::string_view kOnlyAscii = "it changes only ASCII letters here";
 constexpr std::string_view kInUtc = "it writes UTC as Z, where EMQX writes its machine's offset";
-constexpr std::string_view kOwnDecoding = "docs/payloads.md says how values are named and typed";
+constexpr std::string_view kOwnDecoding =
+    "docs/rules/payloads.md says how values are named and typed";
 
 constexpr KnownCall kCallsOfEmqx[] = {
     {"clientid username qos msgid peerhost clientip flags map_new random uuid_v4 uuid_v4_no_hyphen",

@@ -109,7 +109,7 @@ private:
         sink_.require("table", insert.table);
         notes_.check("the table " + insert.table +
                      " needs the column delivery_id in a unique index, and refuses what its "
-                     "columns would round: see docs/sinks.md, and try `causeway sink test`");
+                     "columns would round: see docs/rules/sinks.md, and try `causeway sink test`");
         if (insert.ignores_conflicts) {
             notes_.differs("a row that conflicts with another is not passed over, but waits in '" +
                            sink_.id() + "-dead'");
@@ -227,7 +227,7 @@ private:
         levels.erase(std::ranges::find_if(levels, varies), levels.end());
         notes_.differs(
             "an object holds many outputs as JSON lines with gzip, and the sink names it below "
-            "the action's folder: see docs/sinks.md");
+            "the action's folder: see docs/rules/sinks.md");
         NativeAction& made = add_action();
         made.members.text("folder", templates_.text(absl::StrJoin(levels, "/"), true));
         const std::string& content = theirs_["content"].text;

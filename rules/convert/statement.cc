@@ -27,9 +27,9 @@ void report_event(EventKind kind, Notes& notes) {
     } else if (kind == EventKind::kMessageDelivered) {
         notes.check("a message at QoS 0 causes no event here");
     } else if (kind == EventKind::kMessageDropped) {
-        notes.check("docs/rules.md says which dropped messages cause an event here");
+        notes.check("docs/rules/rules.md says which dropped messages cause an event here");
     } else if ((mask_of(kind) & kAlarmEvents) != 0) {
-        notes.differs("the hub has alarms of its own, which docs/alarms.md lists");
+        notes.differs("the hub has alarms of its own, which docs/reference/alarms.md lists");
     }
 }
 
@@ -68,12 +68,12 @@ std::vector<std::string> sources_for(const std::string& filter, Notes& notes) {
     }
     if (filter.starts_with("$events/") || filter.starts_with("$aws/events/") ||
         filter.starts_with("$bridges/")) {
-        notes.refuse("the hub has no source " + filter + "; docs/rules.md lists its events");
+        notes.refuse("the hub has no source " + filter + "; docs/rules/rules.md lists its events");
     } else if (filter.find("${") != std::string::npos) {
         notes.refuse("the source " + filter + " has a variable: write its value in");
     } else if (filter.starts_with("$SYS/")) {
         notes.differs("nothing is published to " + filter +
-                      "; docs/rules.md lists the hub's events");
+                      "; docs/rules/rules.md lists the hub's events");
     } else if (filter.starts_with("$aws/") || filter.starts_with("/as/") ||
                filter.starts_with("$state/") || filter.starts_with("$shadow/")) {
         notes.check("the hub itself publishes nothing to " + filter + ", so a client must");
@@ -264,7 +264,7 @@ void Statement::rewrite_star(Rewriter& rewriter) {
         return;
     }
     difference_ =
-        "* has the fields of docs/rules.md, such as retain and received_at, and not EMQX's";
+        "* has the fields of docs/rules/rules.md, such as retain and received_at, and not EMQX's";
     if (!selects("payload") && !rewriter.reads_events()) {
         columns_.push_back({{"payload"}, {"raw_payload()", StaticType::kText, true}, 0});
     }

@@ -1,6 +1,6 @@
 // The Destination port: one connection to a database, broker or store, which takes batches. It has
 // a thread to itself (pool.h) and may block, but only as long as its Deadline allows. Batching,
-// order, retrying, dead letters and hiding secrets are done for it. Source: docs/sinks.md.
+// order, retrying, dead letters and hiding secrets are done for it. Source: docs/rules/sinks.md.
 #pragma once
 
 #include <cstddef>

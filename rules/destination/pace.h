@@ -1,5 +1,5 @@
 // How large the next batch of a connection may be, and when it may begin. Pure; one thread.
-// Source: docs/sinks.md, "Slow lines and quotas".
+// Source: docs/rules/sinks.md, "Slow lines and quotas".
 //
 // Size: each failure after the first in a row halves it, and each batch that passes doubles it. If
 // a doubled one fails, the size before it holds for a while.

@@ -1,5 +1,5 @@
 // What evaluation gives back: outputs for the log entry, failures, and counters that add up. Plain
-// values owned by the caller. Source: docs/rules.md, "What happens when".
+// values owned by the caller. Source: docs/rules/rules.md, "What happens when".
 #pragma once
 
 #include <array>

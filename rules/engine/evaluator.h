@@ -1,7 +1,8 @@
 // Evaluates a rule set against messages. One Evaluator per thread holds the scratch memory (JSON
 // parser, arena, match list); a rule that does not fire costs no heap allocation once that is warm.
 // Called by the leader of a set before it proposes a publish (through the Router port), by
-// run_tests() and by the tools. Pure: time and chance come in EvalContext. Source: docs/rules.md.
+// run_tests() and by the tools. Pure: time and chance come in EvalContext. Source:
+// docs/rules/rules.md.
 #pragma once
 
 #include <cstddef>

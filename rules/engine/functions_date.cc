@@ -30,12 +30,13 @@ TimeZone want_zone(Machine& machine, const Value& value) {
 }
 
 Value unusable_part(Machine& machine, const DateForm& form, std::string_view part) {
-    return machine.fail(FailReason::kType,
-                        "'" + std::string(part.substr(0, 16)) +
-                            "' cannot be used in this date format; docs/rule-functions.md lists "
-                            "what can, and " +
-                            (form.notation == DateNotation::kLetters ? "text goes in quotes"
-                                                                     : "%% is a percent sign"));
+    return machine.fail(
+        FailReason::kType,
+        "'" + std::string(part.substr(0, 16)) +
+            "' cannot be used in this date format; docs/reference/rule-functions.md lists "
+            "what can, and " +
+            (form.notation == DateNotation::kLetters ? "text goes in quotes"
+                                                     : "%% is a percent sign"));
 }
 
 Value text_of_time(Machine& machine, const DateForm& form, std::int64_t time,

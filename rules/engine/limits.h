@@ -1,4 +1,4 @@
-// What the rules may spend on one message. Source: docs/rules.md, "What happens when".
+// What the rules may spend on one message. Source: docs/rules/rules.md, "What happens when".
 #pragma once
 
 #include <cstddef>

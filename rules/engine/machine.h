@@ -2,7 +2,7 @@
 // exceptions, no virtual calls; recursion is bounded by kEvalDepthMax. After a failure every value
 // is undefined and failed() stays true until begin_rule().
 //
-// Three lines say how operators and functions treat odd operands (docs/rules.md):
+// Three lines say how operators and functions treat odd operands (docs/rules/rules.md):
 //   an undefined operand gives undefined, a null one null (undefined wins);
 //   comparisons, IN, BETWEEN, LIKE and =~ with an undefined operand are false, negated or not;
 //   any other wrong type is a failure of the rule.

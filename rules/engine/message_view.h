@@ -1,6 +1,6 @@
 // What a rule reads: one message, as views, and what evaluation may ask of its surroundings. Filled
 // by the caller of Evaluator::evaluate for the time of the call. Plain values. Source:
-// docs/rules.md, "Fields".
+// docs/rules/rules.md, "Fields".
 #pragma once
 
 #include <cstdint>

@@ -219,7 +219,7 @@ private:
         tell(node.offset, (kinds.size() == 1 ? std::string(name(kinds[0])) + " has no field '"
                                              : "none of these events has the field '") +
                               std::string(kFieldNames[static_cast<std::size_t>(node.field)]) +
-                              "'; docs/rules.md lists the fields of each event");
+                              "'; docs/rules/rules.md lists the fields of each event");
     }
 
     // What a path is asked of, and its indices.

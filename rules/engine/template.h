@@ -1,7 +1,7 @@
 // Templates of actions: text with `${path}` (the SQL output), `${.}` (all of it), `${$.field}` (the
 // message before SQL) and `${rule_id}`. Internal to rules/engine. Compiled once; what is put in is
 // checked against the place it is put into, so that a device can forge neither a topic level nor a
-// header nor a JSON string. Source: docs/rules.md, "Templates".
+// header nor a JSON string. Source: docs/rules/rules.md, "Templates".
 #pragma once
 
 #include <cstddef>

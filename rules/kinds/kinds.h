@@ -1,6 +1,6 @@
 // The kinds of sink that write batches to a destination, such as a database or a broker: which
 // keys such a sink and its action have. The reader of rule files, the API and the console's forms
-// all go by these tables. Pure; any thread. Source: docs/sinks.md.
+// all go by these tables. Pure; any thread. Source: docs/rules/sinks.md.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Which sinks of a rule set fit into a node's limits of open files and of threads. Pure.
-// Source: docs/limits.md, "Open files".
+// Source: docs/reference/limits.md, "Open files".
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
-// What an HTTP answer, or the lack of one, means for the delivery. Pure. Source: docs/rules.md,
-// "What happens when"; RFC 9110 §10.2.3 (Retry-After), §15 (status codes).
+// What an HTTP answer, or the lack of one, means for the delivery. Pure. Source:
+// docs/rules/rules.md, "What happens when"; RFC 9110 §10.2.3 (Retry-After), §15 (status codes).
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // The syntax tree of one rule query. Nodes live in one vector and name each other by index, so a
 // tree is copied, compared and destroyed without recursion. Made by parse(), written back by
-// print(), compiled by rules/engine. Plain values; any thread. Source: docs/rules.md, "SQL".
+// print(), compiled by rules/engine. Plain values; any thread. Source: docs/rules/rules.md, "SQL".
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Parses a rule query. Recursive descent, one token ahead; recursion, tree depth and length are
-// bounded, so hostile text costs an error. Pure; any thread. Grammar: docs/rules.md, "SQL".
+// bounded, so hostile text costs an error. Pure; any thread. Grammar: docs/rules/rules.md, "SQL".
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-# How tests are declared. docs/testing.md, "The three runs", says what an area is.
+# How tests are declared. docs/internals/testing.md, "The three runs", says what an area is.
 
 # causeway_add_test(<name> [LONG area] [SECONDS n] [QUARTERS n] [LABELS ...] COMMAND ...): one test of ctest.
 # Without LONG it belongs to the quick run. SECONDS is about how long it takes, so that the longest begin first.

@@ -1,4 +1,4 @@
-# Three nodes on one machine, to try a cluster. docs/containers.md explains it.
+# Three nodes on one machine, to try a cluster. docs/operate/containers.md explains it.
 name: causeway
 
 x-container: &container

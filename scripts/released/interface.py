@@ -9,6 +9,8 @@ LIST = ROOT / "test/released/interfaces.txt"
 METHOD = "GET|POST|PUT|PATCH|DELETE"
 WHOLE_PATH = r"/(?:v1/|healthz|livez|readyz|metrics|sqs)"
 FLAG = r"--?[a-z][a-z0-9-]*"
+# The pages for users, which were all in one folder before 1.19.
+MANUAL = r"docs/(?:(?:start|concepts|devices|apps|rules|operate|reference)/)?[^/]*\.md"
 
 
 def listed() -> list[str]:
@@ -47,7 +49,7 @@ def _commands_in_sources(commit: str) -> Iterator[str]:
     yield from (f"command * {word}" for word in words)
     for names in re.findall(rf'"((?:!?{FLAG},)*!?-{FLAG})"', code):
         yield from (f"flag * {flag}" for flag in re.findall(FLAG, names))
-    manual = "\n".join(_files(commit, r"README\.md|docs/[^/]*\.md"))
+    manual = "\n".join(_files(commit, rf"README\.md|{MANUAL}"))
     for first, second, rest in re.findall(r"(?:`|    |\"  )causeway ([a-z]+) ([a-z-]+)([^`\n|&;\"]*)", manual + code):
         if first in words and second in words:
             yield f"command {first} {second}"
@@ -88,12 +90,12 @@ def routes_in(page: str) -> Iterator[str]:
 
 
 def _routes(commit: str) -> Iterator[str]:
-    for page in _files(commit, r"docs/[^/]*\.md"):
+    for page in _files(commit, MANUAL):
         yield from routes_in(page)
 
 
 def of_release(commit: str, program: str | None) -> set[str]:
-    [configuration] = _files(commit, r"docs/configuration\.md")
+    [configuration] = _files(commit, r"docs/(?:reference/)?configuration\.md")
     code = "\n".join(_files(commit, r"(?!rules/destination/)(?:gateway|rules|cluster)/.*\.cc"))
     return {*(commands_in_help(program) if program else _commands_in_sources(commit)), *_routes(commit),
             *(f"key {key}" for key in re.findall(r"^\| `([a-z][^`]*)` \|", configuration, re.MULTILINE)),

@@ -46,7 +46,7 @@ causeway_e2e(campus_disasters campus 90 3)
 causeway_e2e(campus_link campus 150 4)
 causeway_e2e(campus_apps campus 90 3 $<TARGET_FILE:causeway_next>)
 causeway_e2e(campus_bench campus 90 8)
-causeway_e2e(disasters_page campus 40 2 SCRIPT tutorial disasters.md)
+causeway_e2e(disasters_page campus 40 2 SCRIPT tutorial operate/disasters.md)
 causeway_e2e(standby_first quick 30 4 THREADS SCRIPT standby test_what_is_served_meanwhile)
 causeway_e2e(standby standby 200 4 test_publishers_go_on_while_the_leader_and_a_follower_are_dead
              test_publishers_go_on_while_both_followers_are_dead test_a_frozen_leader_wakes_while_its_partner_covers
@@ -246,7 +246,7 @@ causeway_e2e(stream_bench streams 70 6)
 causeway_e2e(stream_copies streams 80 4)
 causeway_e2e(stream_safety streams 90 3)
 
-causeway_e2e(streams_page streams 20 2 SCRIPT tutorial streams.md)
+causeway_e2e(streams_page streams 20 2 SCRIPT tutorial apps/streams.md)
 causeway_e2e(kafka_brokers streams 30 3 THREADS SCRIPT kafka_listener cluster)
 foreach(client java kcat confluent-kafka kafka-python franz-go sarama kafkajs)
   string(REPLACE "-" "_" name ${client})
@@ -287,7 +287,7 @@ causeway_e2e(split_kafka growth 80 4 SCRIPT split_users test_kafkas_clients_devi
 causeway_e2e(shadows_split growth 60 3 SCRIPT shadows_last test_splits)
 causeway_e2e(shadows_backup faults 40 1 SCRIPT shadows_last test_a_backup_and_its_increment)
 causeway_e2e(shadows_campus campus 40 2 SCRIPT shadows_last test_switches_of_campus)
-causeway_e2e(growing_page growth 20 2 SCRIPT tutorial growing.md)
+causeway_e2e(growing_page growth 20 2 SCRIPT tutorial operate/growing.md)
 
 causeway_e2e(bench_script tools 95 6)
 

@@ -32,7 +32,7 @@ pager, endpoint = Hook(), Hook(lambda _: endpoint_status[0])
 
 
 def rules():
-    manual = re.search(r"```json\n(.*?)```", (ROOT / "docs/alarms.md").read_text(), re.DOTALL)[1]
+    manual = re.search(r"```json\n(.*?)```", (ROOT / "docs/reference/alarms.md").read_text(), re.DOTALL)[1]
     return json.loads(manual.replace("http://127.0.0.1:8099", pager.url)) + [
         {"id": "keep", "sql": "SELECT payload AS alarm FROM '$events/alarm/+'",
          "actions": [{"queue": {"name": "told"}}]},

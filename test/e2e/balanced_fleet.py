@@ -1,4 +1,6 @@
-"""Debian's haproxy in front of a cluster, configured as docs/balancers.md has it, and devices that go through it."""
+"""Debian's haproxy in front of a cluster, configured as docs/operate/balancers.md has it, and devices that go
+through it.
+"""
 import asyncio
 import contextlib
 import gc
@@ -18,7 +20,7 @@ from raw_client import CONNACK, DISCONNECT, PUBACK, PUBLISH, SUBSCRIBE, connect_
 from rig.mqtt import span, take_packets
 from runner import skip
 
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/balancers.md"
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/operate/balancers.md"
 
 
 class Haproxy:

@@ -1,4 +1,4 @@
-"""Zones, readiness, leaving gently and rebalancing, as docs/balancers.md has them.
+"""Zones, readiness, leaving gently and rebalancing, as docs/operate/balancers.md has them.
 
 Usage: balancer_test.py PATH_OF_CAUSEWAY [TEST...]
 """

@@ -1,6 +1,7 @@
 """Each limit of the manual has a case that uses it up, or a reason why one client harms no other through it.
 
-A name below is the beginning of one row of docs/limits.md or of a CoAP limit, or a key of docs/configuration.md.
+A name below is the beginning of one row of docs/reference/limits.md or of a CoAP limit, or a key of
+docs/reference/configuration.md.
 """
 import pathlib
 import re
@@ -144,10 +145,10 @@ def rows_of(text):
 def limits():
     def page(name):
         return rows_of((ROOT / "docs" / name).read_text())
-    fixed = [*page("limits.md"), *(row for row in page("coap.md") if row[0] == "Limits")]
+    fixed = [*page("reference/limits.md"), *(row for row in page("devices/coap.md") if row[0] == "Limits")]
     return [what for heading, what, limit in fixed
             if heading not in NOT_SHARED or re.search(r"\b(a|each) (set|loop|node)\b", f"{what} {limit}", re.I)] + [
-        key for _, key, _ in page("configuration.md")
+        key for _, key, _ in page("reference/configuration.md")
         if re.fullmatch(r"limits\.\w+|(?!alarms)\S+(_max|_max_\w+|_bytes)", key)]
 
 

@@ -1,4 +1,4 @@
-"""The Helm chart and the compose file, by the commands of docs/containers.md.
+"""The Helm chart and the compose file, by the commands of docs/operate/containers.md.
 
 Usage: chart_test.py PATH_OF_CAUSEWAY [TEST...]
 It needs root. Helm, Kubernetes, etcd and docker-compose come from the PATH, or micromamba installs them.
@@ -59,7 +59,7 @@ def need(*tools):
 
 def blocks_under(heading):
     """The blocks of commands in a section of the page."""
-    section = (ROOT / "docs/containers.md").read_text().partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+    section = (ROOT / "docs/operate/containers.md").read_text().partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
     return [textwrap.dedent(block) for block in re.findall(r"(?:^    .*\n)+", section, re.MULTILINE)]
 
 

@@ -39,7 +39,7 @@ def stand_by(over):
 
 
 def test_the_manual_lists_what_is_served():
-    page = (Path(__file__).parents[2] / "docs/kafka.md").read_text().split("## APIs")[1].split("\n## ")[0]
+    page = (Path(__file__).parents[2] / "docs/apps/kafka.md").read_text().split("## APIs")[1].split("\n## ")[0]
     rows = re.findall(r"^\| ([\w, ]+) \| (\d+)–?(\d*) \|", page, re.MULTILINE)
     written = {(APIS[name][0], int(low), int(high or low)) for names, low, high in rows for name in names.split(", ")}
     assert written == {tuple(api.values()) for api in wire.ask("ApiVersions", 2)["apis"]}

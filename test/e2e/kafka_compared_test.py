@@ -1,6 +1,7 @@
 """The same requests, wrong ones too, go to a real Kafka broker and to a hub of three sets. The answers must agree.
 
-Each scene yields what it has seen, under a label. DIFFERENT lists where the hub is known to differ (docs/kafka.md).
+Each scene yields what it has seen, under a label. DIFFERENT lists where the hub is known to differ
+(docs/apps/kafka.md).
 Usage: kafka_compared_test.py PROGRAM
 """
 import gzip

@@ -260,7 +260,7 @@ def test_a_node_is_drained_and_removed():
 
 
 def repair_and_refill(node, number):
-    """As docs/cluster.md says: the node holds a replica of every set again, under another number."""
+    """As docs/operate/cluster.md says: the node holds a replica of every set again, under another number."""
     name = f"n{node.number}"
     code, text, error = cli("repair", name, "--api", cluster.node(2).api, "--wait", "60", limit_s=90)
     assert code == 0 and "cluster join" in text, (text, error)

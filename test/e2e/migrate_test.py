@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Types the commands of docs/moving-in.md at a real mosquitto, and compares what clients get from it and from the hub.
+"""Types the commands of docs/start/moving-in.md at a real mosquitto, and compares what clients get from it
+and from the hub.
 
 Usage: migrate_test.py PROGRAM [--steps N] [--seed N] [--mosquitto PROGRAM] [TEST...]
 
@@ -40,7 +41,7 @@ PROPERTIES = (b"\x01\x01" + b"\x03" + text("text/plain") + b"\x08" + text("reply
 
 def commands_below(heading):
     """The lines of the page that a reader types, from this heading to the next."""
-    section = (HERE.parents[1] / "docs/moving-in.md").read_text().split(f"\n## {heading}\n")[1].split("\n#")[0]
+    section = (HERE.parents[1] / "docs/start/moving-in.md").read_text().split(f"\n## {heading}\n")[1].split("\n#")[0]
     return [line.strip() for line in section.splitlines() if line.startswith("    ") and line[4].isalpha()]
 
 

@@ -79,7 +79,7 @@ def test_the_requests_of_the_pages_succeed():
 
 
 def test_each_consumer_acknowledges_retries_and_rejects():
-    page = (ROOT / "docs/queues.md").read_text()
+    page = (ROOT / "docs/apps/queues.md").read_text()
     assert page.split("```python\n")[1].split("```")[0] in (EXAMPLES / "queues/consumer.py").read_text()
     commands = {name.lower(): words for name, words in re.findall(r"^\| \[(\w+)\]\S+ \| `(.*) jobs`", page, re.M)}
     assert set(commands) == {"python", "java", "go", "javascript", "shell"}

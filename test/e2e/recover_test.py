@@ -285,7 +285,7 @@ def test_a_survivor_that_lacks_a_set_says_so():
 
 
 def lose_two_of_five(pair):
-    """Does what docs/disasters.md says. Returns the command that it took."""
+    """Does what docs/operate/disasters.md says. Returns the command that it took."""
     apps, topics = (names_in_each_set(pattern, 8) for pattern in ("app{}", "all/{}"))
     with LocalCluster.fresh(PROGRAM, 5, 8, overrides=SMALL) as cluster:
         await_even(cluster.node(1))

@@ -57,7 +57,8 @@ def test_the_file_and_the_manual_have_the_same_routes():
     def operation_of(route):
         fitting = [name for name in operations if re.fullmatch(re.sub(r"{\w+}", "[^/]+", name), route)]
         return min(fitting, default=None)  # a word goes before a {name}
-    written = {line.removeprefix("route ") for page in (interface.ROOT / "docs").glob("*.md")
+    written = {line.removeprefix("route ") for page in (interface.ROOT / "docs").glob("*/*.md")
+               if re.fullmatch(interface.MANUAL, str(page.relative_to(interface.ROOT)))
                for line in interface.routes_in(page.read_text()) if " /sqs" not in line}
     assert not (unknown := {route for route in written if not operation_of(route)}), f"not in the file: {unknown}"
     assert not (missing := set(operations) - set(map(operation_of, written))), f"not in the manual: {missing}"

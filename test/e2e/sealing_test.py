@@ -1,4 +1,4 @@
-"""sealing_test.py PROGRAM [CASE...]: sealing keys, their sources and their rotation (docs/sealing.md).
+"""sealing_test.py PROGRAM [CASE...]: sealing keys, their sources and their rotation (docs/operate/sealing.md).
 
 test/released/sealing_test.py seals the data of an earlier version.
 """

@@ -1,4 +1,4 @@
-"""The InfluxDB sink against real InfluxDB 1 and VictoriaMetrics, by the example of docs/sinks.md.
+"""The InfluxDB sink against real InfluxDB 1 and VictoriaMetrics, by the example of docs/rules/sinks.md.
 
 Usage: sink_influxdb_test.py PATH_OF_CAUSEWAY [TEST...]
 """

@@ -24,8 +24,8 @@ KILLS = 6  # of the server and of a node in turns
 
 
 def manual_example(heading, **settings):
-    """The objects of the first example under that heading of docs/sinks.md. A setting of None is removed."""
-    section = (ROOT / "docs/sinks.md").read_text().split(f"\n## {heading}\n")[1]
+    """The objects of the first example under that heading of docs/rules/sinks.md. A setting of None is removed."""
+    section = (ROOT / "docs/rules/sinks.md").read_text().split(f"\n## {heading}\n")[1]
     objects = json.loads(re.search(r"```json\n(.*?)```", section, re.S)[1])
     sink = next(one for one in objects if "sink" in one)
     sink.update(settings)

@@ -1,4 +1,4 @@
-"""The S3 sink against a real SeaweedFS, which verifies signatures, by the example of docs/sinks.md.
+"""The S3 sink against a real SeaweedFS, which verifies signatures, by the example of docs/rules/sinks.md.
 
 Usage: sink_s3_test.py PATH_OF_CAUSEWAY [TEST...]
 It installs the server with micromamba, and is skipped without that.

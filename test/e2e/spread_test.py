@@ -1,4 +1,4 @@
-"""Spread prefixes (docs/spreading.md): where publishes are logged, and that everybody still gets them in order.
+"""Spread prefixes (docs/operate/spreading.md): where publishes are logged, and that everybody still gets them in order.
 
 Usage: spread_test.py PATH_OF_CAUSEWAY [TEST...]
 """

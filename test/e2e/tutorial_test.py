@@ -94,7 +94,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="causeway-tutorial-") as folder:
         terminal = Terminal(pathlib.Path(folder), pathlib.Path(sys.argv[1]).resolve())
         try:
-            follow(terminal, (ROOT / "docs" / (sys.argv[2:] or ["tutorial.md"])[0]).read_text())
+            follow(terminal, (ROOT / "docs" / (sys.argv[2:] or ["start/tutorial.md"])[0]).read_text())
         except AssertionError:
             for log in terminal.folder.glob("*.log"):
                 print(f"--- {log.name}\n{log.read_text()[-2000:]}")

@@ -1,4 +1,4 @@
-"""The archive of `scripts/package --image`: its own file system, unpacked by umoci, runs as docs/image.md says.
+"""The archive of `scripts/package --image`: its own file system, unpacked by umoci, runs as docs/operate/image.md says.
 
 There is no container engine here. The entry point runs as process 1 and as the image's user, with the image's
 variables, without capabilities, on a read-only root with one volume, and in a network that has only loopback.
@@ -30,7 +30,7 @@ from own_network import enter_own_network  # noqa: E402
 from runner import run_tests, skip  # noqa: E402
 
 BYTES_MAX = 100_000_000
-PAGE = (ROOT / "docs/image.md").read_text()
+PAGE = (ROOT / "docs/operate/image.md").read_text()
 
 
 class Image:

@@ -78,7 +78,7 @@ def the_lines_of_the_readme_work(debian):
 
 def the_lines_of_the_manual_work(debian):
     for title in ("Configure", "Watch"):
-        type_in(debian, lines_to_type(section("docs/operating.md", title)))
+        type_in(debian, lines_to_type(section("docs/operate/operating.md", title)))
     debian.sh("systemctl reload causeway")
     assert json.loads(debian.sh("curl -s http://127.0.0.1:8080/healthz"))["problems"] == []
     assert "<title>" in debian.sh("curl -sf http://127.0.0.1:8080/"), "the package has the console"

@@ -27,14 +27,14 @@ BUNDLES = ("/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.c
 
 
 class User:
-    """Has installed the archive as docs/platforms.md says."""
+    """Has installed the archive as docs/start/platforms.md says."""
 
     def __init__(self, debian, archive):
         self.debian, self.home = debian, debian.path(HOME)
         self.home.mkdir()
         shutil.copy(archive, self.home)
         shutil.chown(self.home, "nobody")
-        self.sh("\n".join(lines_to_type(section("docs/platforms.md", "Any Linux"))[1:3]))
+        self.sh("\n".join(lines_to_type(section("docs/start/platforms.md", "Any Linux"))[1:3]))
         (self.top,) = self.home.glob("causeway_*/")
         (self.home / "bin").mkdir()
         (self.home / "bin/causeway").symlink_to(f"../{self.top.name}/bin/causeway")

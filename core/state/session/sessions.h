@@ -1,6 +1,7 @@
 // The life of a session: opening, taking over, closing and expiring. It tells the other parts of
 // each change, and none of them calls back (session_parts.h). INV-one-owner, INV-epoch-fence,
-// INV-session-end, INV-publisher-fence, INV-dead-gateway (docs/invariants.md). Apply thread only.
+// INV-session-end, INV-publisher-fence, INV-dead-gateway (docs/internals/invariants.md). Apply
+// thread only.
 //
 // Invariants:
 // - A session has at most one owner. An owner that is replaced is told so, unless its stream is

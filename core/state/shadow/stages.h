@@ -1,4 +1,4 @@
-// Decides by a job's counts alone when it stops or ends a stage (docs/commands.md). Pure.
+// Decides by a job's counts alone when it stops or ends a stage (docs/devices/commands.md). Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,6 @@
-// The steps that apply reports for traced messages (docs/trace-steps.md). Each function notes one
-// in the outputs if the message has a trace mark. None changes the state. Apply thread only.
+// The steps that apply reports for traced messages (docs/operate/trace-steps.md). Each function
+// notes one in the outputs if the message has a trace mark. None changes the state. Apply thread
+// only.
 #pragma once
 
 #include <string_view>

@@ -54,7 +54,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }} keeps refusing publishes."
-          description: "See 'A publish is refused' in docs/troubleshooting.md."
+          description: "See 'A publish is refused' in docs/operate/troubleshooting.md."
 
       # The counters of a set move with its leader, so only their sum over all nodes is steady.
       - alert: CausewayInboxesOverflow
@@ -65,7 +65,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }} has dropped messages from full inboxes."
-          description: "A subscriber is away or too slow. See 'Messages are missing' in docs/troubleshooting.md."
+          description: "A subscriber is away or too slow. See 'Messages are missing' in docs/operate/troubleshooting.md."
 
       - alert: CausewayDeliveriesGivenUp
         expr: >

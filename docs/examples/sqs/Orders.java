@@ -1,4 +1,4 @@
-// Sends three orders to a FIFO queue and works them off, with the AWS SDK for Java. docs/sqs.md says how to run it.
+// Sends three orders to a FIFO queue and works them off, with the AWS SDK for Java. docs/apps/sqs.md says how to run it.
 import java.net.URI;
 import java.util.List;
 import java.util.Map;

@@ -1,4 +1,4 @@
-// Sends three orders to a FIFO queue and works them off, with the AWS SDK for JavaScript. docs/sqs.md says how to run it.
+// Sends three orders to a FIFO queue and works them off, with the AWS SDK for JavaScript. docs/apps/sqs.md says how to run it.
 import { QueueDoesNotExist, SQS } from "@aws-sdk/client-sqs";
 
 const sqs = new SQS({ endpoint: new URL(process.env.AWS_ENDPOINT_URL_SQS).href });

@@ -1,4 +1,4 @@
-"""Sends three orders to a FIFO queue and works them off, with boto3. docs/sqs.md says how to run it."""
+"""Sends three orders to a FIFO queue and works them off, with boto3. docs/apps/sqs.md says how to run it."""
 import os
 
 import boto3  # type: ignore

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Sends three orders to a FIFO queue and works them off, with the AWS CLI. docs/sqs.md says how to run it.
+# Sends three orders to a FIFO queue and works them off, with the AWS CLI. docs/apps/sqs.md says how to run it.
 set -euo pipefail
 sqs() { aws sqs --endpoint-url "${AWS_ENDPOINT_URL_SQS:?}" --output text "$@"; }
 

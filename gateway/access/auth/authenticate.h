@@ -1,7 +1,8 @@
 // Who a CONNECT says it comes from, whether that is proven, and whether it is let in. Three steps,
 // because between them somebody must be asked: claim_of() names the device, the registry has its
 // record, prove() compares, admit() looks at what product and device allow. What takes long
-// (scrypt, SCRAM's keys, an HTTP call) is left to the caller. Pure; any thread. docs/devices.md.
+// (scrypt, SCRAM's keys, an HTTP call) is left to the caller. Pure; any thread.
+// docs/devices/devices.md.
 //
 // An unknown device and a wrong secret have one answer, and nothing is said of a device's state
 // before its secret was right: who guesses learns nothing.

@@ -1,5 +1,5 @@
 // What a client's token, or the answer of its login service, brings beside its name: permissions,
-// tags and an end (docs/identity-providers.md). Pure; any thread.
+// tags and an end (docs/devices/identity-providers.md). Pure; any thread.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // A device: who it is and what it proves that with. Its record in the registry is encode()'s bytes,
-// its form for people is JSON (docs/devices.md). Pure; any thread.
+// its form for people is JSON (docs/devices/devices.md). Pure; any thread.
 #pragma once
 
 #include <cstddef>

@@ -78,7 +78,8 @@ std::string_view tls_remedy(std::string_view reason) {
         {"wrong version number", "it does not speak TLS"},
         {"unsupported protocol", "it speaks only what is older than listeners[].tls_min"},
         {"needs an RSA certificate",
-         "add one to listeners[].certificates; see docs/configuration.md, \"Older devices\""},
+         "add one to listeners[].certificates; see docs/reference/configuration.md, \"Older "
+         "devices\""},
         {"named no key", "if it has none, put the PSK suites last in listeners[].ciphers"},
         {"needs an EC", "add one to listeners[].certificates; causeway cert issue-server"},
         {"only pre-shared keys",

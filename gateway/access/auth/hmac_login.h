@@ -10,7 +10,7 @@
 //            key: the secret as it is; message: "clientId" ID "deviceName" … "productKey" …
 //            "timestamp" … (the last only if it is there)
 //
-// Pure; any thread. docs/devices.md, "Signed user names".
+// Pure; any thread. docs/devices/devices.md, "Signed user names".
 #pragma once
 
 #include <cstddef>

@@ -140,7 +140,7 @@ std::string ObjectReader::done() {
             if (!known_.contains(key)) {
                 // The key itself may be anything, a misplaced secret too.
                 return (path_.empty() ? "" : path_ + ": ") +
-                       "holds a key that is not known; docs/devices.md lists them";
+                       "holds a key that is not known; docs/devices/devices.md lists them";
             }
         }
     }

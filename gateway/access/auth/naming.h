@@ -1,5 +1,5 @@
 // Which device a client means by the name that it logs in with: a user name, the identity of a
-// pre-shared key, or the name in a certificate. Pure; any thread. docs/users.md.
+// pre-shared key, or the name in a certificate. Pure; any thread. docs/devices/users.md.
 #pragma once
 
 #include <string>

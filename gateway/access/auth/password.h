@@ -1,7 +1,7 @@
 // The hashes of passwords as text: our own, and those that people bring from other brokers.
-// docs/passwords.md lists the forms and their limits. OpenSSL, libargon2 and libxcrypt compute
-// them. Pure; any thread. Making or verifying one may take seconds and 256 MiB, so a loop does that
-// only if the hash is_quick().
+// docs/devices/passwords.md lists the forms and their limits. OpenSSL, libargon2 and libxcrypt
+// compute them. Pure; any thread. Making or verifying one may take seconds and 256 MiB, so a loop
+// does that only if the hash is_quick().
 #pragma once
 
 #include <cstddef>

@@ -238,7 +238,8 @@ Result<PasswordHash> parse_password_hash(std::string_view text) {
         return read_salted(parts, *digest);
     }
     return fail(
-        "is none of the hashes that docs/passwords.md lists: give one of those, or the password "
+        "is none of the hashes that docs/devices/passwords.md lists: give one of those, or the "
+        "password "
         "itself as \"password\"");
 }
 

@@ -1,6 +1,6 @@
 // What a rule of a product, a device or a listener allows or denies. The values as an operator
 // writes them; acl.h makes them into something that is checked in nanoseconds. Pure; any thread.
-// The JSON form and what decides: docs/devices.md, "Permissions".
+// The JSON form and what decides: docs/devices/devices.md, "Permissions".
 #pragma once
 
 #include <cstddef>

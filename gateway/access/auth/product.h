@@ -1,5 +1,5 @@
 // A product: what is common to its devices. Its record is a named document of the control group,
-// its JSON text (docs/devices.md). Pure; any thread.
+// its JSON text (docs/devices/devices.md). Pure; any thread.
 #pragma once
 
 #include <cstddef>
@@ -69,20 +69,21 @@ struct Product {
     bool enabled = true;
     SchemeSet auth;  // at least one
     // Its devices may take any client id, so they must trust each other; else only their own
-    // (docs/devices.md, "Client ids").
+    // (docs/devices/devices.md, "Client ids").
     bool any_client_id = false;
-    // A user whose certificate names it needs no record (docs/users.md).
+    // A user whose certificate names it needs no record (docs/devices/users.md).
     bool any_certificate = false;
-    // Nor does a client that a token or the login service names (docs/identity-providers.md).
+    // Nor does a client that a token or the login service names
+    // (docs/devices/identity-providers.md).
     bool outside_logins = false;
     // The claims in which a token brings them (brought.h); empty: it brings none.
     std::string permissions_claim;
     std::string tags_claim;
     // Every SUBSCRIBE is granted, and the permissions decide on each message instead.
     bool filter_deliveries = false;
-    // Its devices go on publishing at QoS 1 while a set has no leader (docs/standby.md).
+    // Its devices go on publishing at QoS 1 while a set has no leader (docs/operate/standby.md).
     bool standby = false;
-    shadow::Features features;  // docs/shadows.md, docs/commands.md
+    shadow::Features features;  // docs/devices/shadows.md, docs/devices/commands.md
     std::vector<Permission> permissions;
     ProductLimits limits;
     Registration registration;

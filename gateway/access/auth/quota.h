@@ -1,4 +1,5 @@
-// What an operator allows one owner, and its form as JSON (docs/quotas.md). Pure; any thread.
+// What an operator allows one owner, and its form as JSON (docs/operate/quotas.md). Pure; any
+// thread.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
-// Topic filters with variables: "${product}/${device}/up/#". Pure; any thread. docs/devices.md,
-// "Permissions".
+// Topic filters with variables: "${product}/${device}/up/#". Pure; any thread.
+// docs/devices/devices.md, "Permissions".
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 // Asks an HTTP service of the operator's whether a client may come in: the scheme "http"
-// (docs/devices.md, "The HTTP callback"). libcurl on the gateway loop: nothing waits, and who does
-// not get a clear answer in time is not let in. Loop thread; destroyed before its loop.
+// (docs/devices/devices.md, "The HTTP callback"). libcurl on the gateway loop: nothing waits, and
+// who does not get a clear answer in time is not let in. Loop thread; destroyed before its loop.
 #pragma once
 
 #include <cstddef>

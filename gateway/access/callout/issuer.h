@@ -1,6 +1,6 @@
-// Follows the public keys of an identity provider (docs/identity-providers.md). It asks only
-// addresses that the configuration names, or that the provider's discovery document names. While
-// the provider does not answer, the keys that it had stay in force.
+// Follows the public keys of an identity provider (docs/devices/identity-providers.md). It asks
+// only addresses that the configuration names, or that the provider's discovery document names.
+// While the provider does not answer, the keys that it had stay in force.
 //
 // Made, used and destroyed on one loop, unless a method says otherwise.
 #pragma once

@@ -1,5 +1,5 @@
 // Operators whom an identity provider vouches for, by «OpenID Connect Core 1.0»
-// (docs/identity-providers.md): which name and role its tokens give. Pure; any thread.
+// (docs/devices/identity-providers.md): which name and role its tokens give. Pure; any thread.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // API tokens: what lets a program or a person in at the HTTP API. The cluster keeps a token as a
 // document (kind «token», its id as the name) with the SHA-256 of its text, never the text, which
-// is told once, when it is made. Pure; any thread. JSON form: docs/api.md, "Who may".
+// is told once, when it is made. Pure; any thread. JSON form: docs/reference/api.md, "Who may".
 #pragma once
 
 #include <cstddef>

@@ -18,7 +18,8 @@ constexpr MonoMs kHandshakeMs = 2'000;
 constexpr MonoMs kHandshakesTurnMs = 3;
 // More wait in the lobby, where their time does not run.
 constexpr std::size_t kHandshakeQueueMax = 256;
-// CONNECTs that wait may hold as much; a loop's part of docs/configuration.md's queue by number.
+// CONNECTs that wait may hold as much; a loop's part of docs/reference/configuration.md's queue by
+// number.
 constexpr std::uint64_t kConnectQueueBytesMax = 64U << 20;
 
 }  // namespace

@@ -1,7 +1,7 @@
-// Admission control (docs/configuration.md, "When many come at once"). A new connection passes the
-// kernel's backlog, the lobby, the TLS handshakes and the CONNECTs in the core. Each step holds a
-// bounded number and the next one pulls from it at the end of a loop's turn, so that established
-// connections wait for one turn's share of new ones at most.
+// Admission control (docs/reference/configuration.md, "When many come at once"). A new connection
+// passes the kernel's backlog, the lobby, the TLS handshakes and the CONNECTs in the core. Each
+// step holds a bounded number and the next one pulls from it at the end of a loop's turn, so that
+// established connections wait for one turn's share of new ones at most.
 //
 // It knows connections by their nonces and has no socket of its own. Loop thread.
 #pragma once

@@ -25,7 +25,7 @@ struct ListenerTls {
     std::shared_ptr<const certs::PskTable> psks;  // asked before the registry; null: none
 };
 
-// How much a listener's clients are sent at once. docs/mqtt.md, "Small devices".
+// How much a listener's clients are sent at once. docs/devices/mqtt.md, "Small devices".
 struct OutputLimits {
     // Plaintext bytes of a TLS record that fits 4 KiB with its header and any cipher's overhead.
     static constexpr std::uint32_t kJoinedBytesMax = 4'000;
@@ -62,7 +62,7 @@ struct ListenerOptions {
     std::optional<std::uint32_t> of_driver{};
 };
 
-// The admission limits of one loop. docs/configuration.md, "Limits of the gateway".
+// The admission limits of one loop. docs/reference/configuration.md, "Limits of the gateway".
 struct AdmissionOptions {
     std::uint32_t accept_rate_max = 0;            // connections a second; 0: any
     std::uint32_t half_open_max = 2048;           // without CONNECT

@@ -1,4 +1,4 @@
-// Alarms as values, and what each kind means to a person (docs/alarms.md). Pure.
+// Alarms as values, and what each kind means to a person (docs/reference/alarms.md). Pure.
 #pragma once
 
 #include <cstddef>

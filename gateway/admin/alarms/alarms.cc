@@ -78,7 +78,7 @@ Alarms::Keeper::Keeper(const Parts& parts, const Options& options, Sources sourc
       timer_(parts.loop, [this] { look(); }),
       own_judge_(options),
       judge_(options) {
-    parts.routes.add("alarms.md",
+    parts.routes.add("reference/alarms.md",
                      {{"GET /v1/alarms?limit", api::kReader, api::by(this, &Keeper::answer),
                        "List alarms", "{alarms!:[{}]}"}});
     parts.questions.add(kQuestion, [this](std::string_view clearing, api::Questions::Reply reply) {

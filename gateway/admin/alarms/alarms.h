@@ -1,6 +1,7 @@
-// The alarms of a node (docs/alarms.md). Every node looks at itself. The leader of the control
-// group collects what all see and keeps the book, and the leader of one set announces its changes
-// (docs/decisions/0032-alarms.md). Admin loop, which must not run after this object has ended.
+// The alarms of a node (docs/reference/alarms.md). Every node looks at itself. The leader of the
+// control group collects what all see and keeps the book, and the leader of one set announces its
+// changes (docs/decisions/0032-alarms.md). Admin loop, which must not run after this object has
+// ended.
 #pragma once
 
 #include <functional>

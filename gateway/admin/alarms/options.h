@@ -1,4 +1,4 @@
-// The section "alarms" of the configuration (docs/configuration.md).
+// The section "alarms" of the configuration (docs/reference/configuration.md).
 #pragma once
 
 #include <cstdint>

@@ -102,7 +102,7 @@ void Api::add_routes(const std::string& version) {
                                               health_answer({}, {"node: a thread does not answer"}),
                                               by(this, &Api::health));
     // clang-format off
-    parts_.routes.add("api.md", {
+    parts_.routes.add("reference/api.md", {
         {"GET /healthz", kAnybody, show_health, "Show health",
          "{status! serving!:bool disk_low!:bool problems!:[text] sets!:[{}]}"},
         {"GET /metrics?old_names:bool", kReader, by(this, &Api::metrics), "Show metrics",

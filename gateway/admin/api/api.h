@@ -1,7 +1,7 @@
-// The HTTP API of a node (docs/api.md): its listener, its guard, and the parts that fill its table
-// of routes. Runs on the admin loop, and reaches the core through a Submitter of its own. What apps
-// send goes on to the gateway loops. Made before the loops run, and destroyed when they have
-// stopped.
+// The HTTP API of a node (docs/reference/api.md): its listener, its guard, and the parts that fill
+// its table of routes. Runs on the admin loop, and reaches the core through a Submitter of its own.
+// What apps send goes on to the gateway loops. Made before the loops run, and destroyed when they
+// have stopped.
 #pragma once
 
 #include <cstddef>

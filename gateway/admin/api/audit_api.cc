@@ -62,7 +62,7 @@ void add_audit_routes(Routes& routes, audit::Log* log) {
     const auto answer = [log](Call& call) {
         answer_audit(call.loop, log, call.request, std::move(call.responder));
     };
-    routes.add("api.md",
+    routes.add("reference/api.md",
                {{"GET /v1/audit?from:int max:1..1000", kReader, answer, "Read the audit log",
                  "{first!:int last!:int hash! records!:[{}] times!:[text]}"}});
 }

@@ -213,9 +213,10 @@ void add_audit_search(io::Loop& loop, Routes& routes, Questions& questions,
                                       std::move(call.responder))
             ->ask();
     };
-    routes.add("api.md", {{"GET /v1/audit/search?rule who text node since_ms:int until_ms:int "
-                           "all:bool limit:1..1000 after",
-                           kReader, search, "Search all audit logs", "{records!:[{}]}"}});
+    routes.add("reference/api.md",
+               {{"GET /v1/audit/search?rule who text node since_ms:int until_ms:int "
+                 "all:bool limit:1..1000 after",
+                 kReader, search, "Search all audit logs", "{records!:[{}]}"}});
 }
 
 }  // namespace causeway::api

@@ -72,7 +72,7 @@ void add_backup_routes(Routes& routes, node::Node& node) {
     };
     constexpr Right kCutter{.change = true, .secrets = true};
     // clang-format off
-    routes.add("api.md", {
+    routes.add("reference/api.md", {
         {"POST /v1/backups?keep_log base", kCutter, step, "Take a cut",
          "{id:any sets:[{}]}", "{}"},
         {"GET /v1/backups/{id}?part! at:int", {.secrets = true}, step, "Read a cut",

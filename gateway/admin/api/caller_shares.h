@@ -1,5 +1,5 @@
 // What each caller of the API holds at this node: its connections, its requests under way and its
-// rates (docs/limits.md, "Shares of a node"). The guard asks it, on any loop.
+// rates (docs/reference/limits.md, "Shares of a node"). The guard asks it, on any loop.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // A canary as the control group's document holds it: which version of the rules is tried on which
-// share of the clients, and how the last trial ended (docs/watching-rules.md). Pure.
+// share of the clients, and how the last trial ended (docs/rules/watching-rules.md). Pure.
 #pragma once
 
 #include <cstdint>

@@ -274,7 +274,7 @@ ClusterApi::ClusterApi(io::Loop& loop, node::Node& node, Routes& routes)
     constexpr Right kSteer = changes(Area::kCluster);
     const auto use = [this](auto method) { return with_body(std::bind_front(method, this)); };
     // clang-format off
-    routes.add("api.md", {
+    routes.add("reference/api.md", {
         {"GET /v1/cluster", kReader, by(this, &ClusterApi::show), "Show the cluster",
          "{cluster! healthy!:bool level!:int nodes!:[{id!:int name!}] sets!:[{set!:int}] "
          "survives!:{nodes!:int zones!:[{zone! survives!:bool lost_sets!:[int]}]}}"},

@@ -158,7 +158,7 @@ DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& recor
     // clang-format off
     routes.define("Device", 
         "{key product name enabled:bool client_id tags:{...} password revision:int ...}");
-    routes.add("api.md", {
+    routes.add("reference/api.md", {
         {"GET /v1/devices?product prefix search online:bool presence:bool after max:1..1000",
          kReader, list, "List devices", "{devices!:[Device]}"},
         {"POST /v1/devices/import?mode:create|replace generate cost:full|light|none", kEdit,

@@ -1,5 +1,5 @@
-// Devices by HTTP: records of the sets (docs/api.md, "Devices"). Inside this module; the API's
-// loop.
+// Devices by HTTP: records of the sets (docs/reference/api.md, "Devices"). Inside this module; the
+// API's loop.
 //
 // devices_api.cc single devices · devices_import.cc many at once · devices_replace.cc one
 // over the one that is there.

@@ -151,7 +151,7 @@ DocumentsApi::DocumentsApi(io::Loop& loop, node::Node& node, const registry::Dir
         with_documents(directory_, with_body(std::bind_front(&DocumentsApi::make_token, this)));
     // clang-format off
     routes.define("Ban", "{kind!:address|device|product|client_id value! until_s:int reason ...}");
-    routes.add("api.md", {
+    routes.add("reference/api.md", {
         {"GET /v1/bans?limit", kReader, use(&DocumentsApi::list_bans), "List bans", "{bans!:[Ban]}"},
         {"POST /v1/bans", changes(Area::kBans), use(&DocumentsApi::change_ban), "Add a ban", "Ban",
          "Ban"},
@@ -206,7 +206,7 @@ void DocumentsApi::add_products(Routes& routes) {
     // clang-format off
     routes.define("Product", "{name enabled:bool auth:[text] outside_logins:bool permissions_claim "
                              "tags_claim revision:int ...}");
-    routes.add("api.md", {
+    routes.add("reference/api.md", {
         {"GET /v1/products?limit", kReader, list, "List products", "{products!:[Product]}"},
         {"GET /v1/products/", kReader, list},
         {"GET /v1/products/{product}", kReader, use(&DocumentsApi::show_product), "Show a product",

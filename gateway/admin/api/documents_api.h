@@ -1,5 +1,5 @@
 // Products, bans and tokens by HTTP: documents of the control group, checked here before they are
-// proposed (docs/api.md). The API's loop.
+// proposed (docs/reference/api.md). The API's loop.
 #pragma once
 
 #include <memory>

@@ -242,7 +242,7 @@ void add_growth_routes(Routes& routes, node::Node& node) {
     constexpr Right kGrow = changes(Area::kCluster);
     const auto with_node = [&node](auto handle) { return std::bind_front(handle, std::ref(node)); };
     // clang-format off
-    routes.add("api.md", {
+    routes.add("reference/api.md", {
         {"GET /v1/cluster/grow", kReader, with_node(get_growth), "Show growth",
          "{sets!:int target!:int growing!:bool failed!:bool summary! bytes_per_s!:int "
          "left_bytes!:int left_s!:int blocked!:bool split!:any waits_for!:[text] gave_up! advice!:[text]}"},

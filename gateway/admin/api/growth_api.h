@@ -1,5 +1,5 @@
-// More sets and more replicas by HTTP (docs/api.md, "Growth"). Part of the API's loop; inside this
-// module.
+// More sets and more replicas by HTTP (docs/reference/api.md, "Growth"). Part of the API's loop;
+// inside this module.
 #pragma once
 
 #include <string>

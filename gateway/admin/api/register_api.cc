@@ -39,8 +39,9 @@ RegisterApi::RegisterApi(io::Loop& loop, const RegisterOptions& options,
       records_(records),
       guard_(guard),
       rates_(options.address_rate_max, kAddresses) {
-    routes_.add("api.md", {{"POST /v1/register", kAnybody, by(this, &RegisterApi::handle),
-                            "Register a device", "{secret!}", "{ProductId! DeviceName! ...}"}});
+    routes_.add("reference/api.md",
+                {{"POST /v1/register", kAnybody, by(this, &RegisterApi::handle),
+                  "Register a device", "{secret!}", "{ProductId! DeviceName! ...}"}});
 }
 
 Result<std::unique_ptr<RegisterApi>> RegisterApi::open(io::Loop& loop,

@@ -109,7 +109,7 @@ RulesApi::RulesApi(io::Loop& loop, node::Node& node, const EvaluatedRules& evalu
         "{message!:{topic! payload:any ...} sql files:[File] all:bool}";
     // clang-format off
     routes.define("File", "{name! text!}");
-    routes.add("api.md", {
+    routes.add("reference/api.md", {
         {"GET /v1/rules?limit", kReader, by(this, &RulesApi::list), "List versions of rules",
          "{active!:int versions!:[{}] nodes!:[{}]}"},
         {"PUT /v1/rules", changes(Area::kRules), use(&RulesApi::put), "Put a version of rules",

@@ -151,7 +151,7 @@ Json spread_json(const Gathered<SpreadView>& all,
 
 void add_spread_routes(Routes& routes, SetClient& sets, const registry::Directory& directory) {
     // clang-format off
-    routes.add("api.md", {
+    routes.add("reference/api.md", {
         {"GET /v1/cluster/spread?limit", kReader, std::bind_front(get_spread, std::ref(sets)),
          "List spread prefixes",
          "{prefixes!:[{prefix! state!:spread|pending owner!:int waits_for!:[text] "

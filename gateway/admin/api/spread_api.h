@@ -1,5 +1,5 @@
-// Spread prefixes by HTTP (docs/api.md, "Spread prefixes"). Part of the API's loop; inside this
-// module.
+// Spread prefixes by HTTP (docs/reference/api.md, "Spread prefixes"). Part of the API's loop;
+// inside this module.
 #pragma once
 
 #include <functional>

@@ -9,7 +9,7 @@
 
 namespace causeway::backup {
 
-// The cluster, by its API (docs/api.md, "Backups").
+// The cluster, by its API (docs/reference/api.md, "Backups").
 class Cluster {
 public:
     virtual ~Cluster() = default;

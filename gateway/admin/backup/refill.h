@@ -1,6 +1,7 @@
-// Gives up the damaged replicas of a node that does not run, and keeps its others (docs/refill.md).
-// The log then says what it says of a replica that was moved away. So the node keeps its term and
-// vote, and votes for no shorter log than it had. Everything waits for the disk.
+// Gives up the damaged replicas of a node that does not run, and keeps its others
+// (docs/operate/refill.md). The log then says what it says of a replica that was moved away. So the
+// node keeps its term and vote, and votes for no shorter log than it had. Everything waits for the
+// disk.
 #pragma once
 
 #include <functional>

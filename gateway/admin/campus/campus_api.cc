@@ -97,7 +97,7 @@ CampusApi::CampusApi(io::Loop& loop, node::Node& node, api::Routes& routes, bool
     };
     const api::Handler exports = api::with_body(std::bind_front(&CampusApi::export_page, this));
     // clang-format off
-    routes.add("campus.md", {
+    routes.add("operate/campus.md", {
         {"GET /v1/campus", api::kReader, api::by(this, &CampusApi::show), "Show both campuses",
          "{summary! own!:{name! role! generation!:int ...} other!:any caught_up!:bool "
          "lag_ms!:any lag_bytes!:any cut!:any promoted_to!:any against_promote!:[text] "

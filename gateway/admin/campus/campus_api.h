@@ -1,4 +1,4 @@
-// A second campus in the HTTP API (docs/campus.md), and how it is for metrics and alarms.
+// A second campus in the HTTP API (docs/operate/campus.md), and how it is for metrics and alarms.
 //
 // Admin loop. It must be destroyed after the node has stopped.
 #pragma once

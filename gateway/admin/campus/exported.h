@@ -1,5 +1,5 @@
 // A page of a campus's tail as requests of the HTTP API that would do the same again
-// (docs/campus.md, "The export"). Pure.
+// (docs/operate/campus.md, "The export"). Pure.
 #pragma once
 
 #include "cluster/campus/words.h"

@@ -86,9 +86,9 @@ void add_routes(api::Routes& routes, Origins origins) {
         });
     };
     const auto show_file = [](api::Call& call) { call.responder.respond(answer_to(call.request)); };
-    routes.add("console.md", {{"GET /", api::kAnybody, show_page},
-                              {"GET /console", api::kAnybody, show_file},
-                              {"GET /console/{file}", api::kAnybody, show_file}});
+    routes.add("operate/console.md", {{"GET /", api::kAnybody, show_page},
+                                      {"GET /console", api::kAnybody, show_file},
+                                      {"GET /console/{file}", api::kAnybody, show_file}});
 }
 
 }  // namespace causeway::console

@@ -1,5 +1,5 @@
-// Serves the web console (docs/console.md): the page at / and its files below /console. They hold
-// no data and need no login. Admin loop.
+// Serves the web console (docs/operate/console.md): the page at / and its files below /console.
+// They hold no data and need no login. Admin loop.
 #pragma once
 
 #include <functional>

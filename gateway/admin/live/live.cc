@@ -53,7 +53,7 @@ Live::Served::Served(Own& own, api::Api& api, api::Routes& routes)
     constexpr api::Right kKnown{.need = access::Need::kKnown, .own_page = true};
     constexpr api::Right kStranger{.need = access::Need::kNothing, .own_page = true};
     // clang-format off
-    routes.add("live.md", {
+    routes.add("apps/live.md", {
         {"GET /v1/session", kKnown, api::by(&sessions_, &SessionApi::show), "Show who asks",
          "{who! by! role! may!:{} node!}"},
         {"POST /v1/session", kStranger, api::by(&sessions_, &SessionApi::sign_in), "Sign in",

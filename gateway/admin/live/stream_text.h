@@ -1,4 +1,5 @@
-// What an event stream asks for, whether it may, and the text of its events (docs/live.md). Pure.
+// What an event stream asks for, whether it may, and the text of its events (docs/apps/live.md).
+// Pure.
 #pragma once
 
 #include <cstdint>

@@ -292,7 +292,7 @@ void add_backfill_routes(api::Routes& routes, partitions::Client& streams,
                   "reason rate!:int offsets!:int passed!:int fired!:int ignored!:int failed!:int "
                   "unfit!:int missed!:int started_at_ms!:int ended_at_ms:int}");
     // clang-format off
-    routes.add("stream-rules.md", {
+    routes.add("rules/stream-rules.md", {
         {"GET /v1/rules/backfills?limit", api::kReader, by(&JobRequest::list), "List backfills",
          "{backfills!:[Backfill] missing_sets!:[int]}"},
         {"POST /v1/rules/backfills", kEdit, by(&JobRequest::start), "Start a backfill", "Backfill",

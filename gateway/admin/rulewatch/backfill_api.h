@@ -1,4 +1,4 @@
-// /v1/rules/backfills, and how far a stream has published (docs/stream-rules.md). Admin loop.
+// /v1/rules/backfills, and how far a stream has published (docs/rules/stream-rules.md). Admin loop.
 #pragma once
 
 #include "gateway/http/routes.h"

@@ -184,7 +184,7 @@ void RuleWatch::Parts::add_routes(api::Routes& routes) {
     using api::by, api::kReader;
     constexpr api::Right kEdit = api::changes(api::Area::kRules);
     // clang-format off
-    routes.add("watching-rules.md", {
+    routes.add("rules/watching-rules.md", {
         {"GET /v1/rules/failures?rule limit:1..1000", kReader, by(this, &Parts::answer_failures),
          "List failures of rules", "{failures!:[{}]}"},
         {"GET /v1/rules/state?rule prefix limit:0..1000 after", kReader,

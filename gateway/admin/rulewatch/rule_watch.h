@@ -1,6 +1,6 @@
 // What operators see of rules and sinks at work: the failures of rules in the log and at
-// /v1/rules/failures, their state, the canary, and /v1/sinks (docs/watching-rules.md). Admin loop,
-// which must not run after this object has ended.
+// /v1/rules/failures, their state, the canary, and /v1/sinks (docs/rules/watching-rules.md). Admin
+// loop, which must not run after this object has ended.
 #pragma once
 
 #include <functional>

@@ -44,7 +44,7 @@ Keeper::Keeper(Parts parts)
       timer_(parts_.loop, [this] { look(); }),
       started_at_(parts_.node.clock().mono_ms()) {
     parts_.questions.add(kSealingQuestion, std::bind_front(&Keeper::answer, this));
-    parts_.routes.add("sealing.md",
+    parts_.routes.add("operate/sealing.md",
                       {{"GET /v1/sealing", api::kReader, api::by(this, &Keeper::show),
                         "Show the state of sealing",
                         "{state! key:text? nodes!:[{name! answers!:bool}] waits!:[text]}"}});

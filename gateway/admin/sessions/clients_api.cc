@@ -109,7 +109,7 @@ void add_client_routes(Context& context) {
     constexpr api::Right kSteer = api::changes(api::Area::kDevices);
     constexpr api::Right kClear = api::changes(api::Area::kPublish);
     // clang-format off
-    context.parts.routes.add("clients.md", {
+    context.parts.routes.add("operate/clients.md", {
         {"GET /v1/clients?prefix product node connected:true backlog:true dropped:true "
          "limit:1..1000 after", kReader, use(list_clients), "List clients", "{clients!:[{}] next}"},
         {"GET /v1/clients/{id}", kReader, use(show_client), "Show a client",
@@ -144,7 +144,7 @@ void add_client_routes(Context& context) {
         {"DELETE /v1/retained/{topic}", kClear, use(clear_retained), "Clear a retained message",
          "{cleared:int}"},
     });
-    context.parts.routes.add("alarms.md", {
+    context.parts.routes.add("reference/alarms.md", {
         {"GET /v1/losses?limit", kReader, use(list_losses), "List losses", "{losses!:[{}] count!:int}"},
         {"DELETE /v1/losses?count:0..9007199254740991", kSteer, use(clear_losses), "Clear losses",
          "{losses!:[{}] count!:int left!:int}"},

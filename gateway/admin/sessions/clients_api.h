@@ -1,5 +1,5 @@
-// Clients, subscribers and retained messages in the HTTP API (docs/clients.md). Every node has one,
-// because it also answers what the others ask of its connections. Admin loop.
+// Clients, subscribers and retained messages in the HTTP API (docs/operate/clients.md). Every node
+// has one, because it also answers what the others ask of its connections. Admin loop.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// Lists and clears the losses that the sets have recorded (docs/alarms.md).
+// Lists and clears the losses that the sets have recorded (docs/reference/alarms.md).
 #include <algorithm>
 #include <utility>
 

@@ -1,5 +1,5 @@
 // What the gateways of all nodes know of clients: who is connected, who was, and who was refused.
-// docs/client-history.md has the forms. Admin loop.
+// docs/operate/client-history.md has the forms. Admin loop.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// The views of core/message/steer.h as the API shows them (docs/clients.md). Pure.
+// The views of core/message/steer.h as the API shows them (docs/operate/clients.md). Pure.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// The section `trace` of the configuration (docs/configuration.md). Plain data.
+// The section `trace` of the configuration (docs/reference/configuration.md). Plain data.
 #pragma once
 
 #include <cstdint>

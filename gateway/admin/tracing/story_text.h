@@ -1,4 +1,4 @@
-// A story in words, and as the JSON of docs/trace.md. Pure.
+// A story in words, and as the JSON of docs/operate/trace.md. Pure.
 #pragma once
 
 #include <cstdint>

@@ -20,7 +20,7 @@ Tracing::Tracing(const Options& options, const Parts& parts)
     constexpr api::Right kSteer = api::changes(api::Area::kDevices);
     const api::Handler tell = by(messages_.get(), &MessagesApi::handle);
     // clang-format off
-    parts.routes.add("trace.md", {
+    parts.routes.add("operate/trace.md", {
         {"GET /v1/traces?limit", kReader, by(traces_.get(), &TracesApi::list), "List traces",
          "{traces!:[{id!}]}"},
         {"POST /v1/traces", kSteer, by(traces_.get(), &TracesApi::begin), "Start a trace", "{id!}",

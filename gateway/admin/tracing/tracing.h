@@ -1,5 +1,5 @@
-// Tracing as operators see it (docs/trace.md): the running traces, the stories of messages, and the
-// export to a collector. Admin loop, which must not run after this object has ended.
+// Tracing as operators see it (docs/operate/trace.md): the running traces, the stories of messages,
+// and the export to a collector. Admin loop, which must not run after this object has ended.
 #pragma once
 
 #include <functional>

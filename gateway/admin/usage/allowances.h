@@ -1,4 +1,4 @@
-// From the quotas of the whole hub to the allowances of each set (docs/quotas.md). Pure.
+// From the quotas of the whole hub to the allowances of each set (docs/operate/quotas.md). Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // The connections that owners have at each node, and how often their quotas of connections and
-// rates have held them back here (docs/quotas.md). Admin loop, which must not run after this has
-// ended.
+// rates have held them back here (docs/operate/quotas.md). Admin loop, which must not run after
+// this has ended.
 #pragma once
 
 #include <cstdint>

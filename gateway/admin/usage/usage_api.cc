@@ -343,7 +343,7 @@ void add_routes(api::Routes& routes, node::Node& node, const registry::Directory
                   "queue_bytes:int topics:int queues:int streams:int partitions:int "
                   "births:int birth_bytes:int "
                   "per_device:{retained_messages:int retained_bytes:int inbox_bytes:int}}");
-    routes.add("quotas.md", {
+    routes.add("operate/quotas.md", {
         {"GET /v1/usage?owner limit:1..100000", api::kReader, use(&UsageRoutes::usage),
          "Show usage",
          "{owners!:[{owner! description gone:bool connections:int busiest_node "

@@ -1,4 +1,4 @@
-// Quotas and usage by HTTP (docs/quotas.md). The API's loop.
+// Quotas and usage by HTTP (docs/operate/quotas.md). The API's loop.
 #pragma once
 
 #include <string_view>

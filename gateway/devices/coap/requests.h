@@ -1,4 +1,4 @@
-// What a device's CoAP request asks for, and what it is answered (docs/coap.md). Pure.
+// What a device's CoAP request asks for, and what it is answered (docs/devices/coap.md). Pure.
 #pragma once
 
 #include <cstdint>

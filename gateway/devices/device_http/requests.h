@@ -1,4 +1,5 @@
-// What a device's HTTP request asks for, and what it is answered (docs/device-http.md). Pure.
+// What a device's HTTP request asks for, and what it is answered (docs/devices/device-http.md).
+// Pure.
 #pragma once
 
 #include <cstddef>

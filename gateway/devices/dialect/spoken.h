@@ -1,5 +1,6 @@
 // Translates the topics and payloads of AWS IoT's shadows, and of Tencent's shadows and calls, to
-// the hub's own and back (docs/shadows.md, "Devices made for other platforms"). Pure; any thread.
+// the hub's own and back (docs/devices/shadows.md, "Devices made for other platforms"). Pure; any
+// thread.
 #pragma once
 
 #include <optional>

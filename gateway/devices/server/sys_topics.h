@@ -1,4 +1,5 @@
-// What a node says of itself under "$SYS/nodes/NAME/" (docs/configuration.md, "$SYS"). Pure.
+// What a node says of itself under "$SYS/nodes/NAME/" (docs/reference/configuration.md, "$SYS").
+// Pure.
 #pragma once
 
 #include <cstdint>

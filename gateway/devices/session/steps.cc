@@ -1,4 +1,4 @@
-// What a connection tells of traced messages (docs/trace-steps.md).
+// What a connection tells of traced messages (docs/operate/trace-steps.md).
 #include <algorithm>
 #include <string>
 

@@ -1,5 +1,5 @@
 // The file that `bootstrap_file` names: the products, devices and tokens with which a new hub
-// begins (docs/init.md). It is read and checked with the configuration, on the main thread.
+// begins (docs/start/init.md). It is read and checked with the configuration, on the main thread.
 #pragma once
 
 #include <string>

@@ -1,6 +1,6 @@
 // The configuration of `causeway serve`: one JSON object, every key optional, documented in
-// docs/configuration.md. Unknown keys, wrong types and values out of bounds are refused with the
-// path of the key ("listeners[0].bind"). Read once at start, on the main thread.
+// docs/reference/configuration.md. Unknown keys, wrong types and values out of bounds are refused
+// with the path of the key ("listeners[0].bind"). Read once at start, on the main thread.
 #pragma once
 
 #include <cstdint>

@@ -135,7 +135,7 @@ public:
         if (fault_.empty()) {
             for (const auto& [key, value] : json_.items()) {
                 if (!known_.contains(key)) {
-                    return at(key) + "no such key; docs/configuration.md lists them";
+                    return at(key) + "no such key; docs/reference/configuration.md lists them";
                 }
             }
         }

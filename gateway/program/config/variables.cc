@@ -125,9 +125,10 @@ std::string unknown_variable(const std::vector<KeyVariable>& variables) {
     const KnownKeys known;
     for (const KeyVariable& variable : variables) {
         if (!known.has(variable.key)) {
-            return one_line(variable.name + ": no such key as " + variable.key +
-                            "; the nearest is " + variable_of_key(known.nearest(variable.key)) +
-                            ". Rename or unset the variable; docs/configuration.md lists the keys");
+            return one_line(
+                variable.name + ": no such key as " + variable.key + "; the nearest is " +
+                variable_of_key(known.nearest(variable.key)) +
+                ". Rename or unset the variable; docs/reference/configuration.md lists the keys");
         }
     }
     return "";

@@ -125,7 +125,7 @@ private:
         } else {
             draft_.not_carried(place, in_quotes(section.key) +
                                           " holds no users and no ACL. Look for its like in "
-                                          "docs/configuration.md.");
+                                          "docs/reference/configuration.md.");
         }
     }
 
@@ -141,7 +141,7 @@ private:
                     at, "The authenticator " +
                             in_quotes(one["mechanism"].text + " " + one["backend"].text) +
                             " has its users elsewhere. Name a table of them, or see "
-                            "the schemes jwt, scram and http in docs/devices.md.");
+                            "the schemes jwt, scram and http in docs/devices/devices.md.");
             }
         };
         if (chain.kind == rules::Block::Kind::kList) {

@@ -196,7 +196,7 @@ private:
                       absl::StrCat(path, " on ", bind,
                                    whole.is_written ? "" : ", which EMQX has by default,",
                                    " is left out. ", obstacle,
-                                   " If clients use it, add it as docs/moving-in.md shows."));
+                                   " If clients use it, add it as docs/start/moving-in.md shows."));
             return;
         }
         if (!absl::SimpleAtoi(bind.substr(colon + 1), &port) || port > UINT16_MAX) {
@@ -218,8 +218,9 @@ private:
             others += is_tuning_of_listener(name, value.text) ? "" : " " + name;
         }
         if (!others.empty()) {
-            draft_.not_carried(whole.place, path + " also sets" + others +
-                                                ". Look for their like in docs/configuration.md.");
+            draft_.not_carried(whole.place,
+                               path + " also sets" + others +
+                                   ". Look for their like in docs/reference/configuration.md.");
         }
     }
 

@@ -59,7 +59,7 @@ struct EmqxChoice {
     const char* path;
     const char* by_default;
     std::string_view same_values;  // with which EMQX does what the hub does
-    const char* text = "The hub has no such setting. See what it does in docs/mqtt.md.";
+    const char* text = "The hub has no such setting. See what it does in docs/devices/mqtt.md.";
 };
 
 constexpr EmqxChoice kEmqxChoices[] = {
@@ -160,7 +160,7 @@ void note_other_emqx_values(Draft& draft, EmqxValues& values, const std::string&
         } else {
             draft.not_carried(value.place, whole +
                                                " has no key in the hub that is known here. Look "
-                                               "for its like in docs/configuration.md.");
+                                               "for its like in docs/reference/configuration.md.");
         }
     }
 }

@@ -1,6 +1,6 @@
 // Makes a configuration, products and devices of the files of another broker, for `causeway
 // migrate`. Whatever is not known to mean the same gets a note. Pure; any thread. Source:
-// docs/moving-in.md.
+// docs/start/moving-in.md.
 #pragma once
 
 #include <cstddef>

@@ -222,7 +222,7 @@ private:
             }
             if (setting.name == "protocol" && !is_among(setting.first_word(), "mqtt websockets")) {
                 return "A listener of the hub speaks MQTT, directly or over WebSocket. For HTTP, "
-                       "see docs/api.md.";
+                       "see docs/reference/api.md.";
             }
             if (setting.name == "use_subject_as_username" && (realm.acl_file || realm.dynsec) &&
                 is_among(setting.first_word(), "true 1")) {

@@ -1,5 +1,5 @@
 // mosquitto's bridges as sinks of the type mqtt, in a rule file. Source: mosquitto.conf(5) and
-// docs/sinks.md. What would make the hub refuse that file is left out, with a note.
+// docs/rules/sinks.md. What would make the hub refuse that file is left out, with a note.
 #include <algorithm>
 #include <utility>
 
@@ -87,7 +87,7 @@ std::string obstacle_of_topics(const BridgedTopics& topics) {
     const bool is_plain = (topics.local + topics.remote).find_first_of("'\\{") == std::string::npos;
     if (topics.shared_size == 0 && ((topics.goes_out && topics.comes_in) || !is_plain)) {
         return "A map of the hub changes only the first levels of a topic. Give this topic the "
-               "same last level on both sides, or write rules for it (docs/sinks.md).";
+               "same last level on both sides, or write rules for it (docs/rules/sinks.md).";
     }
     return "";
 }

@@ -102,7 +102,7 @@ struct Untaken {
 };
 
 constexpr const char* kBridgeText =
-    "A bridge of the hub has no such setting. Do without it; docs/sinks.md says what it has.";
+    "A bridge of the hub has no such setting. Do without it; docs/rules/sinks.md says what it has.";
 constexpr const char* kPluginText =
     "The hub loads no plugins, so it lacks the users and rules of this one. Import them as "
     "devices, "
@@ -155,7 +155,8 @@ constexpr Untaken kUntaken[] = {
      "A listener of the hub serves no files and checks no origin. Put a web server in front of "
      "it."},
     {"enable_control_api proxy_protocol_v2_require_tls", "false 0", true,
-     "The hub has no such setting. Do without it; docs/api.md says how a hub is steered."},
+     "The hub has no such setting. Do without it; docs/reference/api.md says how a hub is "
+     "steered."},
     {"local_clientid local_username local_password", "", false,
      "A bridge is a part of the hub, and does not log in there."},
     {"restart_timeout round_robin idle_timeout threshold notifications_local_only "
@@ -189,9 +190,10 @@ void note_untaken(Draft& draft, const Setting& setting) {
             draft.not_carried(setting.place, name + ": " + kPluginText);
         } else {
             // The line is not shown, since it may be one of a password file.
-            draft.not_carried(setting.place,
-                              "This is no option of mosquitto 2.0 or 2.1 that is known here. Mend "
-                              "its spelling, or look for its like in docs/configuration.md.");
+            draft.not_carried(
+                setting.place,
+                "This is no option of mosquitto 2.0 or 2.1 that is known here. Mend "
+                "its spelling, or look for its like in docs/reference/configuration.md.");
         }
     } else if (!known->matters) {
         draft.not_needed(setting.place, name + ": " + known->text);

@@ -13,7 +13,7 @@
 namespace causeway::root {
 namespace {
 
-// docs/configuration.md, "Kafka listeners".
+// docs/reference/configuration.md, "Kafka listeners".
 std::string advertised_host(const Config& config, const ListenerConfig& listener) {
     const bool any = listener.bind.host == "0.0.0.0" || listener.bind.host == "::";
     if (any && config.tls.link.certificate.empty()) {

@@ -1,5 +1,6 @@
 // Reads the sealing keys from where the configuration says: a file, a variable or a command
-// (docs/sealing.md). It waits, so a running hub calls it for a command only on another thread.
+// (docs/operate/sealing.md). It waits, so a running hub calls it for a command only on another
+// thread.
 #pragma once
 
 #include <vector>

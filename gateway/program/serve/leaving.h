@@ -1,6 +1,6 @@
 // What SIGTERM and SIGINT do. With leave.within_s, a node of a cluster first turns unready, then
 // waits until others lead its sets, and then sends its clients away at a rate
-// (docs/balancers.md). Without that key, alone, or at a second signal, it stops at once.
+// (docs/operate/balancers.md). Without that key, alone, or at a second signal, it stops at once.
 // Admin loop.
 #pragma once
 

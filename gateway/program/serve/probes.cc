@@ -129,7 +129,7 @@ CheckReadiness add_probes(io::Loop& loop, api::Routes& routes, node::Node& node,
         loop, api::kProbePatienceMs, ready_answer({"a thread of this node does not answer"}),
         api::by(probes, &Probes::ready));
     // clang-format off
-    routes.add("api.md", {
+    routes.add("reference/api.md", {
         {"GET /livez", api::kAnybody, api::by(probes, &Probes::live), "Probe life", "{status!}"},
         {"GET /readyz?strict:true|once|false", api::kAnybody, ready, "Probe readiness",
          "{status! waits_for!:[text]}"},

@@ -47,7 +47,7 @@ Rebalance::Rebalance(const Parts& parts, api::Routes& routes)
         body ? respond(&none, std::move(call.responder)) : call.responder.respond(body.error());
     };
     // clang-format off
-    routes.add("balancers.md", {
+    routes.add("operate/balancers.md", {
         {"GET /v1/cluster/rebalance?limit", api::kReader, show, "Show the clients of each gateway", kShape},
         {"POST /v1/cluster/rebalance", kSteer, api::by(this, &Rebalance::start),
          "Even out the clients of the gateways", kShape, "{clients_per_s:1..1000000}"},

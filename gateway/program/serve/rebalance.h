@@ -1,7 +1,7 @@
-// Evens out the clients of the gateways (docs/balancers.md). The node that is asked tells every
-// gateway the mean number of clients. A gateway at the mean turns unready, so that balancers choose
-// others, and one above it disconnects its surplus. Each gateway watches the others by itself, and
-// stops when none could take its clients. Admin loop.
+// Evens out the clients of the gateways (docs/operate/balancers.md). The node that is asked tells
+// every gateway the mean number of clients. A gateway at the mean turns unready, so that balancers
+// choose others, and one above it disconnects its surplus. Each gateway watches the others by
+// itself, and stops when none could take its clients. Admin loop.
 #pragma once
 
 #include <cstdint>

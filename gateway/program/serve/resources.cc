@@ -62,8 +62,9 @@ Resources::Resources(io::Loop& loop, api::Routes& routes, api::Questions& questi
                 to.respond(resources_of_all(said));
             });
     };
-    routes.add("api.md", {{"GET /v1/cluster/resources?limit", api::kReader, show,
-                           "Show what nodes use", "{nodes!:[{name!}] missing_nodes!:[text]}"}});
+    routes.add("reference/api.md",
+               {{"GET /v1/cluster/resources?limit", api::kReader, show, "Show what nodes use",
+                 "{nodes!:[{name!}] missing_nodes!:[text]}"}});
 }
 
 Resources::Sample Resources::sample() { return {io::boot_us(), io::processor_time_us()}; }

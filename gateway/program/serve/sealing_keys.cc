@@ -81,7 +81,8 @@ Standing SealingKeys::standing() const {
 std::string SealingKeys::outlook() const {
     const std::vector<std::string> given = ring_->given();
     if (given.empty()) {
-        return "no sealing key is given, so secrets are stored in the clear; docs/sealing.md says "
+        return "no sealing key is given, so secrets are stored in the clear; "
+               "docs/operate/sealing.md says "
                "how to seal them";
     }
     if (ring_->agreement() == keyring::Agreement{{given.front()}, true}) {

@@ -1,5 +1,6 @@
-// The routes of queues (docs/queue-api.md), fan-out topics (docs/topics.md) and SQS (docs/sqs.md).
-// The definitions hold the rights, so the Authorizer only identifies the caller. One loop.
+// The routes of queues (docs/apps/queue-api.md), fan-out topics (docs/apps/topics.md) and SQS
+// (docs/apps/sqs.md). The definitions hold the rights, so the Authorizer only identifies the
+// caller. One loop.
 #pragma once
 
 #include <functional>

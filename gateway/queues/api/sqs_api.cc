@@ -173,7 +173,7 @@ io::HttpRequest SqsCall::summary() const {
 // Amazon describes this protocol, so the OpenAPI file leaves it out.
 void add_sqs_routes(const QueuesApi& api, Routes& routes) {
     const Handler handler = [&api](Call& from) { answer_sqs(api, from); };
-    routes.add("sqs.md", {{"GET /sqs", kAnybody, handler}, {"POST /sqs", kAnybody, handler}},
+    routes.add("apps/sqs.md", {{"GET /sqs", kAnybody, handler}, {"POST /sqs", kAnybody, handler}},
                &ApiLatencies::queues);
 }
 

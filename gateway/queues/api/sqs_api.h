@@ -1,5 +1,6 @@
-// SQS's protocol on the API's port (docs/sqs.md). sqs_api.cc admits requests, with the same rights
-// and audit log as queues_api.h, and sqs_actions.cc does the work. Inside this module; its loop.
+// SQS's protocol on the API's port (docs/apps/sqs.md). sqs_api.cc admits requests, with the same
+// rights and audit log as queues_api.h, and sqs_actions.cc does the work. Inside this module; its
+// loop.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Everything below /v1/topics (docs/topics.md).
+// Everything below /v1/topics (docs/apps/topics.md).
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -198,7 +198,7 @@ void add_topic_routes(const QueuesApi& api, Routes& routes) {
     namespace change = topic_operations;
     // clang-format off
     routes.define("Topic", "{name! revision!:int owner subscriptions!:[{name! queue! ...}] ...}");
-    routes.add("topics.md", {
+    routes.add("apps/topics.md", {
         {"GET /v1/topics?prefix after max:1..1000", on_topic(0), for_topic(api, list_topics),
          "List topics", "{topics!:[Topic] next}"},
         {"GET /v1/topics/{topic}", on_topic(queues::kMayReceive), for_topic(api, change::describe),

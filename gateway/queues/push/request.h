@@ -1,5 +1,5 @@
-// What an endpoint is sent, and what its reply means (docs/queues.md, "Push to an endpoint"). Pure;
-// any thread.
+// What an endpoint is sent, and what its reply means (docs/apps/queues.md, "Push to an endpoint").
+// Pure; any thread.
 #pragma once
 
 #include <cstdint>

@@ -9,7 +9,8 @@
 
 namespace causeway::router {
 
-// Effect: every family once, with its lines together. Sums (docs/rules.md, "Counters") hold in it.
+// Effect: every family once, with its lines together. Sums (docs/rules/rules.md, "Counters") hold
+// in it.
 [[nodiscard]] std::string rule_metrics(std::span<const rules::RuleStatistics> rules);
 [[nodiscard]] std::string untaken_metric(std::uint64_t recalls);
 

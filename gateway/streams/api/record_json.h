@@ -1,4 +1,4 @@
-// The records of streams as JSON, and the cursor of a reader (docs/stream-api.md). Inside this
+// The records of streams as JSON, and the cursor of a reader (docs/apps/stream-api.md). Inside this
 // module. Pure; any thread.
 #pragma once
 

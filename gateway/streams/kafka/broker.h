@@ -1,5 +1,5 @@
 // What the Kafka connections of one loop have in common. This module does what each request asks
-// (docs/kafka.md), and has no socket. Its timers are those of the partitions::Client.
+// (docs/apps/kafka.md), and has no socket. Its timers are those of the partitions::Client.
 // Deterministic; the loop's thread only.
 #pragma once
 

@@ -1,4 +1,5 @@
-// A stream's settings under the names of Kafka's topic configs (docs/kafka.md). Pure; any thread.
+// A stream's settings under the names of Kafka's topic configs (docs/apps/kafka.md). Pure; any
+// thread.
 #pragma once
 
 #include <vector>

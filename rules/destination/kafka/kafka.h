@@ -1,5 +1,5 @@
 // The Kafka destination: a producer on the hub's own codec, which writes at least once and with
-// acks=all. Source: docs/sinks.md and docs/decisions/0057-kafka-producer.md.
+// acks=all. Source: docs/rules/sinks.md and docs/decisions/0057-kafka-producer.md.
 #pragma once
 
 #include <memory>

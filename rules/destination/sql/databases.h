@@ -1,4 +1,4 @@
-// The destinations of the sinks "postgres" and "mysql". Source: docs/sinks.md.
+// The destinations of the sinks "postgres" and "mysql". Source: docs/rules/sinks.md.
 #pragma once
 
 #include <memory>

@@ -1,4 +1,4 @@
-// The rows that a batch of deliveries makes for one table. Pure. Source: docs/sinks.md.
+// The rows that a batch of deliveries makes for one table. Pure. Source: docs/rules/sinks.md.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// The statement that `causeway sink schema` prints. Pure. Source: docs/sinks.md.
+// The statement that `causeway sink schema` prints. Pure. Source: docs/rules/sinks.md.
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
 // A table of PostgreSQL or MySQL as its server describes it, and what its columns take. Pure.
-// Source: docs/sinks.md.
+// Source: docs/rules/sinks.md.
 #pragma once
 
 #include <cstddef>

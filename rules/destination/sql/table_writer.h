@@ -1,5 +1,5 @@
 // The destination that PostgreSQL and MySQL share: it makes rows of deliveries, and finds those
-// that the server refuses. It runs on a destination's thread. Source: docs/sinks.md.
+// that the server refuses. It runs on a destination's thread. Source: docs/rules/sinks.md.
 #pragma once
 
 #include <memory>

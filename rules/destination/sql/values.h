@@ -1,5 +1,5 @@
 // Turns a JSON value into what is bound for a column. It refuses what the server would cut, or
-// read differently at another time. Pure. Source: docs/sinks.md.
+// read differently at another time. Pure. Source: docs/rules/sinks.md.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,6 @@
 // What goes to S3 and what comes back: lines, keys, signed requests and errors. Pure; any thread.
-// Source: docs/sinks.md, "S3"; the S3 API Reference, "Signature Version 4" and "Error responses".
+// Source: docs/rules/sinks.md, "S3"; the S3 API Reference, "Signature Version 4" and "Error
+// responses".
 #pragma once
 
 #include <cstddef>

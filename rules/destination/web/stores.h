@@ -1,4 +1,4 @@
-// The destinations that are reached by HTTP. Source: docs/sinks.md, "InfluxDB" and "S3".
+// The destinations that are reached by HTTP. Source: docs/rules/sinks.md, "InfluxDB" and "S3".
 #pragma once
 
 #include <memory>

@@ -1,6 +1,6 @@
 // Payloads that are not JSON: what decode(), encode() and a product's decoder use. Internal to
 // rules/engine. A codec is immutable, so all threads share it. It charges its work to the machine,
-// and no bytes make it take more than the rule's budget. Source: docs/payloads.md.
+// and no bytes make it take more than the rule's budget. Source: docs/rules/payloads.md.
 #pragma once
 
 #include <memory>

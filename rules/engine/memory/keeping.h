@@ -1,5 +1,5 @@
 // What a query with memory keeps, as it is compiled. Internal to rules/engine. Numbers of nodes are
-// those of the query's Program. Source: docs/rules.md, "Rules with memory".
+// those of the query's Program. Source: docs/rules/rules.md, "Rules with memory".
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The state of one key for people, as the API shows it (docs/watching-rules.md). Pure.
+// The state of one key for people, as the API shows it (docs/rules/watching-rules.md). Pure.
 #pragma once
 
 #include <cstddef>

@@ -52,7 +52,7 @@ protected:
             const auto body = parse_body(call);
             call.responder.respond(body ? ok(*body) : body.error());
         };
-        routes.add("topics.md",
+        routes.add("apps/topics.md",
                    {{"PUT /v1/things/{id}", changes(Area::kRules), read, "Put", "{}",
                      "{size!:1..9 inner:{a b:[x|y] ...} name}"},
                     {"GET /v1/things/{id}?max:int all!", kReader, tell, "Show one", "{n!:int}"},
@@ -100,7 +100,7 @@ TEST_F(RoutesTest, APathSaysItsMethods) {
               std::pair(204, std::string("GET, HEAD, POST, PUT, OPTIONS")));
     for (const char* path : {"/v1/things", "/v1/things/a/", "/v1/things/a/b/c/d/e/f/g/h/i"}) {
         EXPECT_EQ(ask("GET", path).status, 404) << path;
-        EXPECT_NE(ask("GET", path).body.find("docs/topics.md"), std::string::npos) << path;
+        EXPECT_NE(ask("GET", path).body.find("docs/apps/topics.md"), std::string::npos) << path;
     }
 }
 

@@ -10,7 +10,7 @@ import sys
 ROOT = pathlib.Path(sys.argv[1])
 unit = (ROOT / "scripts/packaging/causeway.service").read_text()
 users = (ROOT / "scripts/packaging/causeway.sysusers").read_text()
-manual = (ROOT / "docs/configuration.md").read_text()
+manual = (ROOT / "docs/reference/configuration.md").read_text()
 
 
 def setting(name):

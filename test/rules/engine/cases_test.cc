@@ -171,7 +171,8 @@ TEST(Cases, EveryFunctionIsThere) {
         return text;
     };
     const std::string odd = whole(path_of("odd_operands.txt"));
-    const std::string manual = whole(std::string(CAUSEWAY_SOURCE_DIR) + "/docs/rule-functions.md");
+    const std::string manual =
+        whole(std::string(CAUSEWAY_SOURCE_DIR) + "/docs/reference/rule-functions.md");
     std::string cases = whole(path_of("functions.txt"));
     for (char& c : cases) {
         c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
@@ -181,7 +182,8 @@ TEST(Cases, EveryFunctionIsThere) {
         EXPECT_TRUE(cases.find(name + "(") != std::string::npos) << name << " in functions.txt";
         EXPECT_TRUE(odd.find("\n" + name + "(") != std::string::npos)
             << name << " in odd_operands.txt";
-        EXPECT_TRUE(manual.find(name) != std::string::npos) << name << " in docs/rule-functions.md";
+        EXPECT_TRUE(manual.find(name) != std::string::npos)
+            << name << " in docs/reference/rule-functions.md";
     }
     EXPECT_GE(function_table().size(), 180U);
 }

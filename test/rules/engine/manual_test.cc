@@ -45,8 +45,10 @@ void add_blocks(const std::string& page, std::vector<Block>& blocks) {
 
 std::vector<Block> blocks_of_manual() {
     std::vector<Block> blocks;
-    for (const char* page : {"docs/rules.md", "docs/rules-with-memory.md", "docs/rule-functions.md",
-                             "docs/payloads.md", "docs/stream-rules.md", "docs/shadows.md", "docs/sinks.md"}) {
+    for (const char* page :
+         {"docs/rules/rules.md", "docs/rules/rules-with-memory.md",
+          "docs/reference/rule-functions.md", "docs/rules/payloads.md",
+          "docs/rules/stream-rules.md", "docs/devices/shadows.md", "docs/rules/sinks.md"}) {
         add_blocks(page, blocks);
     }
     return blocks;

@@ -1,5 +1,5 @@
 // Rules with memory against a plain model: it keeps every message of a key, and works each output
-// out of that list by the words of docs/rules.md. It has no cells, panes or timers.
+// out of that list by the words of docs/rules/rules.md. It has no cells, panes or timers.
 #include <algorithm>
 #include <functional>
 #include <map>

@@ -1,5 +1,5 @@
 // Rules with memory: what is refused, what fails, and what a change of the rule keeps. The examples
-// of docs/rules.md are run by manual_test.cc.
+// of docs/rules/rules.md are run by manual_test.cc.
 #include <gmock/gmock.h>
 
 #include "core/message/level.h"

@@ -1,5 +1,6 @@
 // What must hold between two campuses. It performs every committed entry of both once more, and so
-// knows each table at each index. Each finding begins with its invariant (docs/invariants.md).
+// knows each table at each index. Each finding begins with its invariant
+// (docs/internals/invariants.md).
 #pragma once
 
 #include <array>

@@ -1,5 +1,6 @@
 // What must hold of the control group and of the replicas that it moves, as somebody sees it who
-// sees all nodes at once. Each finding begins with the name of its invariant (docs/invariants.md).
+// sees all nodes at once. Each finding begins with the name of its invariant
+// (docs/internals/invariants.md).
 #pragma once
 
 #include <cstdint>

@@ -416,7 +416,8 @@ void SimDevice::settle_wills() {
     }
     for (const WillRecord& will : wills_) {
         const bool stands = online_ && will.id == wills_.back().id;
-        // docs/guarantees.md, "Ended by somebody's choice": its connection met a change of campus.
+        // docs/concepts/guarantees.md, "Ended by somebody's choice": its connection met a change of
+        // campus.
         const bool had_grace = will.generation < (will.next_generation != 0 ? will.next_generation
                                                                             : fleet_.generation());
         if (will.accepted && !will.normal && !stands && !had_grace) {

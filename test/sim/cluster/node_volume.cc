@@ -123,8 +123,8 @@ bool SimNode::lose_last_batch(absl::FunctionRef<bool(GroupId, replica::LogEnd)> 
 }
 
 // Until a leader has told the node what it had confirmed, nothing in the product keeps it from
-// electing a log without those entries (docs/invariants.md, INV-erased-vote). The network loses the
-// requests that could do so. Those that the node itself must refuse do arrive.
+// electing a log without those entries (docs/internals/invariants.md, INV-erased-vote). The network
+// loses the requests that could do so. Those that the node itself must refuse do arrive.
 bool SimNode::is_in_blind_vote(const wire::RaftFrame& frame) {
     const auto* request = std::get_if<raft::VoteRequest>(&frame.message.body);
     if (request == nullptr || is_stranger()) {

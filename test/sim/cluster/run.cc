@@ -589,7 +589,7 @@ void ClusterRun::check_retained() {
         }
     }
     // What a partner took is retained only after its PUBACK, and perhaps twice. The rows on a
-    // standby in docs/guarantees.md, "Repeated" and "Overtaken", allow that.
+    // standby in docs/concepts/guarantees.md, "Repeated" and "Overtaken", allow that.
     for (std::size_t at = history.operations.size(); at-- != 0;) {
         Operation& one = history.operations[at];
         if (one.write && history.given_to_partner.contains(one.value)) {
@@ -638,7 +638,8 @@ void ClusterRun::check_history() {
     totals_.redelivered = report.totals.redelivered;
     totals_.owed = report.totals.owed;
     for (const Violation& violation : report.violations) {
-        // docs/guarantees.md, "Overtaken": a refused publish that is sent again, below level 2.
+        // docs/concepts/guarantees.md, "Overtaken": a refused publish that is sent again, below
+        // level 2.
         if (at_->faults.totals.full_disks != 0 &&
             refusal_not_remembered.contains(violation.sent_again)) {
             continue;

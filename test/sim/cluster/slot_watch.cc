@@ -60,7 +60,8 @@ std::string SlotWatch::judge(const Routed& command, state::Outputs& out) {
     }
     // A device sends a message once on each connection.
     const std::uint64_t id = command.epoch == 0 ? 0 : id_of(parse_body(command.body).payload);
-    // docs/guarantees.md, "Repeated": it may come again if it was under way when a cover began.
+    // docs/concepts/guarantees.md, "Repeated": it may come again if it was under way when a cover
+    // began.
     const auto [taken, first] = taken_.try_emplace({command.epoch, id}, command.returns);
     if (id != 0 && !first && taken->second == command.returns) {
         return "INV-one-set-acts: message " + std::to_string(id) + " is taken again";

@@ -1,6 +1,7 @@
 // What must hold of sets that split. It performs every committed entry once more, on a machine of
 // its own for each set that never restarts. So it knows each table at each index, and the very
-// entry at which a split gets further. Each finding begins with its invariant (docs/invariants.md).
+// entry at which a split gets further. Each finding begins with its invariant
+// (docs/internals/invariants.md).
 #pragma once
 
 #include <cstdint>

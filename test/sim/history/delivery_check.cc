@@ -176,7 +176,8 @@ private:
         }
         if (message.place < newest->second.first) {
             // A subscription that began between two sendings gets the second of them alone. The
-            // first row of docs/guarantees.md, "Repeated", and that on a standby allow the second.
+            // first row of docs/concepts/guarantees.md, "Repeated", and that on a standby allow the
+            // second.
             if ((message.times_sent > 1 || history_.given_to_partner.contains(event.id)) &&
                 subscribed_since(event.who, event.topic) > message.place) {
                 return;

@@ -1,4 +1,5 @@
-// `causeway backup`: create, list, verify and restore (docs/operating.md, "Back up and restore").
+// `causeway backup`: create, list, verify and restore (docs/operate/operating.md, "Back up and
+// restore").
 #include <sys/stat.h>
 #include <unistd.h>
 

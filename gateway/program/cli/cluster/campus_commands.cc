@@ -1,4 +1,4 @@
-// `causeway campus`: a second campus, by the HTTP API of any node (docs/campus.md).
+// `causeway campus`: a second campus, by the HTTP API of any node (docs/operate/campus.md).
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -375,7 +375,7 @@ void add_campus_commands(CLI::App& app, int& exit_code) {
     CLI::App* campus = app.add_subcommand("campus", "Keep a copy of the hub at another site");
     campus->require_subcommand(1);
     campus->footer(
-        "Each command asks the campus of --api. docs/disasters.md says which to use when.");
+        "Each command asks the campus of --api. docs/operate/disasters.md says which to use when.");
     const Subcommands<CampusArguments> verbs{campus, arguments, &exit_code};
     const auto may_return = [&](CLI::App* command) {
         command->add_flag("--no-wait", arguments->no_wait, "Return once it is decided");

@@ -1,5 +1,5 @@
 // `causeway cluster`: what a cluster does and what an operator asks of it, by the HTTP API of any
-// of its nodes (docs/cluster.md). Only `join` speaks to the nodes themselves.
+// of its nodes (docs/operate/cluster.md). Only `join` speaks to the nodes themselves.
 #include <chrono>
 #include <cmath>
 #include <cstdio>

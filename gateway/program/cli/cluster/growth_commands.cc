@@ -1,5 +1,5 @@
 // `causeway cluster grow` and `causeway cluster replicas`: more sets and more replicas while the
-// hub runs, by the HTTP API of any node (docs/growing.md).
+// hub runs, by the HTTP API of any node (docs/operate/growing.md).
 #include <chrono>
 #include <iostream>
 #include <memory>

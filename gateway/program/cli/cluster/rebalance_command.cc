@@ -1,4 +1,4 @@
-// `causeway cluster rebalance`, by the HTTP API of any node (docs/balancers.md).
+// `causeway cluster rebalance`, by the HTTP API of any node (docs/operate/balancers.md).
 #include <algorithm>
 #include <chrono>
 #include <iostream>

@@ -1,5 +1,5 @@
 // `causeway cluster recover` and `causeway cluster grow --config`: both make a cluster of one out
-// of the data directory of a node that does not run (docs/cluster.md).
+// of the data directory of a node that does not run (docs/operate/cluster.md).
 #include <unistd.h>
 
 #include <cstdlib>
@@ -120,7 +120,7 @@ int refound(const RecoverArguments& arguments, bool grow) {
     if (grow && config->tls.link.certificate.empty()) {
         std::cerr << arguments.config << (arguments.config.empty() ? "" : ": ")
                   << "cluster.certificate: first give this node the section `cluster` with its "
-                     "address and its certificate, as in docs/cluster.md\n";
+                     "address and its certificate, as in docs/operate/cluster.md\n";
         return 2;
     }
     const auto failed = [grow](const std::string& line) {

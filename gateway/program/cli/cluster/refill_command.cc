@@ -1,5 +1,5 @@
 // `causeway cluster refill`: a stopped node gives up its damaged sets, and gets them from the other
-// nodes when it starts (docs/refill.md).
+// nodes when it starts (docs/operate/refill.md).
 #include <cstdlib>
 #include <iostream>
 #include <memory>

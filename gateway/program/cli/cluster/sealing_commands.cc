@@ -1,4 +1,4 @@
-// `causeway sealing`: making keys, and how far the sealing of secrets is (docs/sealing.md).
+// `causeway sealing`: making keys, and how far the sealing of secrets is (docs/operate/sealing.md).
 #include <fcntl.h>
 #include <sys/random.h>
 #include <sys/stat.h>

@@ -1,5 +1,5 @@
 // `causeway cluster upgrade`: leads an operator through replacing the program node by node, and
-// lets the level rise afterwards (docs/operating.md, "Upgrade").
+// lets the level rise afterwards (docs/operate/operating.md, "Upgrade").
 #include <algorithm>
 #include <chrono>
 #include <iostream>

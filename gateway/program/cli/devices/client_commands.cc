@@ -104,7 +104,7 @@ void add_client_commands(CLI::App& app, int& exit_code) {
         "  causeway client list --prefix plant/ --backlog\n"
         "  causeway client why plant/dev7\n"
         "  causeway client ban plant/dev7 --for 1h --reason 'floods us'\n"
-        "docs/clients.md explains them.");
+        "docs/operate/clients.md explains them.");
     client_cli::add_client_verbs({client, &exit_code});
     client_cli::add_mqtt_topic_verbs({app.get_subcommand("topic"), &exit_code});
 }

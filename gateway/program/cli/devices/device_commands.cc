@@ -330,7 +330,8 @@ void add_device_commands(CLI::App& app, int& exit_code) {
         "  causeway device disable pump/p7\n"
         "  causeway device rotate pump/p7 --grace 3600\n"
         "  causeway device password pump/p7\n"
-        "The form of a device: docs/devices.md. Passwords and hashes: docs/passwords.md.\n"
+        "The form of a device: docs/devices/devices.md. Passwords and hashes: "
+        "docs/devices/passwords.md.\n"
         "Exit code: 0 done, 1 some devices were refused, 2 the request failed.");
     add_adding(device, arguments, exit_code);
     add_importing(device, arguments, exit_code);

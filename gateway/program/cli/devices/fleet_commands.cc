@@ -87,7 +87,7 @@ void add_shadow_verbs(const Family& shadow) {
         "Examples:\n"
         "  causeway shadow show thermo/d1\n"
         "  causeway shadow update thermo/d1 --desired '{\"target\": 21}'\n"
-        "More: docs/shadows.md. Exit code: 0 done, 2 the request failed.");
+        "More: docs/devices/shadows.md. Exit code: 0 done, 2 the request failed.");
     const Verb showing = shadow.add("show", "Print desired beside reported", show_shadow);
     const Verb updating = shadow.add("update", "Change values; null removes one", update_shadow);
     updating.option("--desired", "desired", kJson, "What the device is to be, or @FILE");
@@ -107,7 +107,7 @@ void add_call_verbs(const Family& device) {
     calling.app->footer(
         "Example:\n"
         "  causeway device call thermo/d1 reboot '{\"delay_s\": 5}'\n"
-        "More: docs/commands.md.\n"
+        "More: docs/devices/commands.md.\n"
         "Exit code: 0 it succeeded, 1 it did not or has no answer yet, 2 the request failed.");
     calling.option("COMMAND", "name", kWord, "What the device is to do")->required();
     calling.option("PAYLOAD", "payload", kJson, "Its JSON, or @FILE");
@@ -127,7 +127,7 @@ void add_job_verbs(const Family& job) {
         "Examples:\n"
         "  causeway job start fw-2.1 --product thermo --firmware @fw.json --stages 1,10,100\n"
         "  causeway job devices fw-2.1 --state failed\n"
-        "More: docs/commands.md.\n"
+        "More: docs/devices/commands.md.\n"
         "Exit code: 0 done, 1 a job that was followed did not finish, 2 the request failed.");
     const Verb starting = job.add("start", "Send a command to many devices", start_job);
     starting.option("--product", "product", kWord, "Whose devices");

@@ -116,7 +116,7 @@ void add_product_commands(CLI::App& app, int& exit_code) {
         "  causeway product show pump > pump.json       change it, and then\n"
         "  causeway product put pump.json               refused if somebody else did, too\n"
         "  causeway product rotate pump --grace 3600    a new secret for registration\n"
-        "The form of a product: docs/devices.md. Exit code: 0 done, 2 the request failed.");
+        "The form of a product: docs/devices/devices.md. Exit code: 0 done, 2 the request failed.");
     CLI::App* adding = command(product, "add", "Store a product, or replace it", *arguments, false);
     adding->add_option("FILE", arguments->file, "Its JSON, or - for standard input")->required();
     adding->add_option("--name", arguments->name, "Its name, if the file does not say it");

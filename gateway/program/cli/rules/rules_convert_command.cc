@@ -1,4 +1,4 @@
-// `causeway rules convert`: docs/converting-rules.md.
+// `causeway rules convert`: docs/rules/converting-rules.md.
 #include <filesystem>
 #include <iostream>
 #include <map>

@@ -1,5 +1,5 @@
 // `causeway sink test`: tries the sinks of rule files from this machine, step by step, without a
-// hub. Source: docs/sinks.md, "Trying a sink".
+// hub. Source: docs/rules/sinks.md, "Trying a sink".
 #pragma once
 
 #include <string>

@@ -81,7 +81,7 @@ void add_init_command(CLI::App& app, int& exit_code) {
         "  causeway init hub --certificates --host hub.example.com --device pump1,pump2\n"
         "  causeway init plant --nodes 10.0.0.1,10.0.0.2,10.0.0.3\n"
         "It prints the first credentials and the next commands, and never overwrites a file.\n"
-        "What it writes: docs/init.md. Exit code: 0 done, 2 refused.");
+        "What it writes: docs/start/init.md. Exit code: 0 done, 2 refused.");
     command->callback([arguments, &exit_code] { exit_code = run_init(*arguments); });
 }
 

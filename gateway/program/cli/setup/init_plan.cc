@@ -24,7 +24,7 @@ constexpr std::size_t kInitNodesMin = 3;
 constexpr std::size_t kInitNodesMax = 7;
 
 constexpr const char* kInitConfig =
-    R"(// Made by `causeway init`. `man causeway.json` and docs/configuration.md describe every key.
+    R"(// Made by `causeway init`. `man causeway.json` and docs/reference/configuration.md describe every key.
 {
   "strict_paths": true,
   "node": { "id": "<id>", "data_dir": "data" },

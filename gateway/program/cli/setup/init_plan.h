@@ -1,4 +1,5 @@
-// What `causeway init` writes and prints, as texts made of what was asked for (docs/init.md). Pure.
+// What `causeway init` writes and prints, as texts made of what was asked for (docs/start/init.md).
+// Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// `causeway migrate`: docs/moving-in.md.
+// `causeway migrate`: docs/start/moving-in.md.
 #include <cerrno>
 #include <filesystem>
 #include <fstream>

@@ -72,7 +72,7 @@ void add_serve_command(CLI::App& app, int& exit_code) {
     auto arguments = std::make_shared<ServeArguments>();
     CLI::App* command = app.add_subcommand("serve", "Run the hub");
     command->add_option("--config", arguments->options.file,
-                        "JSON configuration (docs/configuration.md)");
+                        "JSON configuration (docs/reference/configuration.md)");
     command
         ->add_option("--init", arguments->init_dir,
                      "Serve causeway.json of this folder, after `causeway init` if it is missing")

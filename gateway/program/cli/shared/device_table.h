@@ -1,5 +1,6 @@
 // Devices in a table as a spreadsheet saves it: a header with the columns product and name, and
-// cells that commas, semicolons, tabs or bars separate (docs/devices.md, "Many devices"). Pure.
+// cells that commas, semicolons, tabs or bars separate (docs/devices/devices.md, "Many devices").
+// Pure.
 #pragma once
 
 #include <cstddef>

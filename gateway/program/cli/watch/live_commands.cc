@@ -1,4 +1,4 @@
-// `causeway top`, `log`, `subscribe` and `publish`: a running hub as it goes (docs/live.md).
+// `causeway top`, `log`, `subscribe` and `publish`: a running hub as it goes (docs/apps/live.md).
 #include <cstdint>
 #include <iostream>
 #include <iterator>

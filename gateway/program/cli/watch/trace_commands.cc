@@ -1,4 +1,4 @@
-// `causeway trace`: which messages are traced, and the way that each took (docs/trace.md).
+// `causeway trace`: which messages are traced, and the way that each took (docs/operate/trace.md).
 #include <unistd.h>
 
 #include <algorithm>

@@ -1,4 +1,5 @@
-// `causeway usage` and `causeway quota`: who uses what, and how much each may (docs/quotas.md).
+// `causeway usage` and `causeway quota`: who uses what, and how much each may
+// (docs/operate/quotas.md).
 #include <algorithm>
 #include <iostream>
 #include <memory>

@@ -1,4 +1,4 @@
-# docs/containers.md in Causeway's repository explains the chart.
+# docs/operate/containers.md in Causeway's repository explains the chart.
 
 image:
   repository: causeway
@@ -49,7 +49,7 @@ gateway:
   topologySpreadConstraints: []
   priorityClassName: ""
 
-# Each has a `port` and any keys of a listener in docs/configuration.md. Its name is that of the service's port.
+# Each has a `port` and any keys of a listener in docs/reference/configuration.md. Its name is that of the service's port.
 # The chart adds `bind`, and for TLS and DTLS the certificate. Set one to null to remove it.
 # For a port below 1024, the service has that port, and the pods listen 10000 higher.
 listeners:
@@ -96,7 +96,7 @@ rules: {}
 # A ConfigMap of yours with the rule files, in the place of `rules`.
 rulesConfigMap: ""
 
-# Any keys of docs/configuration.md, which are merged over the chart's own. A change restarts the pods one by one.
+# Any keys of docs/reference/configuration.md, which are merged over the chart's own. A change restarts the pods one by one.
 config: {}
 
 disruptionBudget:

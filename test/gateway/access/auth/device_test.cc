@@ -111,17 +111,18 @@ INSTANTIATE_TEST_SUITE_P(
                 "name: must be 1 to 128 bytes without control characters"},
         Refused{R"({"product":"p/q","name":"d"})", "product: must be 1 to 64 of [A-Za-z0-9_.:-]"},
         Refused{R"({"product":"p","name":"d","s3cret":"x"})",
-                "holds a key that is not known; docs/devices.md lists them"},
+                "holds a key that is not known; docs/devices/devices.md lists them"},
         Refused{R"({"product":"p","name":"d","enabled":1})", "enabled: must be true or false"},
         Refused{R"({"product":"p","name":"d","secrets":["short"]})",
                 "secrets[0]: must be 16 to 256 printable ASCII characters without spaces"},
         Refused{R"({"product":"p","name":"d","secrets":[{"value":"0123456789abcdef","til":1}]})",
-                "secrets[0]: holds a key that is not known; docs/devices.md lists them"},
+                "secrets[0]: holds a key that is not known; docs/devices/devices.md lists them"},
         Refused{R"({"product":"p","name":"d","secrets":["a","b","c"]})",
                 "secrets: must be an array of at most 2"},
-        Refused{R"({"product":"p","name":"d","passwords":["hunter2"]})",
-                "passwords[0]: is none of the hashes that docs/passwords.md lists: give one of "
-                "those, or the password itself as \"password\""},
+        Refused{
+            R"({"product":"p","name":"d","passwords":["hunter2"]})",
+            "passwords[0]: is none of the hashes that docs/devices/passwords.md lists: give one of "
+            "those, or the password itself as \"password\""},
         Refused{R"({"product":"p","name":"d","certificates":["AB"]})",
                 "certificates[0]: must be a SHA-256 fingerprint, 64 lower-case hexadecimal digits"},
         Refused{R"({"product":"p","name":"d","limits":{"publish_rate_max":-1}})",

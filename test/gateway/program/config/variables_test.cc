@@ -143,7 +143,7 @@ TEST_F(Variables, AFaultNamesItsVariable) {
 
 TEST_F(Variables, ReachEveryKeyOfTheManual) {
     const KnownKeys known;
-    std::ifstream page(std::string(CAUSEWAY_SOURCE_DIR) + "/docs/configuration.md");
+    std::ifstream page(std::string(CAUSEWAY_SOURCE_DIR) + "/docs/reference/configuration.md");
     std::size_t count = 0;
     for (std::string line; std::getline(page, line);) {
         if (!line.starts_with("| `")) {

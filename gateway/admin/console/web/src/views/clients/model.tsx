@@ -1,4 +1,4 @@
-// What the API says of clients (docs/clients.md), and how other views name one.
+// What the API says of clients (docs/operate/clients.md), and how other views name one.
 import { encode } from "../../route";
 import { type Carried, Badge, Name } from "../../ui";
 

@@ -1,4 +1,4 @@
-// The commands of one device (docs/commands.md), and what jobs share with them.
+// The commands of one device (docs/devices/commands.md), and what jobs share with them.
 import { useWatch } from "../../hub/hooks";
 import { change, requestText } from "../../hub/request";
 import { useRoute, withQuery } from "../../route";

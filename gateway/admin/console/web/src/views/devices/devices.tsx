@@ -1,4 +1,4 @@
-// The registry (docs/devices.md).
+// The registry (docs/devices/devices.md).
 import { useWatch } from "../../hub/hooks";
 import { may } from "../../hub/session";
 import { decode, useRoute } from "../../route";

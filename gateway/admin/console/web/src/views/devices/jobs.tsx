@@ -1,4 +1,4 @@
-// Jobs for a fleet (docs/commands.md).
+// Jobs for a fleet (docs/devices/commands.md).
 import { useWatch } from "../../hub/hooks";
 import { change, request } from "../../hub/request";
 import { may } from "../../hub/session";

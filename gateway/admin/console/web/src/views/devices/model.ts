@@ -1,4 +1,4 @@
-// What the API says of products and devices (docs/devices.md).
+// What the API says of products and devices (docs/devices/devices.md).
 import { encode } from "../../route";
 
 export interface Registered {

@@ -1,4 +1,4 @@
-// A device's shadows (docs/shadows.md). Values stay the text that the hub sent, because JavaScript rounds large numbers.
+// A device's shadows (docs/devices/shadows.md). Values stay the text that the hub sent, because JavaScript rounds large numbers.
 import { useLayoutEffect, useState } from "preact/hooks";
 import { type Answer, type Page, useWatch } from "../../hub/hooks";
 import { type Refusal, change, generation, requestText } from "../../hub/request";

@@ -1,4 +1,4 @@
-// The topics that copy apps' messages into queues (docs/topics.md).
+// The topics that copy apps' messages into queues (docs/apps/topics.md).
 import { useWatch } from "../../hub/hooks";
 import { change } from "../../hub/request";
 import { encode, go, useRoute, withQuery } from "../../route";

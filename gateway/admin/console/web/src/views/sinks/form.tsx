@@ -1,4 +1,4 @@
-// The form of a sink (docs/formats/rule-file.md, "Sink", and docs/sinks.md). Saving it activates a version of the rules.
+// The form of a sink (docs/formats/rule-file.md, "Sink", and docs/rules/sinks.md). Saving it activates a version of the rules.
 import { request } from "../../hub/request";
 import { pretty, withText, withValue } from "../../text/json";
 import { type Question, Bound, Document, Input, More, objectOf, useDocument } from "../../ui";

@@ -1,4 +1,4 @@
-// What the API says of the kinds of sink that write to a database, a broker or a store (docs/sinks.md).
+// What the API says of the kinds of sink that write to a database, a broker or a store (docs/rules/sinks.md).
 import { words } from "../../text/format";
 
 export const KINDS_PATH = "/v1/sink-kinds";

@@ -1,4 +1,4 @@
-// The way of one message (docs/trace.md).
+// The way of one message (docs/operate/trace.md).
 import { useWatch } from "../../hub/hooks";
 import { type Query, encode, withQuery } from "../../route";
 import { bytes, duration, words } from "../../text/format";
