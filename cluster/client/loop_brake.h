@@ -28,11 +28,11 @@ public:
         return awaited_ && !shut_ && unanswered < window_ && std::exchange(awaited_, false);
     }
 
-    // For a new leader. Effect: it is open, and has no window.
-    void reset() {
-        shut_ = false;
-        window_ = kNoWindow;
-    }
+    // Call when the leader is lost. The window stays: all that the loop takes until the next leader
+    // serves reaches that one in one burst.
+    void lose_leader() { shut_ = false; }
+    // Call when the set is given up for now. A client that is held cannot even ping.
+    void forget_window() { window_ = kNoWindow; }
     void set(bool shut) {
         shut_ = shut;
         awaited_ = awaited_ || shut;

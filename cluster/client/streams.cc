@@ -326,7 +326,7 @@ void Streams::detach(Stream& stream) {
     stir();
     stream.open = false;
     stream.contact.closed_at = now_;
-    stream.brake.reset();
+    stream.brake.lose_leader();
     // QoS 0 that was under way is gone; everything else is sent again.
     stream.unlogged = Uncredited(options_.window_bytes);
     stream.commands.send_again();
@@ -433,6 +433,9 @@ MonoMs Streams::on_tick(MonoMs now) {
             send_acks(stream);
         }
         division_.follow_told_layout(stream);
+        if (!stream.open && (stream.id == 0 || covers_.is_away(set))) {
+            stream.brake.forget_window();
+        }
         if (!stream.open && !stream.contact.welcome_due && stream.leader &&
             now - stream.contact.tried_at >= options_.retry_ms) {
             reach(stream);

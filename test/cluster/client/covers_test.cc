@@ -167,6 +167,19 @@ TEST_F(LoopCovers, OnlyQos1WithAStandbyGoesToThePartner) {
     EXPECT_THAT(sent(kAway), ElementsAre("a@0", "d@0")) << "the partner has not answered them";
 }
 
+TEST_F(LoopCovers, ACoveredSetsCongestionWindowHoldsNobody) {
+    auto braked = std::make_shared<StreamOutputs>();
+    braked->brake = Brake::kShut;
+    tell(LocalNews{kAway, attachments_[kAway], Index(10), braked});
+    for (std::size_t i = 0; i < LoopBrake::kLeastWindow; ++i) {
+        publish("a", 2);
+    }
+    EXPECT_TRUE(streams_.is_braked(kAway));
+    cover();
+    pass(50);
+    EXPECT_FALSE(streams_.is_braked(kAway));
+}
+
 TEST_F(LoopCovers, TheStreamIsKeptWhileThePartnerConfirms) {
     cover();
     heard();

@@ -200,6 +200,12 @@ TEST_F(StreamsTest, MessagesStartSlowlyAfterABrake) {
     tell(news(1, 11, {1, 2}));
     EXPECT_THAT(events.take(), testing::Contains("room"));
     EXPECT_EQ(fill(), 4U);
+
+    tell(LeaderIs{kSet, kSecond, Term(2)});
+    streams->on_tick(now += options.give_up_ms - 1);
+    EXPECT_EQ(fill(), 0U) << "the next leader would get all of them at once";
+    streams->on_tick(++now);
+    EXPECT_EQ(fill(), options.window_commands) << "the set is given up";
 }
 
 TEST(LoopBrakeTest, ItsWindowDoublesOnlyWhileItIsUsedAndOpen) {
