@@ -4,6 +4,7 @@
 
 #include "core/base/hash.h"
 #include "core/io/address.h"
+#include "core/message/usage.h"
 
 namespace causeway::transport {
 namespace {
@@ -129,27 +130,41 @@ bool Admission::connect_may_go() const {
     return connects_.queue.empty() && count(Standing::kOpening) < options_.connects_in_flight_max;
 }
 
-bool Admission::queue_connect(std::uint64_t nonce, std::size_t bytes) {
-    if (count(Standing::kQueued) >= options_.connect_queue_max ||
-        connects_.bytes + bytes > kConnectQueueBytesMax) {
+bool Admission::queue_connect(std::uint64_t nonce, std::size_t bytes, std::string_view owner) {
+    const std::uint64_t key = hash64(owner, seed_);
+    const auto found = connects_.shares.find(key);
+    const QueueShare own = found == connects_.shares.end() ? QueueShare{} : found->second;
+    if (fair_room({count(Standing::kQueued), options_.connect_queue_max}, own.connects) == 0 ||
+        fair_room({connects_.bytes, kConnectQueueBytesMax}, own.bytes) < bytes) {
         return false;
     }
     ++status_.connects_queued;
-    connects_.queue.emplace_back(nonce, bytes);
+    connects_.queue.push_back({nonce, bytes, key});
+    connects_.shares[key] = {own.connects + 1, own.bytes + bytes};
     connects_.bytes += bytes;
     return true;
+}
+
+void Admission::pop_connect() {
+    const QueuedConnect first = connects_.queue.front();
+    connects_.queue.pop_front();
+    connects_.bytes -= first.bytes;
+    QueueShare& share = connects_.shares[first.owner];
+    share.bytes -= first.bytes;
+    if (--share.connects == 0) {
+        connects_.shares.erase(first.owner);
+    }
 }
 
 void Admission::serve_connects() {
     count_answered();
     while (!connects_.queue.empty()) {
-        const auto [nonce, bytes] = connects_.queue.front();
+        const std::uint64_t nonce = connects_.queue.front().nonce;
         const bool waits = host_.is_open(nonce);
         if (waits && count(Standing::kOpening) >= options_.connects_in_flight_max) {
             break;
         }
-        connects_.queue.pop_front();
-        connects_.bytes -= bytes;
+        pop_connect();
         if (waits && !host_.call_connect(nonce)) {
             break;
         }

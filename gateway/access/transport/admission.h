@@ -78,8 +78,10 @@ public:
 
     // Whether a CONNECT may go to the core without being queued.
     [[nodiscard]] bool connect_may_go() const;
-    // False: the queue is full. Else the caller moves the connection to kQueued.
-    [[nodiscard]] bool queue_connect(std::uint64_t nonce, std::size_t bytes);
+    // False: the queue is full for this owner, by the rule of fair_room(). Else the caller moves
+    // the connection to kQueued.
+    [[nodiscard]] bool queue_connect(std::uint64_t nonce, std::size_t bytes,
+                                     std::string_view owner);
     // Effect: counts a CONNECT that is refused because the queue is full, or because it has waited
     // there too long. Both return the seconds after which the client should retry.
     [[nodiscard]] std::uint32_t refuse_busy();
@@ -97,9 +99,18 @@ private:
         // Handshakes with their start times, oldest first. Ended ones are removed from the front.
         std::deque<std::pair<std::uint64_t, MonoMs>> begun;
     };
+    struct QueuedConnect {
+        std::uint64_t nonce = 0;
+        std::size_t bytes = 0;
+        std::uint64_t owner = 0;  // a hash of its name
+    };
+    struct QueueShare {
+        std::uint64_t connects = 0;
+        std::uint64_t bytes = 0;
+    };
     struct Connects {
-        // The nonce and size of each queued CONNECT. Some connections may have closed meanwhile.
-        std::deque<std::pair<std::uint64_t, std::size_t>> queue;
+        std::deque<QueuedConnect> queue;  // Some connections may have closed meanwhile.
+        absl::flat_hash_map<std::uint64_t, QueueShare> shares;  // of `queue`, by owner
         std::uint64_t bytes = 0;
         std::uint64_t answered = 0;  // since `second`
         std::uint64_t answered_per_s = 0;
@@ -110,6 +121,7 @@ private:
         return standings_[static_cast<std::size_t>(standing)];
     }
     void free_handshakes();
+    void pop_connect();
     void count_answered();
     std::uint32_t random_below(std::uint64_t bound);
     void pace_accepts();

@@ -5,6 +5,7 @@
 #include "certs/psk_file.h"
 #include "core/io/address.h"
 #include "core/io/proxy_header.h"
+#include "core/message/usage.h"
 #include "gateway/access/transport/channel.h"
 
 namespace causeway::transport {
@@ -237,7 +238,7 @@ private:
             case identity::Verdict::Kind::kGrant:
                 channel_.membership_ = std::move(verdict.membership);
                 connect.decision.grant = std::move(verdict.grant);
-                admit_or_queue(connect);
+                admit_or_queue(connect, owner_in(attempt->claim.device_key));
                 break;
         }
     }
@@ -261,10 +262,10 @@ private:
         enter(stage::Ended{});
     }
 
-    void admit_or_queue(const event::Connect& connect) {
+    void admit_or_queue(const event::Connect& connect, std::string_view owner) {
         if (services_.admission.connect_may_go()) {
             admit(connect.decision);
-        } else if (services_.admission.queue_connect(channel_.nonce_, connect.bytes)) {
+        } else if (services_.admission.queue_connect(channel_.nonce_, connect.bytes, owner)) {
             enter(stage::QueuedForCore{});
             channel_.stream().pause_reading();
         } else {

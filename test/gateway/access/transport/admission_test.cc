@@ -44,9 +44,9 @@ struct Crowd final : Admission::Host {
         admission.serve_connects();
         return std::exchange(called, {});
     }
-    bool queue(std::uint64_t nonce, std::size_t bytes = 20) {
+    bool queue(std::uint64_t nonce, std::size_t bytes = 20, std::string_view owner = "red") {
         admission.add();
-        const bool queued = admission.queue_connect(nonce, bytes);
+        const bool queued = admission.queue_connect(nonce, bytes, owner);
         admission.move(Standing::kHalfOpen, queued ? Standing::kQueued : Standing::kEnded);
         return queued;
     }
@@ -191,6 +191,22 @@ TEST(Admission, TheQueueIsBoundedInNumberAndBytes) {
     EXPECT_FALSE(crowd.queue(4));
     crowd.turn();
     EXPECT_TRUE(crowd.queue(5, 64 * kMiB));
+}
+
+TEST(Admission, AnOwnerThatFillsTheQueueLeavesAReserve) {
+    Crowd crowd({.connect_queue_max = 90});
+    const auto fill = [&crowd](std::string_view owner, std::size_t bytes) {
+        int queued = 0;
+        while (crowd.queue(1, bytes, owner)) {
+            ++queued;
+        }
+        return queued;
+    };
+    EXPECT_EQ(fill("red", 20), 90);
+    EXPECT_EQ(fill("blue", 20), 10);
+    crowd.turn();
+    EXPECT_EQ(fill("blue", kMiB), 64);
+    EXPECT_EQ(fill("red", kMiB), 7) << "what has left the queue does not count for it";
 }
 
 TEST(Admission, TheRefusedWaitAsLongAsTheQueueWillTake) {
