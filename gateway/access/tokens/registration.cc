@@ -5,6 +5,7 @@
 
 #include "core/base/digits.h"
 #include "core/crypto/crypto.h"
+#include "core/message/usage.h"
 
 namespace causeway::access {
 
@@ -43,7 +44,12 @@ Nonces::Verdict Nonces::admit(std::string_view product, std::string_view timesta
         return Verdict::kTime;
     }
     while (!by_time_.empty() && by_time_.begin()->first + kRegistrationWindowS < now_s) {
-        seen_.erase(by_time_.begin()->second);
+        const std::string& oldest = by_time_.begin()->second;
+        if (const auto count = of_product_.find(oldest.substr(0, oldest.find('\n')));
+            --count->second == 0) {
+            of_product_.erase(count);
+        }
+        seen_.erase(oldest);
         by_time_.erase(by_time_.begin());
     }
     std::string key = std::string(product).append("\n").append(timestamp).append("\n");
@@ -51,9 +57,11 @@ Nonces::Verdict Nonces::admit(std::string_view product, std::string_view timesta
     if (seen_.contains(key)) {
         return Verdict::kReplayed;
     }
-    if (seen_.size() >= count_max_) {
+    const auto own = of_product_.find(std::string(product));
+    if (fair_room({seen_.size(), count_max_}, own == of_product_.end() ? 0 : own->second) == 0) {
         return Verdict::kFull;
     }
+    ++of_product_[std::string(product)];
     by_time_.emplace(at, key);
     seen_.insert(std::move(key));
     return Verdict::kFresh;

@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include <absl/container/btree_set.h>
+#include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>
 
 #include "gateway/access/auth/product.h"
@@ -42,7 +43,7 @@ struct SignedRequest {
                              std::uint64_t now_s);
 
 // What was signed before is not taken again while its timestamp is within the window. Bounded: when
-// it is full nothing more is taken until the oldest leave it.
+// a product has its fair_room() of it, no more of its requests are taken until the oldest leave.
 class Nonces {
 public:
     explicit Nonces(std::size_t count_max = 65'536) : count_max_(count_max) {}
@@ -57,6 +58,7 @@ private:
     std::size_t count_max_;
     absl::flat_hash_set<std::string> seen_;
     absl::btree_set<std::pair<std::uint64_t, std::string>> by_time_;
+    absl::flat_hash_map<std::string, std::size_t> of_product_;  // how many of seen_; none is 0
 };
 
 }  // namespace causeway::access

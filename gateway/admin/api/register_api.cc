@@ -16,7 +16,9 @@ namespace {
 
 constexpr std::string_view kPath = "/v1/register";
 constexpr std::size_t kBodyBytesMax = 4'096;
-constexpr std::size_t kConnectionsMax = 256;
+// Above the first number, idle connections are closed, so a client that leaks them blocks nobody.
+constexpr std::size_t kConnectionsMax = 1'024;
+constexpr std::size_t kSpareRegistrants = 256;
 constexpr std::uint32_t kTimeoutMs = 10'000;
 constexpr std::size_t kAddresses = 16'384;
 
@@ -55,6 +57,7 @@ Result<std::unique_ptr<RegisterApi>> RegisterApi::open(io::Loop& loop,
     http.tls = options.tls;
     http.limits.body_bytes_max = kBodyBytesMax;
     http.connections_max = kConnectionsMax;
+    http.connections_spare = kSpareRegistrants;
     http.request_timeout_ms = kTimeoutMs;
     http.idle_timeout_ms = kTimeoutMs;
     auto server = io::HttpServer::listen(

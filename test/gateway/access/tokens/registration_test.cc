@@ -94,5 +94,22 @@ TEST(Nonces, ARequestIsTakenOnceWithinItsWindow) {
     }
 }
 
+TEST(Nonces, AProductThatFillsThemLeavesAReserve) {
+    Nonces nonces(90);
+    const auto fill = [&nonces](const char* name, std::uint64_t time_s) {
+        int taken = 0;
+        while (nonces.admit(name, std::to_string(time_s), std::to_string(taken), time_s) ==
+               Nonces::Verdict::kFresh) {
+            ++taken;
+        }
+        return taken;
+    };
+    EXPECT_EQ(fill("p", kNow), 90);
+    EXPECT_EQ(fill("q", kNow), 10);
+    const std::uint64_t later = kNow + kRegistrationWindowS + 1;
+    EXPECT_EQ(fill("q", later), 90);
+    EXPECT_EQ(fill("p", later), 10) << "those that have left do not count for it";
+}
+
 }  // namespace
 }  // namespace causeway::access
