@@ -8,8 +8,9 @@
 namespace causeway::node {
 
 void BatchReader::add(GroupId set, replica::ReadRecords asked, state::ReadPlan plan) {
+    const std::size_t reserve = plan.rows.size() <= kSmallFetchRowsMax ? kWaitingRowsMax / 8 : 0;
     const std::lock_guard lock(mutex_);
-    if (stopping_ || waiting_rows_ + plan.rows.size() > kWaitingRowsMax) {
+    if (stopping_ || waiting_rows_ + plan.rows.size() > kWaitingRowsMax + reserve) {
         return;
     }
     waiting_rows_ += plan.rows.size();

@@ -24,6 +24,9 @@ class BatchReader {
 public:
     // The limit on the rows of all waiting plans. A fetch that would exceed it is dropped.
     static constexpr std::size_t kWaitingRowsMax = 256U << 10;
+    // Fetches of so few rows have an eighth more, so that consumers which keep up go on beside one
+    // that reads a long history.
+    static constexpr std::size_t kSmallFetchRowsMax = 128;
 
     // All are called on the reader's thread.
     struct Calls {

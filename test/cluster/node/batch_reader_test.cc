@@ -82,4 +82,11 @@ TEST_F(BatchReads, ACrowdedLinkHoldsOnlyItsOwnFetchesUpToABound) {
     EXPECT_EQ(next(), "far|");
 }
 
+TEST_F(BatchReads, LargeFetchesLeaveRoomForSmallOnes) {
+    fetch(kFar, std::vector<state::ReadPlan::Row>(BatchReader::kWaitingRowsMax));
+    fetch(kNear, std::vector<state::ReadPlan::Row>(BatchReader::kSmallFetchRowsMax + 1));
+    fetch(kNear, {{0, "small"}});
+    EXPECT_EQ(next(), "small|");
+}
+
 }  // namespace causeway::node::batch_reader_test
