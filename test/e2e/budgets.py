@@ -51,10 +51,11 @@ def until(what, condition):
 class Device(contextlib.AbstractContextManager):
     """A client of MQTT 5.0. `code` is that of its CONNACK."""
 
-    def __init__(self, key, client=None, expiry_s=0, node=None):
+    def __init__(self, key, client=None, expiry_s=0, node=None, source=None):
         node = node or scene.cluster.nodes[next(numbers) % 3]
         product, _, name = key.partition("/")
-        self.socket = socket.create_connection((node.host, USERS if product == "users" else DEVICES), LIMIT_S)
+        self.socket = socket.create_connection((node.host, USERS if product == "users" else DEVICES), LIMIT_S,
+                                               source and (source, 0))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.buffer, self.answers, self.messages = bytearray(), [], []
         self.socket.sendall(connect_packet(client or key, name if product == "users" else key, passwords[key],

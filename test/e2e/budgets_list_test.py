@@ -1,4 +1,5 @@
-"""Each limit of the manual has a case that uses it up, or a reason why one client harms no other through it.
+"""Each limit of the manual has a case that uses it up, a test of the bound that keeps clients below it, or a reason
+why one client harms no other through it. The exceptions are in UNSHARED and LESS_EXACT.
 
 A name below is the beginning of one row of docs/reference/limits.md or of a CoAP limit, or a key of
 docs/reference/configuration.md.
@@ -26,15 +27,27 @@ USED_UP = {
         "test_consumer_groups": "groups | members with their metadata | offsets, each",
         "test_connections": "connections of devices | limits.connections_max",
         "test_long_polls": "connections of apps | api.connections_max",
-        "test_streams_and_partitions": "streams; their partitions",
-        "test_queues_leave_room_on_the_disk": "store.disk_reserve_bytes",
-        "test_remembered_ids_leave_room_on_the_disk": "deduplication ids"},
-    "budgets_logins_test.py": {"test_requests_to_the_login_service": "auth.http_requests_max | requests to the login",
-                               "test_the_rate_of_new_connections": "limits.accept_rate_max"},
+        "test_streams_and_partitions": "streams; their partitions"},
+    "budgets_disk_test.py": {"test_queues_leave_room_on_the_disk": "store.disk_reserve_bytes",
+                             "test_remembered_ids_leave_room_on_the_disk": "deduplication ids"},
+    "budgets_logins_test.py": {
+        "test_requests_to_the_login_service": "auth.http_requests_max | requests to the login",
+        "test_the_rate_of_new_connections": "limits.accept_rate_max",
+        "test_the_rate_of_an_address": "limits.address_rate_max",
+        "test_passwords_that_wait_for_their_hash": "auth.password_queue_max",
+        "test_connects_that_wait_for_the_core":
+            "limits.connects_in_flight_max | limits.connect_queue_max | queued CONNECTs",
+        "test_open_files": "the store's table | the write-ahead log | the audit log, file | links to other nodes | "
+                           "the API, when | HTTP requests of sinks",
+        "test_coap_clients_that_have_not_proven_their_address": "unproven clients",
+        "test_the_rate_of_registrations": "registration.address_rate_max",
+        "test_connections_for_registrations": "connections for registrations",
+        "test_registrations_that_are_remembered": "registrations remembered",
+        "test_tokens": "products, bans"},
     "budgets_time_test.py": {
-        "test_a_flood_for_sessions_in_another_set": "messages and outputs of rules that wait | frames that a leader",
+        "test_a_flood_for_sessions_in_another_set": "messages and outputs of rules that wait",
         "test_a_flood_for_sessions_in_its_own_set": "copies that the publishes",
-        "test_events_that_wait_for_rules": "events, wills and later runs",
+        "test_fetches_that_wait_for_the_disk": "fetches that wait",
         "test_retained_publishes_that_wait_for_their_owner": "retained publishes that wait",
         "test_shared_filters_that_hold_up_a_split": "in a set that is to split"},
     "budgets_node_test.py": {
@@ -56,12 +69,29 @@ USED_UP = {
     "budgets_core_test.py": {"test_births": "Sparkplug births", "test_producers": "pairs of idempotent"},
     "standby_test.py": {"test_neighbours_go_on_beside_a_device_that_fills_the_way": "limits.ways_bytes_max",
                         "test_a_long_outage_fills_the_partner": "limits.standby_bytes_max"},
-    "node_shares_test.py": {"test_one_product_leaves_another_some_open_files":
-                            "the store's table | the write-ahead log | the audit log, file | links to other nodes | "
-                            "the API, when | HTTP requests of sinks"},
-    "neighbours_test.py": {"test_tokens_that_have_ended_or_are_large_leave_room_for_a_ban": "products, bans"},
-    "coap_test.py": {"test_clients_that_want_no_response_leave_room_for_others": "unproven clients"},
     "../gateway/admin/audit/log_test.cc": {"ACallerThatFillsWhatWaitsIsRefusedAlone": "records that wait for the aud"},
+}
+
+# No client reaches these. The test is of the bound that comes first, and test_the_bounds_come_first has the numbers.
+KEPT_BELOW = {
+    "../cluster/sets/way_test.cc": {"SendsAWindowOnceTheReceiverHasAnswered": "frames that a leader"},
+    "../gateway/devices/server/lookups_test.cc": {"AnAbandonedLoginKeepsItsHalfOpenPlace": "lookups of devices"},
+}
+
+# One client can fill these, and its neighbours are then refused. The cases show that, and so they fail.
+UNSHARED = {
+    "budgets_unshared_test.py": {"test_subscribes_that_wait_for_another_set": "SUBSCRIBEs that wait",
+                                 "test_records_that_wait_for_their_stream": "records that wait for the definition",
+                                 "test_large_events_that_wait_for_rules": "events, wills and later runs"},
+}
+
+# One client can fill these, and no case does. Nobody is refused, but docs/concepts/owners.md says what others lose.
+LESS_EXACT = {
+    "A connection waits once at a time, so it takes thousands of them while the other set is seconds behind.":
+        "clients that wait for another set",
+    "Only a hub that was promoted or restored remembers them, and only a replay asks.": "cleared retained topics",
+    "Only a hub with a second campus notes them, and it forgets them with each cut that is copied.":
+        "entries with refusals",
 }
 
 HARMLESS = {
@@ -73,6 +103,7 @@ HARMLESS = {
         "lookups and commands | one join, sync | metadata of an offset | name of a group | instance id | "
         "session timeout | members in one response | JSON values | the body of a request | the headers of a request | "
         "the time to send | a point for InfluxDB | the key of an object | retained messages that a client has not | "
+        "the conditions of a search | a page of a search | a shadow's value that a search | "
         "the names of all shared | limits.packet_bytes_max | limits.topic_bytes_max | limits.topic_levels_max | "
         "limits.topic_aliases_max | limits.receive_maximum | limits.inflight_max | limits.output_bytes_max | "
         "limits.connect_timeout_s | limits.kafka_idle_timeout_s | limits.packet_timeout_s | limits.keep_alive_max_s | "
@@ -113,21 +144,12 @@ HARMLESS = {
         "wal.sync_max_count | wal.sync_max_bytes | store.write_buffer_bytes | store.flush_bytes",
     "It paces the stage before it, and clients feel it only as a loop's unanswered commands.":
         "entries that are proposed | entries that a follower | entries that are sent | those of them that are sent | "
-        "bytes that a relay | bytes from another node | CONNECTs, SUBSCRIBEs | limits.connects_in_flight_max",
+        "bytes that a relay | bytes from another node | CONNECTs, SUBSCRIBEs",
     "A slow or absent node, link, disk or loop fills it, and then all its clients suffer from that.":
-        "records that wait for the definition | QoS 0 messages that wait for another | frames queued | "
+        "QoS 0 messages that wait for another | frames queued | "
         "answers and deliveries that each | deliveries that wait for a slow loop on the | the same | "
-        "deliveries that wait for a slow loop on any | deliveries that wait for a loop | fetches that wait | "
-        "limits.connect_queue_max",
-    "It takes thousands of connections or addresses at once, which one client with a bug does not have.":
-        "clients that wait for another set | registrations remembered",
-    "Logins that wait count as half open, so they and the 1,024 reads of apps stay below it.": "lookups of devices",
+        "deliveries that wait for a slow loop on any | deliveries that wait for a loop",
     "test_large_messages_for_many_clean_sessions tries with 600 MB, and closes no neighbour.": "what one entry sends",
-    "Each address has its own, as nothing else is known of a client before its login.":
-        "limits.address_rate_max | registration.address_rate_max",
-    "No client is refused or waits. The export after a forced promotion becomes less exact.":
-        "cleared retained topics | entries with refusals",
-    "An address may fill only half of it.": "auth.password_queue_max",
     "The kernel makes a client repeat its SYN.": "limits.listen_backlog",
 }
 
@@ -152,10 +174,17 @@ def limits():
         if re.fullmatch(r"limits\.\w+|(?!alarms)\S+(_max|_max_\w+|_bytes)", key)]
 
 
+def constant(file, name):
+    return int(re.search(rf"\b{name} = ([\d']+);", (ROOT / file).read_text())[1].replace("'", ""))
+
+
 class Budgets(unittest.TestCase):
+    FILES = [*USED_UP.items(), *KEPT_BELOW.items(), *UNSHARED.items()]
+
     def test_each_limit_has_one_entry(self):
         left = limits()
-        lists = [*(names for cases in USED_UP.values() for names in cases.values()), *HARMLESS.values()]
+        lists = [names for cases in (*(cases for _, cases in self.FILES), LESS_EXACT, HARMLESS)
+                 for names in cases.values()]
         for name in " | ".join(lists).split(" | "):
             found = [name] if name in left else [what for what in left if what.startswith(name)]
             with self.subTest(name):
@@ -164,9 +193,18 @@ class Budgets(unittest.TestCase):
         self.assertEqual(left, [])
 
     def test_the_cases_exist(self):
-        for file, cases in USED_UP.items():
+        for file, cases in self.FILES:
             source = (ROOT / "test/e2e" / file).read_text()
             self.assertEqual([case for case in cases if not re.search(rf"(def |, ){case}[()]", source)], [], file)
+
+    def test_the_bounds_come_first(self):
+        self.assertLess(constant("cluster/sets/node_view.h", "window_frames"),
+                        constant("cluster/sets/peer_arrivals.cc", "kHeldFramesMax"))
+        readers = [("gateway/access/transport/options.h", "half_open_max"),
+                   ("gateway/calls/set_client.cc", "kReadingMax"),
+                   ("gateway/access/transport/recheck.cc", "kLookupsMax"),
+                   ("gateway/access/identity/password_logins.cc", "kChangedDeviceReadsMax")]
+        self.assertLess(sum(constant(*one) for one in readers), constant("core/message/records.h", "kRecordReadsMax"))
 
 
 if __name__ == "__main__":

@@ -6,19 +6,12 @@ budgets_list_test.py names the cases for the budgets that are not here.
 
 Usage: budgets_test.py PROGRAM PART
 """
-import base64
 import contextlib
-import os
-import pathlib
 import sys
-import tempfile
 import threading
 
-from budgets import (API_CONNECTIONS, LIMITS, MIB, PROGRAM, REFUSED, App, Device, exhaust, flood, is_used_up,
-                     neighbours_go_on, refusals, run, scene, test_all_holds_without_a_node_and_after_its_return,
-                     used_up)
-from hub import Hub
-from rig.small_disk import SmallDisk
+from budgets import (API_CONNECTIONS, LIMITS, MIB, REFUSED, App, Device, exhaust, flood, is_used_up, neighbours_go_on,
+                     refusals, run, scene, test_all_holds_without_a_node_and_after_its_return, used_up)
 
 
 def test_retained_messages():
@@ -179,69 +172,21 @@ def test_streams_and_partitions():
     is_used_up("partitions", scene.red.owner)
 
 
-def test_queues_leave_room_on_the_disk():
-    """Queues have the whole disk, so this case has a hub on a small one. That takes root."""
-    if os.geteuid() != 0:
-        return
-    with tempfile.TemporaryDirectory() as folder:
-        disk = SmallDisk(pathlib.Path(folder) / "disk", 1200)
-        try:
-            with Hub(PROGRAM, config={"store": {}}, folder=disk.folder / "hub") as hub:
-                large, small = App.of(hub, "red"), App.of(hub, "blue")
-                large.done("PUT", "/v1/queues/red", {"max_bytes": 50 << 30})
-                message = {"payload": base64.b64encode(os.urandom(MIB // 2)).decode(), "encoding": "base64"}
-                assert exhaust(lambda _: large.ask("POST", "/v1/queues/red/messages", message)[0], 507, 2) >= 500
-                for _ in range(20):
-                    small.done("POST", "/v1/queues/blue/messages", message)
-                assert hub.post("/v1/publish", {"topic": "t", "payload": "x", "qos": 1, "retain": True})[0] == 200
-        finally:
-            disk.umount()
-
-
-def test_remembered_ids_leave_room_on_the_disk():
-    """A file makes the disk short. Deduplication ids then fill the budget, as they come faster than decisions."""
-    def is_refused(n):
-        messages = [{"payload": "", "deduplication_id": f"{n}-{i}".ljust(128, "x")} for i in range(1000)]
-        return red.done("POST", "/v1/topics/red/messages", {"messages": messages})["results"][-1].get("code") == "full"
-    if os.geteuid() != 0:
-        return
-    with tempfile.TemporaryDirectory() as folder:
-        disk = SmallDisk(pathlib.Path(folder) / "disk", 1200)
-        try:
-            with open(disk.folder / "filler", "wb") as filler:
-                os.posix_fallocate(filler.fileno(), 0, 450 * MIB)
-            with Hub(PROGRAM, config={"store": {}}, folder=disk.folder / "hub") as hub:
-                red, blue = App.of(hub, "red"), App.of(hub, "blue")
-                red.done("PUT", "/v1/topics/red")
-                assert next(filter(is_refused, range(2000))) == 256 * MIB // (320 * 1000)
-                for attempt in ("before", "after"):
-                    red, blue = App(hub, red.token), App(hub, blue.token)
-                    assert is_refused(attempt)
-                    blue.done("PUT", f"/v1/queues/blue/transactions/{attempt}", {"messages": [{"payload": "7"}]})
-                    blue.done("POST", f"/v1/queues/blue/transactions/{attempt}/commit")
-                    blue.done("POST", "/v1/queues/blue/messages", {"payload": "x", "deduplication_id": attempt})
-                    hub.kill()
-                    hub.start()
-        finally:
-            disk.umount()
-
-
 # The cases of each part, with the budgets of /v1/usage that they use up.
 PARTS = {
     "messages": {test_retained_messages: ["retained_messages"], test_retained_bytes: ["retained_bytes"],
                  test_sessions: ["sessions"], test_inboxes: ["inbox_bytes"],
                  test_records_of_devices: ["devices", "device_bytes"], test_shadows: ["shadow_bytes"],
                  test_what_rules_fill: [], test_bytes_of_streams: ["stream_bytes"], test_connections: [],
-                 test_long_polls: [], test_queues_leave_room_on_the_disk: []},
-    "names": {test_topics: ["topics"], test_remembered_ids_leave_room_on_the_disk: [],
-              test_consumer_groups: ["groups", "offset_bytes", "group_member_bytes"],
+                 test_long_polls: []},
+    "names": {test_topics: ["topics"], test_consumer_groups: ["groups", "offset_bytes", "group_member_bytes"],
               test_streams_and_partitions: ["streams", "partitions"]},
     "queues": {test_queues: ["queues"]},
 }
 
 
 def test_no_budget_is_left_out():
-    """The small disk fills `queue_bytes`, on a hub of its own. budgets_core_test.py has the births."""
+    """budgets_disk_test.py fills `queue_bytes`, and budgets_core_test.py the births."""
     of_part = {name: {budget for budgets in part.values() for budget in budgets} for name, part in PARTS.items()}
     assert used_up == of_part[sys.argv[2]], used_up
     budgets = {one["budget"] for one in scene.cluster.node(1).read("/v1/usage")["budgets"]}
