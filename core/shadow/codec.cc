@@ -1,4 +1,4 @@
-// The codec of what fields.h describes; declared in model.h.
+// The codec of what fields.h describes; declared in model.h and search.h.
 #include <numeric>
 
 #include "core/base/concat.h"
@@ -12,6 +12,7 @@ namespace causeway::shadow {
 namespace {
 
 constexpr std::string_view kQueryPrefix{"\0$", 2};
+constexpr std::string_view kSearchPrefix{"\0*", 2};
 
 // Without flat::read(), which would inline each of these descriptions.
 template <typename Record>
@@ -90,6 +91,24 @@ std::optional<Query> query_of(std::string_view record_key) {
     }
     return query;
 }
+
+std::string record_key_of(const Search& search) {
+    std::string key(kSearchPrefix);
+    flat::write(search, key);
+    return key;
+}
+
+std::optional<Search> search_of(std::string_view record_key) {
+    Search search;
+    if (!record_key.starts_with(kSearchPrefix) ||
+        !read_anew(record_key.substr(kSearchPrefix.size()), search)) {
+        return std::nullopt;
+    }
+    return search;
+}
+
+void encode(const SearchSlice& slice, std::string& out) { flat::write(slice, out); }
+bool decode(std::string_view in, SearchSlice& out) { return read_anew(in, out); }
 
 std::string news_of(std::string_view device, std::string_view id) {
     return concat("$", device, "/", id);

@@ -4,6 +4,7 @@
 
 #include "core/base/flat.h"
 #include "core/shadow/model.h"
+#include "core/shadow/search.h"
 #include "core/shadow/tree.h"
 
 namespace causeway::shadow {
@@ -172,6 +173,37 @@ void fields(auto& a, flat::Is<Query> auto& v) {
     a.string("name", v.name);
     a.varint("max", v.max);
     a.string("name of a state, or nothing", v.state);
+}
+
+void fields(auto& a, flat::Is<Condition> auto& v) {
+    a.list("path", v.path, std::size_t{kLevelsMax} + 1);
+    a.fixed("test (0 present, 1 equal, 2 prefix, 3 less, 4 at most, 5 greater, 6 at least)",
+            v.test);
+    a.check("one of these", v.test <= Condition::Test::kAtLeast);
+    a.string("operand", v.operand);
+    a.boolean("negated", v.negated);
+    a.boolean("strings only", v.strings_only);
+}
+
+void fields(auto& a, flat::Is<Search> auto& v) {
+    a.string("prefix of the keys", v.prefix);
+    a.string("after", v.after);
+    a.varint("max", v.max);
+    a.string("name of the shadow", v.name);
+    a.list("conditions", v.conditions, kConditionsMax);
+}
+
+void fields(auto& a, flat::Is<ExaminedDevice> auto& v) {
+    a.string("key", v.record.key);
+    a.boolean("matches", v.matches);
+    a.varint("revision", v.record.revision);
+    a.string("record", v.record.value);
+    a.list("values", v.values, kConditionsMax);
+}
+
+void fields(auto& a, flat::Is<SearchSlice> auto& v) {
+    a.list("devices", v.devices, kRecordScanMax);
+    a.boolean("more", v.more);
 }
 
 void fields(auto& a, flat::Is<ShadowRow> auto& v) {

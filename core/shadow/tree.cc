@@ -113,6 +113,11 @@ void append_member(const Member& member, std::string& tree) { flat::write(member
 
 bool is_tree(std::string_view tree) { return is_sound(tree, kLevelsMax); }
 
+std::optional<Member> member_of(std::string_view tree, std::string_view key) {
+    Members all(tree);
+    return all.seek(key) ? std::optional(*all) : std::nullopt;
+}
+
 std::string_view part_of(std::string_view tree, std::string_view part) {
     Members all(tree);
     return all.seek(part) && all->kind == Kind::kObject ? all->content : std::string_view();

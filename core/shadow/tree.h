@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -29,6 +30,8 @@ void append_member(const Member& member, std::string& tree);
 
 // Whether a tree is sorted and not too deep, as all functions below require.
 [[nodiscard]] bool is_tree(std::string_view tree);
+// The member of an object with this key, if it has one.
+[[nodiscard]] std::optional<Member> member_of(std::string_view tree, std::string_view key);
 // The members of "desired" or "reported"; empty: it has none.
 [[nodiscard]] std::string_view part_of(std::string_view tree, std::string_view part);
 // Whether the change writes any value. False: it only removes.

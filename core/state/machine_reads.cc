@@ -141,6 +141,11 @@ ReadPlan Machine::plan_read(const RecordQuery& query) const {
         encode(parts_->keys.read(*kept), found.records.emplace_back().value);
     } else if (const auto of_shadows = shadow::query_of(query.key)) {
         encode(parts_->shadows.read(*of_shadows), found.records.emplace_back().value);
+    } else if (const auto search = shadow::search_of(query.key)) {
+        const RecordQuery devices{search->prefix, true, search->after,
+                                  std::min(search->max, shadow::kSliceDevicesMax)};
+        encode(parts_->shadows.search(*search, parts_->records.read(devices)),
+               found.records.emplace_back().value);
     } else if (query.key == kUsageQuery && parts_->context.since(kLevelOfOwners)) {
         const Parts& p = *parts_;
         const Meta& meta = p.context.meta;

@@ -196,6 +196,7 @@ std::vector<Table> later_tables() {
         {"shadows.md", "records",
          records({row<shadow::Request>("request"), row<shadow::Answer>("answer"),
                   row<shadow::Offer>("offer"), row<shadow::Query>("query"),
+                  row<shadow::Search>("search"), row<shadow::SearchSlice>("slice"),
                   row<shadow::Member>("member")})},
         {"shadows.md", "actions", kinds("action", shadow::kRequestKinds)},
         {"shadows.md", "rows",

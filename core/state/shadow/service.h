@@ -61,6 +61,11 @@ public:
     bool erase_ghosts(std::string& cursor);
 
     [[nodiscard]] shadow::Answer read(const shadow::Query& query) const;
+    // `devices` are the records that the search asks for.
+    [[nodiscard]] shadow::SearchSlice search(const shadow::Search& asked,
+                                             RecordsFound devices) const {
+        return shadows_.search(asked, std::move(devices));
+    }
     // Effect: adds the jobs that have stopped by themselves, with their reasons.
     void survey(std::map<std::string, std::string>& stopped) const { jobs_.survey(stopped); }
     [[nodiscard]] const shadow::Totals& totals() const { return table_.totals(); }

@@ -171,4 +171,28 @@ shadow::Answer Shadows::list(std::string_view device) const {
     return {200, json + "]}"};
 }
 
+shadow::SearchSlice Shadows::search(const shadow::Search& asked, RecordsFound devices) const {
+    shadow::SearchSlice slice{{}, devices.more};
+    std::size_t bytes = 0;
+    for (Record& record : devices.records) {
+        if (bytes >= shadow::kSliceBytesMax) {
+            slice.more = true;
+            break;
+        }
+        ShadowTable::Place place{
+            ShadowTable::key(ShadowTable::Kind::kShadow, record.key, asked.name)};
+        shadow::ShadowRow row;
+        const bool exists = table_.find(place, row) && row.exists;
+        bytes += place.bytes.size() * asked.conditions.size();
+        shadow::ExaminedDevice& device = slice.devices.emplace_back();
+        if (auto values =
+                shadow::matched_values(exists ? row.state : std::string_view(), asked.conditions)) {
+            device = {std::move(record), true, std::move(*values)};
+        } else {
+            device.record.key = std::move(record.key);
+        }
+    }
+    return slice;
+}
+
 }  // namespace causeway::state

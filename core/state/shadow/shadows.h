@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/shadow/search.h"
 #include "core/shadow/texts.h"
 #include "core/state/shadow/notifier.h"
 #include "core/state/shadow/table.h"
@@ -25,6 +26,9 @@ public:
     void forget_device(std::string_view device);
     void erase_row(std::string_view key);
     [[nodiscard]] shadow::Answer list(std::string_view device) const;
+    // Tries the conditions on the shadows of these devices, up to shadow::kSliceBytesMax.
+    [[nodiscard]] shadow::SearchSlice search(const shadow::Search& asked,
+                                             RecordsFound devices) const;
 
 private:
     [[nodiscard]] shadow::Stamp stamp_of(const shadow::Request& request) const {

@@ -87,7 +87,7 @@ Api::Api(io::Loop& loop, const ApiOptions& options, const ApiParts& parts, MoreM
                                                 parts.routes)),
       devices_(std::make_unique<DevicesApi>(parts.directory, records_,
                                             offload_to_threads(loop, parts.gateway.shards().size()),
-                                            parts.routes, parts.questions)) {
+                                            parts.routes, parts.questions, &guard_)) {
     add_routes(options.version);
 }
 

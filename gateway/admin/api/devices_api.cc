@@ -8,6 +8,7 @@
 #include "gateway/admin/api/devices_list.h"
 #include "gateway/admin/api/documents_api.h"
 #include "gateway/admin/api/secrets.h"
+#include "gateway/http/authorizer.h"
 #include "gateway/http/json_body.h"
 
 namespace causeway::api {
@@ -133,7 +134,7 @@ std::string DevicesApi::fault_of(const auth::Device& device) const {
 }
 
 DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& records, Offload offload,
-                       Routes& routes, Questions* questions)
+                       Routes& routes, Questions* questions, Authorizer* authorizer)
     : directory_(directory),
       records_(records),
       questions_(questions),
@@ -151,16 +152,27 @@ DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& recor
             }
         });
     };
-    const Handler list = with_documents(directory_, [this](Call& call) {
-        list_devices(records_, questions_, call.request, std::move(call.responder));
+    const Handler list = with_documents(directory_, [this, authorizer](Call& call) {
+        auto filter = device_filter_of(call.request, call.who, *directory_.catalogue());
+        if (filter) {
+            list_devices(records_, questions_, std::move(*filter), call);
+            return;
+        }
+        if (filter.error().status == 403 && authorizer != nullptr) {
+            authorizer->note_forbidden(call.request, call.who, call.peer, filter.error().text);
+        }
+        call.responder.respond(filter.error().response());
     });
     constexpr Right kEdit = changes(Area::kDevices);
     // clang-format off
     routes.define("Device", 
         "{key product name enabled:bool client_id tags:{...} password revision:int ...}");
     routes.add("reference/api.md", {
-        {"GET /v1/devices?product prefix search online:bool presence:bool after max:1..1000",
-         kReader, list, "List devices", "{devices!:[Device]}"},
+        {"GET /v1/devices?product prefix search tag:[text] reported:[text] desired:[text] shadow "
+         "enabled:bool online:bool presence:bool count:bool after max:1..1000",
+         kReader, list, "List devices",
+         "{devices!:[Device] counts:[{product! all!:int online:int disabled!:int}] next "
+         "examined:int conditions:int missing_nodes:[text]}"},
         {"POST /v1/devices/import?mode:create|replace generate cost:full|light|none", kEdit,
          with_documents(directory_, by(this, &DevicesApi::import)), "Import devices",
          "{done!:int failed!:int failures:[{line!:int error!}]}", "application/x-ndjson"},

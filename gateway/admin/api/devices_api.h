@@ -32,7 +32,7 @@ class Questions;
 class DevicesApi {
 public:
     DevicesApi(const registry::Directory& directory, RecordClient& records, Offload offload,
-               Routes& routes, Questions* questions = nullptr);
+               Routes& routes, Questions* questions = nullptr, Authorizer* authorizer = nullptr);
 
     // Effect: goes on with imports that waited for room. When the core has some.
     void on_room();

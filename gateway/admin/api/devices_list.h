@@ -1,12 +1,13 @@
-// GET /v1/devices: a page of the devices of all sets, searched and with who is online
-// (docs/reference/api.md, "List and search"). Inside this module; the API's loop.
+// GET /v1/devices: a page of the devices of all sets, searched or counted, and with who is
+// online (docs/reference/api.md, "List and search"). Inside this module; the API's loop.
 #pragma once
 
 #include <cstddef>
 
-#include "core/io/http_server.h"
+#include "gateway/admin/api/devices_filter.h"
 #include "gateway/admin/api/record_client.h"
 #include "gateway/http/json_body.h"
+#include "gateway/http/routes.h"
 
 namespace causeway::api {
 
@@ -14,11 +15,12 @@ class Questions;
 
 // A search answers when it has looked at so many devices, even if its page is not full.
 inline constexpr std::size_t kDevicesExaminedMax = 20'000;
+// It also answers after so many reads of each set, since large records make those short.
+inline constexpr std::size_t kDeviceRoundsMax = 100;
 
 // Effect: answers later. With null `questions` no device is online. `records` and `questions` must
 // outlive the loop's run.
-void list_devices(RecordClient& records, Questions* questions, const io::HttpRequest& request,
-                  io::HttpResponder responder);
+void list_devices(RecordClient& records, Questions* questions, DeviceFilter filter, Call& call);
 
 // A device as the API shows it, without its secrets. Defined in devices_api.cc.
 [[nodiscard]] Json device_json(const Record& record);

@@ -36,6 +36,19 @@ Records::Take RecordClient::opening(Records::Take take) const {
     };
 }
 
+void RecordClient::search(GroupId set, const shadow::Search& asked,
+                          SetClient::Tell<shadow::SearchSlice> tell) {
+    auto take = [keys = keys_, told = std::move(tell)](Called<shadow::SearchSlice> slice) mutable {
+        if (slice) {
+            for (shadow::ExaminedDevice& device : slice->devices) {
+                keys->open(keyring::place_of_record(device.record.key), device.record.value);
+            }
+        }
+        told(std::move(slice));
+    };
+    sets_->read_view<shadow::SearchSlice>(set, shadow::record_key_of(asked), std::move(take));
+}
+
 void RecordClient::erase(const RecordDelete& command, Done done) {
     submit(command, std::move(done));
 }

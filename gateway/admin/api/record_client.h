@@ -10,6 +10,7 @@
 #include <absl/functional/any_invocable.h>
 
 #include "core/keyring/keyring.h"
+#include "core/shadow/search.h"
 #include "gateway/calls/set_client.h"
 
 namespace causeway::api {
@@ -43,6 +44,9 @@ public:
     void scan(GroupId set, const RecordQuery& query, Records::Take take) {
         sets_->submitter.records()->read(set, query, opening(std::move(take)));
     }
+    // CallError::kUpgrading: the set's leader runs a program that does not know this read.
+    void search(GroupId set, const shadow::Search& asked,
+                SetClient::Tell<shadow::SearchSlice> tell);
     [[nodiscard]] const std::vector<GroupId>& sets() const { return sets_->submitter.sets(); }
 
 private:

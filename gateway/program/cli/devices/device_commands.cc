@@ -12,12 +12,12 @@
 #include "core/io/text_file.h"
 #include "gateway/access/auth/device.h"
 #include "gateway/program/cli/devices/device_import.h"
+#include "gateway/program/cli/devices/device_list.h"
 #include "gateway/program/cli/devices/rotate.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/password.h"
 #include "gateway/program/cli/shared/standard_output.h"
-#include "gateway/program/cli/shared/table.h"
 
 namespace causeway::root {
 namespace {
@@ -29,22 +29,19 @@ constexpr std::size_t kPasswordsBytesMax = std::size_t{64} << 20;
 struct DeviceArguments {
     std::string api = kDefaultApi;
     std::string key;  // PRODUCT/DEVICE
-    std::string product;
-    std::string after;
     std::string secret;
     std::string fingerprint;
     std::string subject;
     std::string password_file;
     std::string client_id;
     std::vector<std::string> tags;
-    std::uint32_t max = 100;
     std::uint32_t grace_s = 86'400;
     std::uint32_t password_grace_s = 0;
     std::uint64_t again = 0;  // a revision
     bool disabled = false;
     bool json = false;
-    bool all = false;
     ImportArguments import;
+    DeviceListArguments list;
 
     [[nodiscard]] std::string url(const char* action = "") const {
         const std::size_t slash = key.find('/');
@@ -164,50 +161,6 @@ int hash_passwords(const std::string& path) {
     return hash_lines(in, std::cout) ? 0 : 2;
 }
 
-TableRow device_row(const Json& device) {
-    std::string proofs;
-    for (const char* kind : {"secrets", "passwords", "certificates"}) {
-        if (device.contains(kind)) {
-            proofs += (proofs.empty() ? "" : ",") + std::string(kind);
-        }
-    }
-    std::string tags;
-    const Json all = device.value("tags", Json::object());
-    for (const auto& [name, value] : all.items()) {
-        tags += (tags.empty() ? "" : ",") + name + "=" + value.get<std::string>();
-    }
-    return {device["key"], device.value("enabled", true) ? "enabled" : "disabled", proofs, tags};
-}
-
-int list(const DeviceArguments& arguments) {
-    std::string after = arguments.after;
-    for (bool first = true;; first = false) {
-        const Json answer = ask_api(
-            "GET", arguments.api + "/v1/devices?max=" + std::to_string(arguments.max) +
-                       "&product=" + escape_url(arguments.product) + "&after=" + escape_url(after));
-        if (answer.is_null()) {
-            return 2;
-        }
-        std::vector<TableRow> rows{{"DEVICE", "STATE", "HAS", "TAGS"}};
-        for (const Json& device : answer["devices"]) {
-            if (arguments.json) {
-                std::cout << device.dump() << "\n";
-            } else {
-                rows.push_back(device_row(device));
-            }
-        }
-        print_list(rows, {"%-48 %-9 %-24 %", first && !arguments.json});
-        if (!answer.contains("next") || std::cout.fail()) {
-            return 0;
-        }
-        after = answer["next"].get<std::string>();
-        if (!arguments.all) {
-            std::cerr << "There are more: --all, or --after " << after << "\n";
-            return 0;
-        }
-    }
-}
-
 CLI::App* command(CLI::App* of, const char* name, const char* help, DeviceArguments& arguments,
                   bool named) {
     CLI::App* made = of->add_subcommand(name, help);
@@ -276,6 +229,46 @@ void add_importing(CLI::App* device, const std::shared_ptr<DeviceArguments>& arg
     });
 }
 
+void add_listing(CLI::App* device, const std::shared_ptr<DeviceArguments>& arguments,
+                 int& exit_code) {
+    CLI::App* listing = command(device, "list", "List, search or count devices", *arguments, false);
+    DeviceListArguments& asked = arguments->list;
+    CLI::Option* named = listing->add_option("PRODUCT", asked.product, "Of this product only");
+    listing->add_option("--product", asked.product, "The same as PRODUCT")->excludes(named);
+    const auto add_conditions = [listing](const char* flag, std::vector<std::string>& conditions,
+                                          const char* help) {
+        listing->add_option(flag, conditions, help)
+            ->type_name("CONDITION")
+            ->allow_extra_args(false);
+    };
+    add_conditions("--tag", asked.tags, "On a tag, such as site=north");
+    add_conditions("--reported", asked.reported,
+                   "On the shadow's reported state, such as firmware=2.0");
+    add_conditions("--desired", asked.desired, "On the shadow's desired state");
+    listing->add_option("--shadow", asked.shadow_name, "Search the shadow of this name");
+    CLI::Option* online = listing->add_flag("--online", asked.online, "Only connected devices");
+    listing->add_flag("--offline", asked.offline, "Only the others")->excludes(online);
+    CLI::Option* enabled = listing->add_flag("--enabled", asked.enabled, "Only enabled devices");
+    listing->add_flag("--disabled", asked.disabled, "Only the others")->excludes(enabled);
+    listing->add_flag("--count", asked.count, "Count them by product: all, online and disabled");
+    listing->add_option("--max", asked.max, "So many a page")->check(CLI::Range(1, 1'000));
+    listing->add_option("--after", asked.after, "Behind this PRODUCT/DEVICE");
+    listing->add_flag("--all", asked.all, "All of them");
+    listing->footer(
+        "Examples:\n"
+        "  causeway device list --count\n"
+        "  causeway device list thermo --reported firmware=2.0 --tag site=north\n"
+        "  causeway device list thermo --reported 'firmware<2.10' --reported 'net.kind!=lte'\n"
+        "A condition is NAME=VALUE, or has !=, <, <=, > or >=. NAME alone asks for any value, and\n"
+        "!NAME for none. Conditions may be repeated, and all must hold. Quote them for the shell.\n"
+        "More: docs/devices/devices.md.");
+    listing->callback([arguments, &exit_code] {
+        arguments->list.api = arguments->api;
+        arguments->list.json = arguments->json;
+        exit_code = print_devices(arguments->list);
+    });
+}
+
 void add_again(CLI::App* of, const std::shared_ptr<DeviceArguments>& arguments) {
     of->add_option("--again", arguments->again,
                    "The newest one never arrived: replace it, and keep the one before it; with the "
@@ -327,6 +320,7 @@ void add_device_commands(CLI::App& app, int& exit_code) {
         "Examples:\n"
         "  causeway device add pump/p7 --generate\n"
         "  causeway device import devices.jsonl\n"
+        "  causeway device list pump --reported firmware=2.0 --count\n"
         "  causeway device disable pump/p7\n"
         "  causeway device rotate pump/p7 --grace 3600\n"
         "  causeway device password pump/p7\n"
@@ -335,13 +329,7 @@ void add_device_commands(CLI::App& app, int& exit_code) {
         "Exit code: 0 done, 1 some devices were refused, 2 the request failed.");
     add_adding(device, arguments, exit_code);
     add_importing(device, arguments, exit_code);
-    CLI::App* listing =
-        command(device, "list", "Devices in order of their names", *arguments, false);
-    listing->add_option("--product", arguments->product, "Of this product only");
-    listing->add_option("--max", arguments->max, "So many a request")->check(CLI::Range(1, 1'000));
-    listing->add_option("--after", arguments->after, "Behind this PRODUCT/DEVICE");
-    listing->add_flag("--all", arguments->all, "All of them");
-    listing->callback([arguments, &exit_code] { exit_code = list(*arguments); });
+    add_listing(device, arguments, exit_code);
     CLI::App* showing = command(device, "show", "One device, without secrets", *arguments, true);
     showing->callback(
         [arguments, &exit_code] { exit_code = print_answer(ask_api("GET", arguments->url())); });

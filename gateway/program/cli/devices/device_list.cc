@@ -1,0 +1,232 @@
+#include "gateway/program/cli/devices/device_list.h"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <chrono>
+#include <iostream>
+#include <map>
+#include <optional>
+#include <set>
+#include <thread>
+#include <utility>
+
+#include "gateway/program/cli/shared/api_json.h"
+#include "gateway/program/cli/shared/table.h"
+
+namespace causeway::root {
+namespace {
+
+using Json = nlohmann::json;
+
+// The parameters that a hub before version 1.19 may ignore, each after an ampersand.
+std::string device_search_query(const DeviceListArguments& arguments) {
+    std::string query;
+    const auto add = [&query](const char* name, const std::vector<std::string>& values) {
+        for (const std::string& value : values) {
+            query.append("&").append(name).append("=").append(escape_url(value));
+        }
+    };
+    add("tag", arguments.tags);
+    add("reported", arguments.reported);
+    add("desired", arguments.desired);
+    query += arguments.shadow_name.empty() ? "" : "&shadow=" + escape_url(arguments.shadow_name);
+    query += arguments.online ? "&online=true" : arguments.offline ? "&online=false" : "";
+    query += arguments.enabled ? "&enabled=true" : arguments.disabled ? "&enabled=false" : "";
+    query += arguments.count ? "&count=true" : "";
+    return query;
+}
+
+// The answers to one listing, in order.
+class DevicePages {
+public:
+    explicit DevicePages(const DeviceListArguments& arguments)
+        : url_(arguments.api + "/v1/devices?product=" + escape_url(arguments.product)),
+          search_(device_search_query(arguments)),
+          after_(arguments.after) {}
+
+    // Returns nullopt if the request failed, and stderr then says why.
+    std::optional<Json> next(std::size_t max) {
+        const auto text = good(
+            ask(url_ + "&max=" + std::to_string(max) + "&after=" + escape_url(after_) + search_));
+        if (!text) {
+            return std::nullopt;
+        }
+        Json page = Json::parse(*text);
+        if (searches() && !page.contains("conditions")) {
+            std::cerr << "this node is older than version 1.19, and cannot search or count "
+                         "devices: upgrade it, or name another node with --api\n";
+            return std::nullopt;
+        }
+        for (const Json& node : page.value("missing_nodes", Json::array())) {
+            if (missing_nodes_.insert(node.get<std::string>()).second) {
+                std::cerr << "node " << node << " does not answer: its devices count as offline\n";
+            }
+        }
+        after_ = page.value("next", "");
+        return page;
+    }
+
+    [[nodiscard]] bool searches() const { return !search_.empty(); }
+    // The key after which the next page begins. It is empty after the last page.
+    [[nodiscard]] const std::string& after() const { return after_; }
+    [[nodiscard]] const std::set<std::string>& missing_nodes() const { return missing_nodes_; }
+
+private:
+    // A search of a large fleet takes many requests, and one election should not end it.
+    HttpAnswer ask(const std::string& url) {
+        constexpr int kSearchTriesMax = 5;
+        HttpAnswer answer = client_.request("GET", url);
+        for (int tries = 1; searches() && answer.status == 503 && tries < kSearchTriesMax;
+             ++tries) {
+            std::this_thread::sleep_for(std::chrono::seconds(1));
+            answer = client_.request("GET", url);
+        }
+        return answer;
+    }
+
+    HttpClient client_;
+    std::string url_;
+    std::string search_;
+    std::string after_;
+    std::set<std::string> missing_nodes_;
+};
+
+TableRow device_row(const Json& device) {
+    std::string proofs;
+    for (const char* kind : {"secrets", "passwords", "certificates"}) {
+        if (device.contains(kind)) {
+            proofs += (proofs.empty() ? "" : ",") + std::string(kind);
+        }
+    }
+    std::string tags;
+    const Json all = device.value("tags", Json::object());
+    for (const auto& [name, value] : all.items()) {
+        tags += (tags.empty() ? "" : ",") + name + "=" + value.get<std::string>();
+    }
+    TableRow row{device.value("key", ""), device.value("enabled", true) ? "enabled" : "disabled"};
+    for (const Json& value : device.value("matched", Json::object())) {
+        row.push_back(value.is_null() ? "-" : value.dump());
+    }
+    row.push_back(std::move(proofs));
+    row.push_back(std::move(tags));
+    return row;
+}
+
+// Each value that a condition on the shadow has looked at gets a column.
+void print_device_rows(const Json::array_t& devices, bool with_titles) {
+    std::vector<TableRow> rows(1, TableRow{"DEVICE", "STATE"});
+    std::string line = "%-48 %-9 ";
+    const Json matched = devices.empty() ? Json() : devices.front().value("matched", Json());
+    for (const auto& column : matched.items()) {
+        std::string& title = rows.front().emplace_back(column.key());
+        std::ranges::transform(title, title.begin(), [](unsigned char byte) {
+            return static_cast<char>(std::toupper(byte));
+        });
+        line += "%-24 ";
+    }
+    rows.front().emplace_back("HAS");
+    rows.front().emplace_back("TAGS");
+    line += "%-24 %";
+    for (const Json& device : devices) {
+        rows.push_back(device_row(device));
+    }
+    print_list(rows, {line, with_titles});
+}
+
+// The hub may end a page early, so this asks until it has `max` devices or there are no more.
+bool fill_device_page(DevicePages& pages, std::size_t max, Json::array_t& devices) {
+    for (bool more = true; more && devices.size() < max; more = !pages.after().empty()) {
+        const auto page = pages.next(max - devices.size());
+        if (!page) {
+            return false;
+        }
+        devices.insert(devices.end(), page->at("devices").begin(), page->at("devices").end());
+    }
+    return true;
+}
+
+int print_device_list(const DeviceListArguments& arguments) {
+    DevicePages pages(arguments);
+    for (bool first = true;; first = false) {
+        Json::array_t devices;
+        if (!fill_device_page(pages, arguments.max, devices)) {
+            return 2;
+        }
+        if (arguments.json) {
+            for (const Json& device : devices) {
+                std::cout << device.dump() << "\n";
+            }
+        } else {
+            print_device_rows(devices, first);
+        }
+        if (pages.after().empty() || std::cout.fail()) {
+            return 0;
+        }
+        if (!arguments.all) {
+            std::cerr << (pages.searches() ? "There may be" : "There are")
+                      << " more: --all, or --after " << pages.after() << "\n";
+            return 0;
+        }
+    }
+}
+
+constexpr std::array<const char*, 3> kDeviceCountKeys = {"all", "online", "disabled"};
+
+void add_device_counts(const Json& part, Json& sum) {
+    for (const char* key : kDeviceCountKeys) {
+        sum[key] = sum.value(key, std::uint64_t{0}) + part.value(key, std::uint64_t{0});
+    }
+}
+
+int print_device_counts(const DeviceListArguments& arguments) {
+    DevicePages pages(arguments);
+    std::map<std::string, Json> products;
+    Json total = Json::object();
+    const auto add = [&products, &total](const Json& part) {
+        const std::string product = part.value("product", "");
+        add_device_counts(part,
+                          products.try_emplace(product, Json{{"product", product}}).first->second);
+        add_device_counts(part, total);
+    };
+    add_device_counts(Json::object(), total);
+    if (!arguments.product.empty()) {
+        add(Json{{"product", arguments.product}});
+    }
+    for (bool more = true; more; more = !pages.after().empty()) {
+        const auto page = pages.next(arguments.max);
+        if (!page) {
+            return 2;
+        }
+        std::for_each(page->at("counts").begin(), page->at("counts").end(), add);
+    }
+    std::vector<TableRow> rows(1, TableRow{"PRODUCT", "DEVICES", "ONLINE", "DISABLED"});
+    const auto add_row = [&rows](const std::string& name, const Json& counts) {
+        rows.emplace_back(1, name);
+        for (const char* key : kDeviceCountKeys) {
+            rows.back().push_back(counts.at(key).dump());
+        }
+    };
+    total["products"] = Json::array();
+    total["missing_nodes"] = pages.missing_nodes();
+    for (const auto& [product, counts] : products) {
+        total["products"].push_back(counts);
+        add_row(product, counts);
+    }
+    if (arguments.json) {
+        return print_answer(total);
+    }
+    if (products.size() != 1) {
+        add_row("(total)", total);
+    }
+    print_list(rows, {"%-32 %9 %9 %9"});
+    return 0;
+}
+
+}  // namespace
+
+int print_devices(const DeviceListArguments& arguments) {
+    return arguments.count ? print_device_counts(arguments) : print_device_list(arguments);
+}
+
+}  // namespace causeway::root
