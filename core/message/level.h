@@ -83,8 +83,14 @@ inline constexpr std::uint32_t kLevelOfOwners = 17;
 inline constexpr std::uint32_t kLevelOfOutsideLogins = 17;
 // From this level on a hub takes more streams, tags and rule files, and larger shadows.
 inline constexpr std::uint32_t kLevelOfHigherLimits = 17;
+// From this level on owners also share what waits in a set: SUBSCRIBEs, records and events.
+inline constexpr std::uint32_t kLevelOfFairWaits = 18;
+// From this level on a set folds the filters that name their subscriber into one interest.
+inline constexpr std::uint32_t kLevelOfFoldedInterests = 18;
+// From this level on a set remembers when it last saw each device.
+inline constexpr std::uint32_t kLevelOfLastSeen = 18;
 // The highest level that this program knows. It also applies entries at every lower level.
-inline constexpr std::uint32_t kLevel = 17;
+inline constexpr std::uint32_t kLevel = 18;
 
 // The release that brought the level, such as "1.5".
 [[nodiscard]] std::string_view version_of_level(std::uint32_t level);
