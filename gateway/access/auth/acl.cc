@@ -113,11 +113,15 @@ bool filters_overlap(std::string_view left, std::string_view right) {
 std::shared_ptr<const Policy> Policy::compile(std::span<const List> lists, Mode mode) {
     auto policy = std::make_shared<Policy>();
     policy->mode_ = mode;
+    std::size_t lists_after = lists.size();
     for (const List& list : lists) {
+        Rule origin;
+        origin.list = std::min(--lists_after, kUnnamedList) & 0b11U;
         for (const Permission& permission : list) {
             for (const std::string& topic : permission.topics) {
-                policy->add(permission, topic);
+                policy->add(permission, topic, origin);
             }
+            ++origin.index;
         }
     }
     return policy;
@@ -131,8 +135,7 @@ std::shared_ptr<const Policy> Policy::within(std::shared_ptr<const Policy> outer
     return policy;
 }
 
-void Policy::add(const Permission& permission, std::string_view topic) {
-    Rule rule;
+void Policy::add(const Permission& permission, std::string_view topic, Rule rule) {
     rule.first = static_cast<std::uint32_t>(pieces_.size());
     rule.allow = permission.allow;
     rule.qos = permission.qos;
@@ -436,6 +439,73 @@ bool Policy::may_subscribe(const Values& values, std::string_view filter, std::u
     return false;
 }
 
+Objection Policy::attribute(Objection objection, const Rule* rule, const Values& values,
+                            std::string& matched) const {
+    using Source = Objection::Source;
+    const bool of_device = !values[static_cast<std::size_t>(Variable::kProduct)].empty();
+    objection.source = of_device ? Source::kProduct : Source::kListener;
+    if (rule != nullptr) {
+        objection.source = static_cast<Source>(rule->list);
+        objection.permission = static_cast<std::uint8_t>(rule->index + 1);
+        matched = expand(*rule, values).value_or("");
+    }
+    if (outer_ != nullptr) {
+        objection.source = Source::kLogin;
+    }
+    return objection;
+}
+
+Objection Policy::objection_to_publish(const Values& values, std::string_view topic,
+                                       std::uint8_t qos, bool retain, std::string& matched) const {
+    if (outer_ != nullptr && !outer_->may_publish(values, topic, qos, retain)) {
+        return outer_->objection_to_publish(values, topic, qos, retain, matched);
+    }
+    Objection objection{.kind = Objection::Kind::kNotAllowed, .qos = qos, .retain = retain};
+    const Rule* named = nullptr;
+    for_matching(publish_, values, topic, [&](const Rule& rule) {
+        const bool has_qos = (rule.qos & bit(qos)) != 0;
+        if (!rule.allow && has_qos && (rule.retain & bit(retain ? 1 : 0)) != 0) {
+            objection.kind = Objection::Kind::kDenied;
+            named = &rule;
+            return true;
+        }
+        if (rule.allow && named == nullptr && rule.list != kUnnamedList) {
+            objection.kind = has_qos ? Objection::Kind::kRetain : Objection::Kind::kQos;
+            named = &rule;
+        }
+        return false;
+    });
+    return attribute(objection, named, values, matched);
+}
+
+Objection Policy::objection_to_subscribe(const Values& values, std::string_view filter,
+                                         std::uint8_t qos, std::string& matched) const {
+    if (outer_ != nullptr && !outer_->may_subscribe(values, filter, qos)) {
+        return outer_->objection_to_subscribe(values, filter, qos, matched);
+    }
+    Objection objection{.kind = Objection::Kind::kNotAllowed, .qos = qos};
+    const Rule* named = nullptr;
+    for (const Rule& rule : subscribe_.rules) {
+        const auto own = rule.list == kUnnamedList ? std::nullopt : expand(rule, values);
+        if (!own || !filters_overlap(*own, filter)) {
+            continue;
+        }
+        if (!rule.allow && (rule.qos & bit(qos)) != 0) {
+            objection.kind = Objection::Kind::kDenied;
+            named = &rule;
+            break;
+        }
+        // An "allow" that lacks only the QoS says more than one that is too narrow.
+        const auto lack =
+            filter_covers(*own, filter) ? Objection::Kind::kQos : Objection::Kind::kTooWide;
+        if (rule.allow && objection.kind != Objection::Kind::kQos && objection.kind != lack) {
+            objection.kind = lack;
+            named = &rule;
+        }
+    }
+    return attribute(objection, named, values, matched);
+}
+
 Access::Access(Subject subject) : subject_(std::move(subject)) {
     const auto set = [this](Variable variable, std::string_view value) {
         values_[static_cast<std::size_t>(variable)] = value;
@@ -480,6 +550,12 @@ bool Access::may_subscribe(std::string_view filter, std::uint8_t qos) const {
     }
     const auto shared = parse_shared_filter(filter);
     return shared && policy_->may_subscribe(values_, shared->filter, qos);
+}
+
+Objection Access::objection_to_subscribe(std::string_view filter, std::uint8_t qos,
+                                         std::string& matched) const {
+    const auto shared = is_shared_filter(filter) ? parse_shared_filter(filter) : std::nullopt;
+    return policy_->objection_to_subscribe(values_, shared ? shared->filter : filter, qos, matched);
 }
 
 }  // namespace causeway::auth

@@ -24,6 +24,7 @@
 #include <string_view>
 #include <vector>
 
+#include "gateway/access/auth/objection.h"
 #include "gateway/access/auth/permission.h"
 #include "gateway/access/auth/topic_template.h"
 
@@ -40,7 +41,9 @@ public:
         kLenient,    // it gets the narrowed() policy instead
         kFiltering,  // the same, and every SUBSCRIBE is granted but those of queues
     };
-    // Precondition: each template is one (check_topic_template()).
+    // Precondition: each template is one (check_topic_template()). An Objection takes the last
+    // list for the listener's, the one before it for the product's, and the one before that for the
+    // device's. It never names an earlier list, which may therefore only allow.
     static std::shared_ptr<const Policy> compile(std::span<const List> lists,
                                                  Mode mode = Mode::kStrict);
     // Allows what both `outer` and the list allow, in the mode of `outer`. Preconditions: as for
@@ -69,6 +72,14 @@ public:
     [[nodiscard]] bool may_subscribe(const Values& values, std::string_view filter,
                                      std::uint8_t qos) const;
 
+    // Why may_publish() or may_subscribe() has said no to the same arguments. If the result names a
+    // permission, `matched` gets the filter of it that matched, with the client's values.
+    [[nodiscard]] Objection objection_to_publish(const Values& values, std::string_view topic,
+                                                 std::uint8_t qos, bool retain,
+                                                 std::string& matched) const;
+    [[nodiscard]] Objection objection_to_subscribe(const Values& values, std::string_view filter,
+                                                   std::uint8_t qos, std::string& matched) const;
+
 private:
     enum class Kind : std::uint8_t {
         kText,
@@ -92,7 +103,11 @@ private:
         bool allow = false;
         std::uint8_t qos = 0;
         std::uint8_t retain = 0;  // bit 0: without, bit 1: with RETAIN
+        std::uint8_t list : 2 = 0;   // of its permission, counted from the last list
+        std::uint8_t index : 6 = 0;  // of its permission in that list
     };
+    static_assert(kPermissionsMax <= 64 && sizeof(Rule) == 16);
+    static constexpr std::size_t kUnnamedList = 3;
     // The text behind the begin of a rule, as far as it fits: a topic that has something else there
     // needs no further look.
     struct Front {
@@ -105,7 +120,8 @@ private:
         std::size_t last = 0;       // the first of those at the end that begin alike
     };
 
-    void add(const Permission& permission, std::string_view topic);
+    // `rule` has only its list and its index so far.
+    void add(const Permission& permission, std::string_view topic, Rule rule);
     void add_text(std::string_view text, bool last);
     [[nodiscard]] Front front_of(const Rule& rule) const;
     [[nodiscard]] bool begin_alike(const Rule& a, const Rule& b) const;
@@ -125,6 +141,9 @@ private:
                             std::string& filter) const;
     // nullopt: it needs a value that is not there.
     [[nodiscard]] std::optional<std::string> expand(const Rule& rule, const Values& values) const;
+    // Completes `objection` with the source and the permission of `rule`, which may be null.
+    [[nodiscard]] Objection attribute(Objection objection, const Rule* rule, const Values& values,
+                                      std::string& matched) const;
 
     std::shared_ptr<const Policy> outer_;  // must allow it too; null: there is none
     Rules publish_;
@@ -170,6 +189,13 @@ public:
     }
     // A whole filter as SUBSCRIBE has it, shared ones too.
     [[nodiscard]] bool may_subscribe(std::string_view filter, std::uint8_t qos) const;
+    // As those of Policy.
+    [[nodiscard]] Objection objection_to_publish(std::string_view topic, std::uint8_t qos,
+                                                 bool retain, std::string& matched) const {
+        return policy_->objection_to_publish(values_, topic, qos, retain, matched);
+    }
+    [[nodiscard]] Objection objection_to_subscribe(std::string_view filter, std::uint8_t qos,
+                                                   std::string& matched) const;
     // For the session's set. Empty: the policy does not filter, or the set is to leave it to the
     // gateway, because the filter would take more than 256 KiB.
     [[nodiscard]] std::string read_filter() const;

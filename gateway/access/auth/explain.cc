@@ -15,6 +15,25 @@ std::string_view explain_missing(const Presented& presented, SchemeSet schemes,
     return naming.product.empty() && !parse_device_key(user) ? kWhyPlainUserName : kWhyNoPassword;
 }
 
+std::string_view explain_password(Denial denial, SchemeSet of_listener, const Product* product,
+                                  const Device* device) {
+    const bool of_credentials = denial == Denial::kUnknownDevice ||
+                                denial == Denial::kBadCredentials ||
+                                denial == Denial::kSchemeNotAllowed;
+    if (!of_credentials || product == nullptr || !product->auth.has(Scheme::kHttp)) {
+        return {};
+    }
+    // A device that lacks a record which it needs would be refused after the service's answer too.
+    if (device == nullptr && !product->outside_logins) {
+        return {};
+    }
+    const bool has_password = device != nullptr && !device->passwords.empty();
+    return !product->auth.has(Scheme::kPassword) ||
+                   (of_listener.has(Scheme::kHttp) && !has_password)
+               ? kWhyServiceNotAsked
+               : std::string_view{};
+}
+
 std::string_view explain(Denial denial) {
     constexpr std::array<std::string_view, kDenials> kTexts = {
         "",

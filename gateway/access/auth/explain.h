@@ -16,7 +16,14 @@ inline constexpr std::string_view kWhyNoPassword = "it sent a user name, but no 
 inline constexpr std::string_view kWhyUsersNeedLevel =
     "listeners[].product needs format level 6; causeway cluster upgrade finish";
 inline constexpr std::string_view kWhyUserOfAnother = "it is a user of another listener's product";
+inline constexpr std::string_view kWhyServiceNotAsked =
+    "auth.http_url was not asked, since the scheme password took its login; give it a listener "
+    "that has http and not password in listeners[].auth";
 
+// Explains the refusal of a login by kPassword: returns kWhyServiceNotAsked if the client seems
+// meant for the login service, and else an empty text. `device` is null if it has no record.
+[[nodiscard]] std::string_view explain_password(Denial denial, SchemeSet of_listener,
+                                                const Product* product, const Device* device);
 // Explains a refusal with kNoCredentials: returns one of the kWhy texts, or an empty one.
 [[nodiscard]] std::string_view explain_missing(const Presented& presented, SchemeSet schemes,
                                                const Naming& naming);

@@ -98,6 +98,9 @@ constexpr Words kWords[] = {
     {Cause::kUsersNeedLevel, "users_need_level",
      "its listener names a product, and the cluster is below format level 6",
      "run version 1.5 on every node, then `causeway cluster upgrade finish`"},
+    {Cause::kServiceNotAsked, "service_not_asked",
+     "its listener checked its password against the registry, and never asked the login service",
+     "connect it to a listener that has http and not password in listeners[].auth"},
     {Cause::kForeignSession, "foreign_session",
      "the session of its client id belongs to another user or device",
      "give it an id of its own, or end that session with `causeway client end`"},
@@ -135,6 +138,8 @@ constexpr Words kWords[] = {
      "shorten it, or raise limits.topic_bytes_max or limits.topic_levels_max"},
     {Cause::kPublishDenied, "publish_denied", "it published to a topic that it may not use",
      "change the topic, or allow it in its permissions"},
+    {Cause::kSubscribeDenied, "subscribe_denied", "it subscribed to topics that it may not read",
+     "change the filter, or allow it in its permissions"},
     {Cause::kNotStored, "not_stored", "the hub had no room for what it sent",
      "see causeway usage for a limit or quota, and look for a full disk, queue or outbox"},
     {Cause::kNotReading, "not_reading", "it did not read what it was sent",
@@ -207,7 +212,8 @@ std::optional<Cause> cause_told_by(std::string_view why) {
     for (const auto& [words, cause] :
          {std::pair(auth::kWhyPlainUserName, Cause::kPlainUserName),
           std::pair(auth::kWhyNoPassword, Cause::kNoPassword),
-          std::pair(auth::kWhyUsersNeedLevel, Cause::kUsersNeedLevel)}) {
+          std::pair(auth::kWhyUsersNeedLevel, Cause::kUsersNeedLevel),
+          std::pair(auth::kWhyServiceNotAsked, Cause::kServiceNotAsked)}) {
         if (why == words) {
             return cause;
         }

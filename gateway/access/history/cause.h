@@ -1,5 +1,5 @@
-// Every reason for which a connection is refused or ends, and its words for an operator. The client
-// itself is told less. Pure; any thread.
+// Every reason for which a connection is refused or ends, or a packet is denied, and its words for
+// an operator. The client itself is told less. Pure; any thread.
 #pragma once
 
 #include <cstddef>
@@ -56,6 +56,7 @@ enum class Cause : std::uint8_t {
     kPlainUserName,
     kNoPassword,
     kUsersNeedLevel,
+    kServiceNotAsked,
     kForeignSession,
     kUserFull,
     // Mostly of a client that was connected.
@@ -74,6 +75,7 @@ enum class Cause : std::uint8_t {
     kReceiveMaximum,
     kTopicLimit,
     kPublishDenied,
+    kSubscribeDenied,
     kNotStored,
     kNotReading,
     kNotAcknowledging,

@@ -11,7 +11,7 @@ namespace causeway::history {
 
 struct History::Record {
     // In the order in which they get room.
-    enum Field : std::uint8_t { kAddress, kClientId, kName, kDetail, kFields };
+    enum Field : std::uint8_t { kAddress, kClientId, kName, kDetail, kMatched, kFields };
 
     std::uint64_t first_ms = 0;
     std::uint64_t time_ms = 0;
@@ -22,8 +22,12 @@ struct History::Record {
     Kind kind{};
     Cause cause{};
     std::uint8_t code = 0;
-    bool client_id_cut = false;
-    bool second = false;  // it is under another key too
+    bool client_id_cut : 1 = false;
+    bool detail_cut : 1 = false;
+    bool denial : 1 = false;
+    bool second : 1 = false;  // it is under another key too
+    Client client;
+    auth::Objection objection;
     std::array<std::uint8_t, kFields + 1> starts{};
     std::array<char, 194> texts{};
 
@@ -37,15 +41,26 @@ struct History::Record {
           kind(note.kind),
           cause(note.cause),
           code(note.code),
-          client_id_cut(note.client_id.size() > kIdBytesMax) {
+          client_id_cut(note.client_id.size() > kIdBytesMax),
+          denial(note.is_denial()),
+          client(note.client),
+          objection(note.objection) {
         put(kAddress, note.address);
         put(kClientId, note.client_id);
         put(kName, note.name == note.client_id ? std::string_view{} : note.name);
         put(kDetail, note.detail);
+        detail_cut = text(kDetail).size() < note.detail.size();
+        // A part of a filter would stand for other topics.
+        const bool fits = note.matched.size() <= room_for(kMatched);
+        put(kMatched, fits ? note.matched : std::string_view{});
+    }
+
+    [[nodiscard]] std::size_t room_for(Field field) const {
+        return std::min(kIdBytesMax, texts.size() - starts[field]);
     }
 
     void put(Field field, std::string_view value) {
-        std::size_t size = std::min({value.size(), kIdBytesMax, texts.size() - starts[field]});
+        std::size_t size = std::min(value.size(), room_for(field));
         while (size != 0 && size < value.size() && (value[size] & 0xC0) == 0x80) {
             --size;  // not inside a character
         }
@@ -60,7 +75,8 @@ struct History::Record {
     [[nodiscard]] bool repeats(const Record& old) const {
         return time_ms - old.time_ms <= kFoldMs && kind == old.kind && cause == old.cause &&
                code == old.code && listener == old.listener && starts == old.starts &&
-               texts == old.texts && old.count != std::numeric_limits<std::uint32_t>::max();
+               texts == old.texts && client == old.client && objection == old.objection &&
+               old.count <= std::numeric_limits<std::uint32_t>::max() - count;
     }
 
     [[nodiscard]] bool begins_with(std::string_view prefix) const {
@@ -84,6 +100,10 @@ struct History::Record {
         made.first_ms = first_ms;
         made.count = count;
         made.client_id_cut = client_id_cut;
+        made.detail_cut = detail_cut;
+        made.client = client;
+        made.objection = objection;
+        made.matched = text(kMatched);
         return made;
     }
 };
@@ -97,6 +117,8 @@ struct History::Shelf {
     std::array<std::uint8_t, kPlaces> by_age{};  // places, the oldest first
     std::array<std::uint8_t, kPlaces> causes{};
     std::array<std::uint64_t, kPlaces> keys{};
+    // For a denial, a hash of its device or else of its client. 0: the event is no denial.
+    std::array<std::uint32_t, kPlaces> senders{};
     std::array<Record, kPlaces> records;
 
     Shelf() { std::iota(by_age.begin(), by_age.end(), std::uint8_t{0}); }
@@ -121,31 +143,50 @@ struct History::Shelf {
         std::rotate(at, at + 1, by_age.data() + used);
     }
 
-    void add(std::uint64_t key, const Record& record) {
-        std::size_t of_key = 0;
+    template <typename Counts>
+    [[nodiscard]] std::size_t count_places(Counts counts) const {
+        std::size_t found = 0;
+        for (std::size_t place = 0; place < used; ++place) {
+            found += counts(place) ? 1 : 0;
+        }
+        return found;
+    }
+
+    // Effect: frees a place for a new event, and returns it.
+    std::size_t free_place(std::uint64_t key, std::uint32_t sender) {
+        const auto of_key = [&](std::size_t at) { return keys[at] == key; };
+        const auto of_sender = [&](std::size_t at) { return sender != 0 && senders[at] == sender; };
+        const auto of_both = [&](std::size_t at) { return of_key(at) && of_sender(at); };
+        if (count_places(of_both) >= kDenialsOfClientMax) {
+            return most_dispensable(of_both);
+        }
+        if (count_places(of_key) >= kEventsOfKeyMax) {
+            return most_dispensable(of_key);
+        }
+        if (used < kPlaces) {
+            return used++;
+        }
+        // A device may come back under a new client id each time.
+        const std::size_t place = count_places(of_sender) >= kDenialsOfClientMax
+                                      ? most_dispensable(of_sender)
+                                      : most_dispensable([](std::size_t) { return true; });
+        forgotten_ms = std::max(forgotten_ms, records[place].time_ms);
+        return place;
+    }
+
+    void add(std::uint64_t key, const Record& record, std::uint32_t sender) {
         for (std::size_t at = 0; at < used; ++at) {
-            if (keys[at] != key) {
-                continue;
-            }
-            ++of_key;
-            if (Record& old = records[at]; record.repeats(old)) {
-                ++old.count;
+            if (Record& old = records[at]; keys[at] == key && record.repeats(old)) {
+                old.count += record.count;
                 old.time_ms = record.time_ms;
                 old.epoch = record.epoch;
                 make_newest(at);
                 return;
             }
         }
-        std::size_t place = used;
-        if (of_key >= kEventsOfKeyMax) {
-            place = most_dispensable([&](std::size_t at) { return keys[at] == key; });
-        } else if (used == kPlaces) {
-            place = most_dispensable([](std::size_t) { return true; });
-            forgotten_ms = std::max(forgotten_ms, records[place].time_ms);
-        } else {
-            ++used;
-        }
+        const std::size_t place = free_place(key, sender);
         keys[place] = key;
+        senders[place] = sender;
         causes[place] = static_cast<std::uint8_t>(record.cause);
         records[place] = record;
         make_newest(place);
@@ -157,30 +198,31 @@ History::History(std::size_t events_max, std::uint64_t seed)
 
 History::~History() = default;
 
-void History::add(const Note& note) {
+void History::add(const Note& note, std::uint32_t count) {
     if (shelves_.empty()) {
         return;
     }
     Record record(note);
-    if (note.client_id.empty()) {
-        file(note.name.empty() ? note.address : note.name, record);
-        return;
-    }
-    file(note.client_id, record);
-    if (note.kind == Kind::kRefused && !note.name.empty() && note.name != note.client_id) {
+    record.count = count;
+    const std::string_view id = note.client_id.empty() ? note.name : note.client_id;
+    const std::string_view key = id.empty() ? note.address : id;
+    const std::string_view owner = note.name.empty() ? key : note.name;
+    const auto sender = static_cast<std::uint32_t>(record.denial ? hash64(owner, seed_) | 1U : 0);
+    file(key, record, sender);
+    if (owner != key) {
         record.second = true;
-        file(note.name, record);
+        file(owner, record, sender);
     }
 }
 
-void History::file(std::string_view key, const Record& record) {
+void History::file(std::string_view key, const Record& record, std::uint32_t sender) {
     const std::uint64_t hash = hash64(key, seed_);
     std::unique_ptr<Shelf>& shelf = shelves_[hash % shelves_.size()];
     if (shelf == nullptr) {
         shelf = std::make_unique<Shelf>();
         ++shelves_used_;
     }
-    shelf->add(hash, record);
+    shelf->add(hash, record, sender);
 }
 
 std::vector<Event> History::of(std::string_view key) const {
@@ -204,22 +246,31 @@ std::uint64_t History::forgotten_ms(std::string_view key) const {
 }
 
 std::vector<Event> History::refusals(std::string_view prefix, std::size_t limit) const {
+    return newest([](const Record& one) { return one.kind == Kind::kRefused; }, prefix, limit);
+}
+
+std::vector<Event> History::denials(std::string_view prefix, std::size_t limit) const {
+    return newest([](const Record& one) -> bool { return one.denial; }, prefix, limit);
+}
+
+std::vector<Event> History::newest(bool (*wanted)(const Record&), std::string_view prefix,
+                                   std::size_t limit) const {
     std::vector<const Record*> found;
     for (const auto& shelf : shelves_) {
         for (std::size_t place = 0; shelf != nullptr && place < shelf->used; ++place) {
             const Record& record = shelf->records[place];
-            if (record.kind == Kind::kRefused && !record.second && record.begins_with(prefix)) {
+            if (wanted(record) && !record.second && record.begins_with(prefix)) {
                 found.push_back(&record);
             }
         }
     }
-    std::vector<const Record*> newest(std::min(limit, found.size()));
+    std::vector<const Record*> kept(std::min(limit, found.size()));
     std::partial_sort_copy(
-        found.begin(), found.end(), newest.begin(), newest.end(),
+        found.begin(), found.end(), kept.begin(), kept.end(),
         [](const Record* a, const Record* b) { return a->time_ms > b->time_ms; });
     std::vector<Event> events;
-    events.reserve(newest.size());
-    for (const Record* record : newest) {
+    events.reserve(kept.size());
+    for (const Record* record : kept) {
         events.push_back(record->event());
     }
     return events;

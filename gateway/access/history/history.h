@@ -1,12 +1,14 @@
-// The last connects, disconnects and refusals that one gateway loop has seen, in fixed memory.
-// Pure.
+// The last connects, disconnects, refusals and denials that one gateway loop has seen, in fixed
+// memory. Pure.
 //
-// An event is filed under its client id, else under the name that the client showed, else under its
-// address. That key chooses one shelf (a hash bucket of 32 events), and adding and finding touch no
-// other. A full shelf drops the oldest event of its most frequent cause, so a storm of events
-// displaces its own kind.
+// An event is filed under its client id and under the name of its device. One that has neither is
+// filed under its address. That key chooses one shelf (a hash bucket of 32 events), and adding and
+// finding touch no other. A full shelf drops the oldest event of its most frequent cause, so a
+// storm of events displaces its own kind. A client's denials displace only its earlier ones, once
+// it has kDenialsOfClientMax on a shelf.
 #pragma once
 
+#include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -14,30 +16,59 @@
 #include <string_view>
 #include <vector>
 
+#include "gateway/access/auth/objection.h"
 #include "gateway/access/history/cause.h"
 
 namespace causeway::history {
 
 inline constexpr std::size_t kIdBytesMax = 128;
 inline constexpr std::size_t kEventsOfKeyMax = 12;
+inline constexpr std::size_t kDenialsOfClientMax = 4;
 // An event that repeats within this time is only counted, and not stored again.
 inline constexpr std::uint64_t kFoldMs = 300'000;
 
-enum class Kind : std::uint8_t { kConnected, kDisconnected, kRefused };
+// kDenied: a publish, subscription or will was turned down, and the connection went on.
+enum class Kind : std::uint8_t { kConnected, kDisconnected, kRefused, kDenied };
 
-// One connect, disconnect or refusal. None of its texts may hold a secret.
+// What a client speaks, and as whom it has logged in.
+struct Client {
+    enum class Protocol : std::uint8_t { kUnknown, kMqtt31, kMqtt311, kMqtt5, kHttp, kCoap };
+    enum class Login : std::uint8_t { kNone, kDevice, kUser };
+
+    Protocol protocol = Protocol::kUnknown;
+    bool websocket = false;
+    Login login = Login::kNone;
+
+    friend auto operator<=>(const Client&, const Client&) = default;
+};
+
+// One connect, disconnect, refusal or denial. None of its texts may hold a secret.
 template <typename Text>
 struct Occurrence {
     Kind kind = Kind::kRefused;
     Cause cause = Cause::kUnknown;  // not of kConnected
     std::uint8_t code = 0;          // the protocol's; 0: none
     Text client_id{};
-    Text name{};  // of its device, certificate or key; in a refusal only claimed
-    Text detail{};
+    Text name{};    // of its device, certificate or key; in a refusal only claimed
+    Text detail{};  // with an objection, the topic or filter that was denied
     Text address{};
     Text listener{};
     std::uint64_t epoch = 0;    // 0: it never had the session
     std::uint64_t time_ms = 0;  // since 1970
+    Client client{};
+    auth::Objection objection{};  // also of a refusal or disconnect that a denial has caused
+    Text matched{};               // the filter of the objection's permission; empty: unknown
+
+    [[nodiscard]] bool is_denial() const {
+        return kind == Kind::kDenied || objection.kind != auth::Objection::Kind::kNone;
+    }
+    // The key of the device or user as which it has logged in; empty: none.
+    [[nodiscard]] std::string_view device() const {
+        if (client.login == Client::Login::kNone) {
+            return {};
+        }
+        return name.empty() ? client_id : name;
+    }
 };
 using Note = Occurrence<std::string_view>;
 
@@ -47,6 +78,7 @@ struct Event : Occurrence<std::string> {
     std::uint64_t first_ms = 0;
     std::uint64_t count = 1;
     bool client_id_cut = false;
+    bool detail_cut = false;
     std::string node;  // set when the events of several nodes are gathered
 };
 
@@ -57,9 +89,9 @@ public:
     History(std::size_t events_max, std::uint64_t seed);
     ~History();
 
-    // Effect: stores the event, with long texts truncated. A refusal is also filed under its name.
-    // The string that `note.listener` views must outlive the history.
-    void add(const Note& note);
+    // Effect: stores `count` repeats of the event, with long texts truncated. The string that
+    // `note.listener` views must outlive the history.
+    void add(const Note& note, std::uint32_t count = 1);
 
     // The events filed under `key`, in no particular order.
     [[nodiscard]] std::vector<Event> of(std::string_view key) const;
@@ -68,13 +100,18 @@ public:
     // The newest refusals whose client id, name or address begins with `prefix`, newest first.
     // Reads all shelves.
     [[nodiscard]] std::vector<Event> refusals(std::string_view prefix, std::size_t limit) const;
+    // As refusals(), for the events that are denials.
+    [[nodiscard]] std::vector<Event> denials(std::string_view prefix, std::size_t limit) const;
     [[nodiscard]] std::size_t memory_bytes() const;
 
 private:
     struct Record;
     struct Shelf;
 
-    void file(std::string_view key, const Record& record);
+    // `sender`: as in Shelf::senders.
+    void file(std::string_view key, const Record& record, std::uint32_t sender);
+    [[nodiscard]] std::vector<Event> newest(bool (*wanted)(const Record&), std::string_view prefix,
+                                            std::size_t limit) const;
 
     std::vector<std::unique_ptr<Shelf>> shelves_;
     std::size_t shelves_used_ = 0;

@@ -423,7 +423,11 @@ Verdict Authenticator::decide(std::uint64_t nonce, const std::shared_ptr<Attempt
         // By a record of seconds ago; a secret may be new since.
         return ask_past_cache(nonce, attempt);
     }
-    return deny(denial, presented, key);
+    const auto product = catalogue->product(key.substr(0, key.find('/')));
+    return deny(denial, presented, key, 0,
+                claim.scheme == Scheme::kPassword
+                    ? auth::explain_password(denial, listener.schemes, product.get(), device)
+                    : std::string_view{});
 }
 
 // `after_proof`: what a client is told when SCRAM has proven it. Until then it is told nothing, has

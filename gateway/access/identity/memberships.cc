@@ -315,7 +315,7 @@ std::shared_ptr<const auth::Policy> Memberships::given_policy(const Membership& 
     Compiled& kept = policies_[{product.name, membership.listener.get(), mode}];
     if (kept.policy == nullptr || kept.product != current) {
         const auto given = own_topics(product.features);
-        const auth::Policy::List lists[] = {given, product.permissions, of_listener};
+        const auth::Policy::List lists[] = {given, {}, product.permissions, of_listener};
         kept = Compiled{current, auth::Policy::compile(lists, mode)};
     }
     return kept.policy;

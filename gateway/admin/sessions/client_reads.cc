@@ -176,4 +176,9 @@ void list_refusals(const SharedRequest& request) {
                                        pass_on_to(request));
 }
 
+void list_denials(const SharedRequest& request) {
+    request->context.presence.denials({request->query("prefix"), request->page.max},
+                                      pass_on_to(request));
+}
+
 }  // namespace causeway::sessions

@@ -13,6 +13,8 @@ namespace causeway::sessions {
 // Limits of one question or answer, so that api::Questions can carry it whatever the ids are.
 inline constexpr std::size_t kRowsAskedMax = 1'024;
 inline constexpr std::size_t kIdBytesAskedMax = std::size_t{512} * 1024;
+// Of one device's connections, `client why` is told this many.
+inline constexpr std::size_t kDeviceConnectionsMax = 10;
 
 // A row has a `client_id` and an `epoch`.
 template <typename Row>

@@ -2,23 +2,53 @@
 
 #include <algorithm>
 #include <array>
-#include <iterator>
 #include <limits>
+#include <map>
 #include <tuple>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
+#include "gateway/access/auth/device.h"
+#include "gateway/access/history/wording.h"
+
 namespace causeway::sessions {
 namespace {
 
-constexpr std::array<const char*, 3> kEventKinds = {"connected", "disconnected", "refused"};
+// The words of each enumeration, in its order.
+constexpr std::array kEventKinds = {"connected", "disconnected", "refused", "denied"};
+constexpr std::array kProtocolWords = {"", "3.1", "3.1.1", "5.0", "http", "coap"};
+constexpr std::array kLoginWords = {"", "device", "user"};
+constexpr std::array kObjectionWords = {"",       "not_allowed", "denied",    "qos",
+                                        "retain", "too_wide",    "hub_topic", "reserved"};
+constexpr std::array kSourceWords = {"listener", "product", "device", "login"};
 // A connect that is later than a takeover by more than this did not cause it.
 constexpr std::uint64_t kTakeoverMs = 20'000;
 
+template <typename Words, typename Value>
+const char* word_for(const Words& words, Value value) {
+    return words[static_cast<std::size_t>(value)];
+}
+
+// Leaves `value` alone if the object lacks the key, or has a word of a later version there.
+template <typename Words, typename Value>
+void read_word(const nlohmann::json& object, const char* key, const Words& words, Value& value) {
+    const auto at = std::find(words.begin(), words.end(), object.value(key, ""));
+    if (at != words.end()) {
+        value = static_cast<Value>(at - words.begin());
+    }
+}
+
+// Within one millisecond, a connection begins, is denied something, and ends in this order.
+std::pair<std::uint64_t, int> moment_of(const history::Event& event) {
+    constexpr std::array kOrderOfKinds = {0, 2, 3, 1};
+    return {event.time_ms, kOrderOfKinds[static_cast<std::size_t>(event.kind)]};
+}
+
 auto likeness(const history::Event& event) {
     return std::tie(event.kind, event.cause, event.code, event.client_id, event.name, event.detail,
-                    event.address, event.listener, event.node);
+                    event.address, event.listener, event.node, event.client, event.objection,
+                    event.matched);
 }
 
 // Null: it is forgotten, or on a node that did not answer.
@@ -34,6 +64,75 @@ const history::Event* successor_of(const history::Event& ended, const Events& ev
         }
     }
     return found;
+}
+
+// Sorts the connects and disconnects of one client id among the places that they have.
+void order_by_epoch(const std::vector<history::Event*>& places) {
+    Events by_epoch;
+    for (const history::Event* one : places) {
+        by_epoch.push_back(*one);
+    }
+    std::stable_sort(by_epoch.begin(), by_epoch.end(), [](const auto& a, const auto& b) {
+        return std::tie(a.epoch, a.kind) > std::tie(b.epoch, b.kind);
+    });
+    for (std::size_t i = 0; i < places.size(); ++i) {
+        history::Event& one = *places[i];
+        one = by_epoch[i];
+        const history::Event* taker =
+            one.cause == history::Cause::kTakenOver ? successor_of(one, by_epoch) : nullptr;
+        if (taker != nullptr) {
+            one.detail = "from " + taker->address + " at node " + taker->node;
+        }
+    }
+}
+
+// The key `denied` of an event, in the API and between nodes.
+nlohmann::json denial_json(const history::Event& event) {
+    const auth::Objection& objection = event.objection;
+    const char* action = event.cause == history::Cause::kSubscribeDenied ? "subscribe"
+                         : event.cause == history::Cause::kWillDenied    ? "will"
+                                                                         : "publish";
+    nlohmann::json json{{"action", action},
+                        {"topic", event.detail},
+                        {"qos", objection.qos},
+                        {"retain", objection.retain},
+                        {"because", word_for(kObjectionWords, objection.kind)}};
+    if (event.detail_cut) {
+        json["topic_cut"] = true;
+    }
+    if (objection.kind != auth::Objection::Kind::kHubTopic &&
+        objection.kind != auth::Objection::Kind::kReserved) {
+        json["source"] = word_for(kSourceWords, objection.source);
+    }
+    if (objection.permission != 0) {
+        json["permission"] = objection.permission;
+    }
+    if (!event.matched.empty()) {
+        json["permission_topic"] = event.matched;
+    }
+    return json;
+}
+
+void read_denial(const nlohmann::json& json, history::Event& event) {
+    auth::Objection& objection = event.objection;
+    read_word(json, "because", kObjectionWords, objection.kind);
+    read_word(json, "source", kSourceWords, objection.source);
+    objection.permission = json.value("permission", std::uint8_t{0});
+    json.at("qos").get_to(objection.qos);
+    json.at("retain").get_to(objection.retain);
+    event.matched = json.value("permission_topic", "");
+    event.detail_cut = json.value("topic_cut", false);
+}
+
+// Adds the keys that an event has alike in the API and between nodes.
+void add_protocol_and_denial(const history::Event& event, nlohmann::json& json) {
+    if (event.client.protocol != history::Client::Protocol::kUnknown) {
+        json["protocol"] = protocol_name(event.client.protocol);
+        json["websocket"] = event.client.websocket;
+    }
+    if (event.objection.kind != auth::Objection::Kind::kNone) {
+        json["denied"] = denial_json(event);
+    }
 }
 
 }  // namespace
@@ -54,42 +153,48 @@ Events folded(Events events) {
         sum.time_ms = std::max(sum.time_ms, one.time_ms);
         sum.epoch = std::max(sum.epoch, one.epoch);
     }
-    std::stable_sort(all.begin(), all.end(), [](const auto& a, const auto& b) {
-        return std::tie(a.time_ms, a.kind) > std::tie(b.time_ms, b.kind);
-    });
+    std::stable_sort(all.begin(), all.end(),
+                     [](const auto& a, const auto& b) { return moment_of(a) > moment_of(b); });
     return all;
 }
 
 Events story_of(Events events) {
     events = folded(std::move(events));
-    const auto was_in = [](const history::Event& one) {
-        return one.kind != history::Kind::kRefused;
-    };
-    Events by_epoch;
-    std::copy_if(events.begin(), events.end(), std::back_inserter(by_epoch), was_in);
-    std::stable_sort(by_epoch.begin(), by_epoch.end(), [](const auto& a, const auto& b) {
-        return std::tie(a.epoch, a.kind) > std::tie(b.epoch, b.kind);
-    });
-    auto next = by_epoch.begin();
+    // Each set counts its own epochs, so only those of one client id can be compared.
+    std::map<std::string, std::vector<history::Event*>> places;
     for (history::Event& one : events) {
-        if (was_in(one)) {
-            one = *next++;
+        if ((one.kind == history::Kind::kConnected || one.kind == history::Kind::kDisconnected) &&
+            !is_translated(one)) {
+            places[one.client_id].push_back(&one);
         }
-        if (one.cause != history::Cause::kTakenOver) {
-            continue;
-        }
-        if (const history::Event* taker = successor_of(one, by_epoch)) {
-            one.detail.assign("from ")
-                .append(taker->address)
-                .append(" at node ")
-                .append(taker->node);
-        }
+    }
+    for (const auto& of_client : places) {
+        order_by_epoch(of_client.second);
     }
     return events;
 }
 
+std::string protocol_in_words(std::string_view protocol, bool websocket) {
+    if (protocol.empty()) {
+        return {};
+    }
+    if (protocol == "http" || protocol == "coap") {
+        return protocol == "http" ? "HTTP" : "CoAP";
+    }
+    return std::string("MQTT ").append(protocol).append(websocket ? " over WebSocket" : "");
+}
+
+std::string_view protocol_name(history::Client::Protocol protocol) {
+    return word_for(kProtocolWords, protocol);
+}
+
+bool is_translated(const history::Event& event) {
+    return event.client.protocol == history::Client::Protocol::kHttp ||
+           event.client.protocol == history::Client::Protocol::kCoap;
+}
+
 nlohmann::json event_in_words(const history::Event& event) {
-    nlohmann::json json{{"kind", kEventKinds[static_cast<std::size_t>(event.kind)]},
+    nlohmann::json json{{"kind", word_for(kEventKinds, event.kind)},
                         {"time_ms", event.time_ms},
                         {"first_ms", event.first_ms},
                         {"count", event.count},
@@ -108,8 +213,8 @@ nlohmann::json event_in_words(const history::Event& event) {
         put("reason", "it was let in");
     } else {
         put("cause", history::name(event.cause));
-        put("reason", history::reason(event.cause, event.detail));
-        put("remedy", history::remedy(event.cause, event.detail));
+        put("reason", history::reason(event));
+        put("remedy", history::remedy(event));
     }
     if (event.client_id_cut) {
         json["client_id_cut"] = true;
@@ -117,6 +222,13 @@ nlohmann::json event_in_words(const history::Event& event) {
     if (event.code != 0) {
         json["code"] = event.code;
     }
+    if (const auto key = auth::parse_device_key(event.device())) {
+        json["identity"] = {{"product", key->product}, {"device", key->name}};
+        if (event.client.login == history::Client::Login::kUser) {
+            json["identity"]["user"] = event.device();
+        }
+    }
+    add_protocol_and_denial(event, json);
     return json;
 }
 
@@ -136,7 +248,9 @@ nlohmann::json pack_events(const Events& events) {
                           {"first_epoch", one.first_epoch},
                           {"time_ms", one.time_ms},
                           {"first_ms", one.first_ms},
-                          {"count", one.count}});
+                          {"count", one.count},
+                          {"login", word_for(kLoginWords, one.client.login)}});
+        add_protocol_and_denial(one, packed.back());
     }
     return packed;
 }
@@ -162,6 +276,13 @@ void unpack_events(const nlohmann::json& packed, const std::string& node, Events
         one.at("time_ms").get_to(event.time_ms);
         one.at("first_ms").get_to(event.first_ms);
         one.at("count").get_to(event.count);
+        // Programs up to 1.18 send none of the rest.
+        read_word(one, "protocol", kProtocolWords, event.client.protocol);
+        read_word(one, "login", kLoginWords, event.client.login);
+        event.client.websocket = one.value("websocket", false);
+        if (one.contains("denied")) {
+            read_denial(one.at("denied"), event);
+        }
         out.push_back(std::move(event));
     }
 }

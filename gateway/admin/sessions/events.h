@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <nlohmann/json_fwd.hpp>
@@ -14,9 +15,16 @@ using Events = std::vector<history::Event>;
 
 // Sorts events newest first, and merges the repeats that different loops of a node have seen.
 [[nodiscard]] Events folded(Events events);
-// As folded(), for the events of one client. Its connections stand in their true order whatever the
-// nodes' clocks say, and a takeover names the connection that took over.
+// As folded(), for the events of one client or device. The connections of each client id stand in
+// their true order whatever the nodes' clocks say, and a takeover names the one that took over.
 [[nodiscard]] Events story_of(Events events);
+
+// For people, such as "MQTT 5.0 over WebSocket", from the two keys of the API. Empty: unknown.
+[[nodiscard]] std::string protocol_in_words(std::string_view protocol, bool websocket);
+// The value of the key `protocol`; empty: unknown.
+[[nodiscard]] std::string_view protocol_name(history::Client::Protocol protocol);
+// Whether it is of HTTP or CoAP, whose events bear the device's key in place of a client id.
+[[nodiscard]] bool is_translated(const history::Event& event);
 
 // An event as the API shows it.
 [[nodiscard]] nlohmann::json event_in_words(const history::Event& event);

@@ -71,6 +71,7 @@ struct LiveFacts {
     mqtt::Version version{};
     bool tls = false;
     bool websocket = false;
+    bool user = false;
     std::string translated;
 };
 
@@ -89,6 +90,7 @@ LiveFacts live_facts(net::Connection& connection) {
         channel.certificate() == nullptr ? 0 : channel.certificate()->trust.end_s();
     if (membership != nullptr) {
         facts.scheme = auth::name(membership->proof.scheme);
+        facts.user = membership->proof.user;
     } else if (facts.certificate_end_s != 0) {
         facts.scheme = auth::name(auth::Scheme::kX509);
     } else if (tls != nullptr && tls->peer()) {
@@ -140,6 +142,9 @@ Json live_json(const LiveFacts& facts, const std::string& node) {
         who["product"] = key->product;
         who["device"] = key->name;
     }
+    if (facts.user) {
+        who["user"] = facts.device;
+    }
     if (!facts.username.empty()) {
         who["username"] = facts.username;
     }
@@ -157,6 +162,7 @@ Json live_json(const LiveFacts& facts, const std::string& node) {
 // What one loop says to any of the questions.
 struct LoopSays {
     std::vector<LiveFacts> connections;
+    std::vector<LiveFacts> of_device;
     std::vector<std::pair<std::string, std::string>> devices;  // keys and client ids
     bool more = false;
     Events events;
@@ -217,6 +223,10 @@ LoopSays loop_remembers(net::Connections& all, const ClientQuestion& asked) {
     if (!asked.ids.empty()) {
         says.events = all.past().of(asked.ids.front());
         says.forgotten_ms = all.past().forgotten_ms(asked.ids.front());
+        for (net::Connection* one :
+             all.roster().of_device(asked.ids.front(), kDeviceConnectionsMax)) {
+            says.of_device.push_back(live_facts(*one));
+        }
     }
     return says;
 }
@@ -227,8 +237,15 @@ LoopSays loop_refused(net::Connections& all, const ClientQuestion& asked) {
     return says;
 }
 
+LoopSays loop_denied(net::Connections& all, const ClientQuestion& asked) {
+    LoopSays says;
+    says.events = all.past().denials(asked.prefix, asked.limit);
+    return says;
+}
+
 std::string node_answer(std::vector<LoopSays> loops, const ClientQuestion& asked) {
     std::vector<ConnectedPage<LiveFacts>> pages;
+    std::vector<ConnectedPage<LiveFacts>> of_device;
     Events events;
     std::uint64_t forgotten_ms = 0;
     Json devices = Json::object();
@@ -239,6 +256,7 @@ std::string node_answer(std::vector<LoopSays> loops, const ClientQuestion& asked
             }
         }
         pages.push_back({std::move(one.connections), one.more});
+        of_device.push_back({std::move(one.of_device), false});
         events.insert(events.end(), one.events.begin(), one.events.end());
         forgotten_ms = std::max(forgotten_ms, one.forgotten_ms);
     }
@@ -253,6 +271,10 @@ std::string node_answer(std::vector<LoopSays> loops, const ClientQuestion& asked
                 {"started_ms", asked.started_ms}};
     for (const LiveFacts& facts : page.rows) {
         answer["connections"].push_back(live_json(facts, asked.own_node));
+    }
+    const auto device_page = merge_connected(std::move(of_device), kDeviceConnectionsMax);
+    for (const LiveFacts& facts : device_page.rows) {
+        answer["device_connections"].push_back(live_json(facts, asked.own_node));
     }
     return api::compact_json(answer);
 }
@@ -302,6 +324,7 @@ void answer_about_clients(io::Loop& loop, api::Questions& questions, net::Gatewa
     add("client-kick", loop_kicks);
     add("client-history", loop_remembers);
     add("client-refusals", loop_refused);
+    add("client-denials", loop_denied);
 }
 
 }  // namespace causeway::sessions

@@ -29,28 +29,45 @@ struct HeardConnection {  // NOLINT(bugprone-exception-escape): a null of nlohma
 // What all nodes say to a question.
 struct HeardOfClients {
     ConnectedPage<HeardConnection> page;
-    Evidence evidence;  // its events, and what it has of nodes
+    std::vector<ConnectedPage<HeardConnection>> of_device;  // one for each node
+    Evidence evidence;                                      // its events, and what it has of nodes
 };
 
 // Throws nlohmann's exceptions.
-ConnectedPage<HeardConnection> hear_node(const api::NodeSays& says, Evidence& evidence) {
-    Json answer = api::parse_json(says.text.value_or("{}"));
-    ConnectedPage<HeardConnection> page;
-    answer.at("more").get_to(page.more);
-    for (Json& one : answer.at("connections")) {
-        HeardConnection& row = page.rows.emplace_back();
+std::vector<HeardConnection> hear_connections(Json all, const std::string& node) {
+    std::vector<HeardConnection> rows;
+    for (Json& one : all) {
+        HeardConnection& row = rows.emplace_back();
         one.at("client_id").get_to(row.client_id);
         one.at("epoch").get_to(row.epoch);
-        row.live.node = says.node;
+        row.live.node = node;
         one.at("address").get_to(row.live.address);
         one.at("connected_ms").get_to(row.live.since_ms);
         one.at("counters").at("denied_publishes").get_to(row.live.denied_publishes);
         // Programs up to 1.17 do not count these.
         row.live.refused_publishes =
             one.at("counters").value("refused_publishes", std::uint64_t{0});
+        row.live.client_id = row.client_id;
+        row.live.protocol =
+            protocol_in_words(one.value("protocol", ""), one.value("websocket", false));
+        if (const Json& who = one.at("identity"); who.contains("device")) {
+            row.live.device = who.value("product", "") + "/" + who.value("device", "");
+        }
         one.erase("epoch");
         row.json = std::move(one);
     }
+    return rows;
+}
+
+// Returns the node's connections, and adds the rest to `heard`. Throws nlohmann's exceptions.
+ConnectedPage<HeardConnection> hear_node(const api::NodeSays& says, HeardOfClients& heard) {
+    Json answer = api::parse_json(says.text.value_or("{}"));
+    Evidence& evidence = heard.evidence;
+    ConnectedPage<HeardConnection> page;
+    answer.at("more").get_to(page.more);
+    page.rows = hear_connections(std::move(answer.at("connections")), says.node);
+    heard.of_device.push_back(
+        {hear_connections(answer.value("device_connections", Json::array()), says.node), false});
     unpack_events(answer.at("events"), says.node, evidence.events);
     evidence.forgotten_ms =
         std::max(evidence.forgotten_ms, answer.at("forgotten_ms").get<std::uint64_t>());
@@ -70,7 +87,7 @@ void ask_gateways(api::Questions& questions, std::string_view word, const Json& 
         std::vector<ConnectedPage<HeardConnection>> pages;
         for (const api::NodeSays& says : all) {
             try {
-                pages.push_back(hear_node(says, heard.evidence));
+                pages.push_back(hear_node(says, heard));
             } catch (const Json::exception&) {
                 heard.evidence.missing_nodes.push_back(says.node);
             }
@@ -97,6 +114,18 @@ Json events_in_words(const Events& events, std::size_t limit) {
         all.push_back(event_in_words(events[i]));
     }
     return all;
+}
+
+// Asks for the newest events of one sort, and answers with them under `key`.
+void ask_for_newest(api::Questions& questions, const char* key, const RefusalsQuery& query,
+                    Presence::Done done) {
+    auto take = [key, limit = query.limit, done = std::move(done)](HeardOfClients& heard) mutable {
+        const Events newest = folded(std::move(heard.evidence.events));
+        done(with_missing_nodes({{key, events_in_words(newest, limit)}},
+                                heard.evidence.missing_nodes));
+    };
+    ask_gateways(questions, std::string("client-") + key,
+                 {{"prefix", to_base64(query.prefix)}, {"limit", query.limit}}, std::move(take));
 }
 
 struct ConnectionSearch {
@@ -142,18 +171,21 @@ void search_connections(api::Questions& questions,
 void explain_with_registry(net::Shard& shard, io::Loop& loop, Evidence evidence,
                            Presence::Done done) {
     evidence.catalogue = shard.memberships().known_catalogue();
-    const std::string key = evidence.live ? "" : device_in_question(evidence);
+    const std::string key = evidence.is_connected() ? "" : device_in_question(evidence);
     auto conclude = [&loop, known = std::move(evidence),
                      done = std::move(done)](const auth::DeviceLookup& lookup) mutable {
         known.device = lookup;
         loop.post([all = std::move(known), answer = std::move(done)]() mutable {
             all.now_ms = io::SystemClock().wall_ms();
             const Explanation said = explain(all);
-            answer(with_missing_nodes({{"client_id", all.client_id},
-                                       {"connected", all.live.has_value()},
-                                       {"cause", said.cause},
-                                       {"why", said.sentence}},
-                                      all.missing_nodes));
+            Json body{{"client_id", all.client_id},
+                      {"connected", all.is_connected()},
+                      {"cause", said.cause},
+                      {"why", said.sentence}};
+            if (said.denial) {
+                body["denial"] = event_in_words(*said.denial);
+            }
+            answer(with_missing_nodes(std::move(body), all.missing_nodes));
         });
     };
     if (key.empty()) {
@@ -212,13 +244,11 @@ void Presence::history(const std::string& id, Done done) {
 }
 
 void Presence::refusals(const RefusalsQuery& query, Done done) {
-    auto take = [limit = query.limit, done = std::move(done)](HeardOfClients& heard) mutable {
-        const Events newest = folded(std::move(heard.evidence.events));
-        done(with_missing_nodes({{"refusals", events_in_words(newest, limit)}},
-                                heard.evidence.missing_nodes));
-    };
-    ask_gateways(questions_, "client-refusals",
-                 {{"prefix", to_base64(query.prefix)}, {"limit", query.limit}}, std::move(take));
+    ask_for_newest(questions_, "refusals", query, std::move(done));
+}
+
+void Presence::denials(const RefusalsQuery& query, Done done) {
+    ask_for_newest(questions_, "denials", query, std::move(done));
 }
 
 void Presence::why(const std::string& id, SessionFacts session, Done done) {
@@ -228,12 +258,25 @@ void Presence::why(const std::string& id, SessionFacts session, Done done) {
         evidence.client_id = id;
         evidence.session = session;
         evidence.events = story_of(std::move(evidence.events));
+        Json connections = Json::array();
         if (!heard.page.rows.empty()) {
             evidence.live = heard.page.rows.front().live;
+            connections.push_back(std::move(heard.page.rows.front().json));
         }
+        auto of_device = merge_connected(std::move(heard.of_device), kDeviceConnectionsMax);
+        for (HeardConnection& row : of_device.rows) {
+            if (row.client_id != id) {
+                evidence.under_other_ids.push_back(std::move(row.live));
+                connections.push_back(std::move(row.json));
+            }
+        }
+        Done finish = [all = std::move(connections), to = std::move(done)](Json body) mutable {
+            body["connections"] = std::move(all);
+            to(std::move(body));
+        };
         net::Shard& shard = *gateway_.shards().front();
         shard.loop().post([&shard, &loop = loop_, known = std::move(evidence),
-                           answer = std::move(done)]() mutable {
+                           answer = std::move(finish)]() mutable {
             explain_with_registry(shard, loop, std::move(known), std::move(answer));
         });
     };

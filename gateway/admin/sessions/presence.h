@@ -51,7 +51,9 @@ public:
     void history(const std::string& id, Done done);
     // {"refusals"}
     void refusals(const RefusalsQuery& query, Done done);
-    // {"client_id", "connected", "cause", "why"}
+    // {"denials"}
+    void denials(const RefusalsQuery& query, Done done);
+    // {"client_id", "connected", "cause", "why", "connections"}, and perhaps "denial"
     void why(const std::string& id, SessionFacts session, Done done);
 
 private:

@@ -68,6 +68,7 @@ void show_client(const SharedRequest& request);
 void show_history(const SharedRequest& request);
 void show_why(const SharedRequest& request);
 void list_refusals(const SharedRequest& request);
+void list_denials(const SharedRequest& request);
 
 // client_changes.cc
 void kick_client(const SharedRequest& request);

@@ -6,6 +6,8 @@
 
 #include "core/base/one_line.h"
 #include "gateway/access/auth/authenticate.h"
+#include "gateway/access/history/wording.h"
+#include "gateway/admin/sessions/connected_page.h"
 
 namespace causeway::sessions {
 namespace {
@@ -55,16 +57,54 @@ std::string key_for_shell(const std::string& key) {
     return word + "'";
 }
 
+// Null: the client has no connect, disconnect or refusal.
+const history::Event* last_change_in(const Events& events) {
+    const auto found = std::find_if(events.begin(), events.end(), [](const history::Event& one) {
+        return one.kind != history::Kind::kDenied;
+    });
+    return found == events.end() ? nullptr : &*found;
+}
+
+bool has_other_id(const history::Event& event, const std::string& client_id) {
+    return !event.client_id.empty() && !event.client_id_cut && event.client_id != client_id;
+}
+
+// Whether the denial is of this connection, or has lately ended an earlier one with its client id.
+bool concerns(const history::Event& denial, const Evidence::Live& live, std::uint64_t now_ms) {
+    return !has_other_id(denial, live.client_id) &&
+           (denial.time_ms >= live.since_ms ||
+            (denial.kind == history::Kind::kDisconnected && denial.time_ms + kPatternMs >= now_ms));
+}
+
+// Null: there is no denial, or only of connections that later ones have replaced.
+const history::Event* current_denial(const Evidence& known) {
+    bool replaced = false;
+    for (const history::Event& one : known.events) {
+        const auto is_its = [&](const auto& live) { return concerns(one, live, known.now_ms); };
+        if (one.is_denial() && (!replaced || (known.live && is_its(*known.live)) ||
+                                std::ranges::any_of(known.under_other_ids, is_its))) {
+            return &one;
+        }
+        replaced = replaced || one.kind == history::Kind::kConnected ||
+                   one.kind == history::Kind::kRefused;
+    }
+    return nullptr;
+}
+
 class Inquiry {
 public:
     explicit Inquiry(const Evidence& evidence)
         : known_(evidence),
           device_(device_in_question(evidence)),
-          last_(evidence.events.empty() ? nullptr : &evidence.events.front()) {}
+          last_(last_change_in(evidence.events)),
+          denial_(current_denial(evidence)) {}
 
     [[nodiscard]] Explanation result() const {
         if (known_.live) {
-            return shared_id().value_or(connected(*known_.live));
+            return shared_id(*known_.live).value_or(connected(*known_.live));
+        }
+        if (!known_.under_other_ids.empty()) {
+            return connected_under_other_id(known_.under_other_ids.front());
         }
         if (auto barred = kept_out()) {
             return *barred;
@@ -101,17 +141,18 @@ private:
         return time_between(at_ms, known_.now_ms) + " ago";
     }
 
-    [[nodiscard]] bool is_recent_end(const history::Event& event) const {
-        return event.kind == history::Kind::kDisconnected &&
+    [[nodiscard]] bool is_recent_end(const history::Event& event,
+                                     const Evidence::Live& live) const {
+        return event.kind == history::Kind::kDisconnected && !has_other_id(event, live.client_id) &&
                event.time_ms + kPatternMs >= known_.now_ms;
     }
 
-    [[nodiscard]] std::optional<Explanation> shared_id() const {
+    [[nodiscard]] std::optional<Explanation> shared_id(const Evidence::Live& live) const {
         std::uint64_t count = 0;
         std::uint64_t first_ms = known_.now_ms;
         std::set<std::string> addresses;
         for (const history::Event& one : known_.events) {
-            if (is_recent_end(one) && one.cause == Cause::kTakenOver) {
+            if (is_recent_end(one, live) && one.cause == Cause::kTakenOver) {
                 count += one.count;
                 first_ms = std::min(first_ms, one.first_ms);
                 if (addresses.size() < 3) {
@@ -129,22 +170,58 @@ private:
                    "give each client an id of its own");
     }
 
+    [[nodiscard]] std::string connection_in_words(const Evidence::Live& live) const {
+        std::string text = "has been connected to node " + live.node;
+        const std::string& who = live.device.empty() ? known_.session.user : live.device;
+        if (!who.empty() && who != known_.client_id) {
+            text += " as " + who;
+        }
+        if (!known_.live) {
+            text += " under the client id " + first_words(live.client_id, kNameInSentenceMax);
+        }
+        text += " from " + live.address + (live.protocol.empty() ? "" : " with " + live.protocol) +
+                " for " + time_between(live.since_ms, known_.now_ms);
+        const std::size_t all = known_.under_other_ids.size() + (known_.live ? 1 : 0);
+        if (all > 1) {
+            text +=
+                all >= kDeviceConnectionsMax ? " (the device has at least " : " (the device has ";
+            text += std::to_string(all) + " connections)";
+        }
+        return text;
+    }
+
+    // `client_id` is the one that the sentence has named so far.
+    [[nodiscard]] std::string denial_in_words(const std::string& client_id) const {
+        const std::string count = std::to_string(denial_->count);
+        if (denial_->cause == Cause::kNotStored) {
+            return "the hub had no room for " + count + " of its publishes";
+        }
+        std::string text = history::reason(*denial_) + " (";
+        if (has_other_id(*denial_, client_id) && !is_translated(*denial_)) {
+            text += "client id " + first_words(denial_->client_id, kNameInSentenceMax) + ", ";
+        }
+        return text + (denial_->count == 1 ? "" : count + " times, last ") + ago(denial_->time_ms) +
+               ")";
+    }
+
     [[nodiscard]] Explanation connected(const Evidence::Live& live) const {
-        const std::string as = known_.session.user.empty() ? "" : " as " + known_.session.user;
-        const std::string state = "has been connected to node " + live.node + as + " from " +
-                                  live.address + " for " +
-                                  time_between(live.since_ms, known_.now_ms);
+        const std::string state = connection_in_words(live);
         std::array<std::uint64_t, history::kCauses> ends{};
         for (const history::Event& one : known_.events) {
             std::uint64_t& count = ends[static_cast<std::size_t>(one.cause)];
-            count += is_recent_end(one) && one.cause != Cause::kDisconnect ? one.count : 0;
+            count += is_recent_end(one, live) && one.cause != Cause::kDisconnect ? one.count : 0;
             if (count >= kEndsOfPattern) {
-                return say("unstable",
-                           state + ", but keeps losing its connection because " +
-                               history::reason(one.cause, one.detail),
-                           history::remedy(one.cause, one.detail));
+                return say(
+                    "unstable",
+                    state + ", but keeps losing its connection because " + history::reason(one),
+                    history::remedy(one));
             }
         }
+        if (denial_ != nullptr) {
+            return say("connected", state + ", but " + denial_in_words(live.client_id),
+                       history::remedy(*denial_));
+        }
+        // The counters remain where the history has forgotten, or is of an older node.
         if (live.refused_publishes > live.denied_publishes) {
             return say("connected",
                        state + ", but the hub had no room for " +
@@ -158,6 +235,22 @@ private:
                        "compare them with the topics that it uses");
         }
         return say("connected", state, {});
+    }
+
+    // One client of a device being online must not hide that another has just failed.
+    [[nodiscard]] Explanation connected_under_other_id(const Evidence::Live& live) const {
+        const bool failed =
+            last_ != nullptr &&
+            (last_->kind == history::Kind::kRefused ||
+             (last_->kind == history::Kind::kDisconnected && !under_other_id(*last_) &&
+              !is_translated(*last_) && last_->cause != Cause::kDisconnect));
+        if (!failed) {
+            return shared_id(live).value_or(connected(live));
+        }
+        return say(
+            history::name(last_->cause),
+            connection_in_words(live) + ", but another of its clients " + end_in_words(*last_),
+            history::remedy(*last_));
     }
 
     [[nodiscard]] Explanation banned(const auth::Ban& ban) const {
@@ -208,8 +301,7 @@ private:
     }
 
     [[nodiscard]] bool under_other_id(const history::Event& event) const {
-        return !event.client_id.empty() && !event.client_id_cut &&
-               event.client_id != known_.client_id;
+        return has_other_id(event, known_.client_id);
     }
 
     // Precondition: nothing keeps it out.
@@ -232,26 +324,45 @@ private:
         return found == known_.events.end() ? nullptr : &*found;
     }
 
-    [[nodiscard]] Explanation ended(const history::Event& end) const {
-        std::string state =
+    [[nodiscard]] std::string end_in_words(const history::Event& end) const {
+        std::string text =
             end.kind == history::Kind::kRefused ? "was refused " : "was disconnected ";
         if (under_other_id(end)) {
-            state += "under the client id " + first_words(end.client_id, kNameInSentenceMax) + " ";
+            text += "under the client id " + first_words(end.client_id, kNameInSentenceMax) + " ";
         }
-        state += end.count == 1
-                     ? ago(end.time_ms)
-                     : std::to_string(end.count) + " times, last " + ago(end.time_ms) + ",";
-        state += " because " + history::reason(end.cause, end.detail);
+        text += end.count == 1
+                    ? ago(end.time_ms)
+                    : std::to_string(end.count) + " times, last " + ago(end.time_ms) + ",";
+        return text + " because " + history::reason(end);
+    }
+
+    // Such as "(user users/ann, MQTT 5.0) "; empty: nothing is known beyond the id.
+    [[nodiscard]] std::string who_it_was(const history::Event& event) const {
+        std::string text =
+            protocol_in_words(protocol_name(event.client.protocol), event.client.websocket);
+        if (const std::string key(event.device()); !key.empty() && key != known_.client_id) {
+            const bool user = event.client.login == history::Client::Login::kUser;
+            text = (user ? "user " : "device ") + key + (text.empty() ? "" : ", " + text);
+        }
+        return text.empty() ? text : "(" + text + ") ";
+    }
+
+    [[nodiscard]] Explanation ended(const history::Event& end) const {
+        std::string state = who_it_was(end) + end_in_words(end);
         if (end.cause == Cause::kForeignSession && !under_other_id(end) &&
             !known_.session.user.empty()) {
             state += ", namely " + known_.session.user;
         }
-        std::string remedy(history::remedy(end.cause, end.detail));
+        std::string remedy = history::remedy(end);
         if (is_mended(end.cause)) {
             remedy = "that is no longer so, and it only has to connect again";
         } else if (const history::Event* root = root_of(end)) {
-            state += ", and before that because " + history::reason(root->cause, root->detail);
-            remedy = history::remedy(root->cause, root->detail);
+            state += ", and before that because " + history::reason(*root);
+            remedy = history::remedy(*root);
+        } else if (denial_ != nullptr && denial_->cause != end.cause) {
+            const bool normal = end.cause == Cause::kDisconnect;
+            state += (normal ? ", but " : ", and ") + denial_in_words(end.client_id);
+            remedy = (normal ? "" : remedy + "; ") + history::remedy(*denial_);
         }
         if (end.time_ms < std::max(known_.forgotten_ms, known_.started_ms)) {
             remedy += " (later events may be forgotten)";
@@ -306,7 +417,8 @@ private:
 
     const Evidence& known_;
     std::string device_;
-    const history::Event* last_;
+    const history::Event* last_;    // as last_change_in() gives it
+    const history::Event* denial_;  // as current_denial() gives it
 };
 
 }  // namespace
@@ -327,6 +439,12 @@ std::string device_in_question(const Evidence& evidence) {
     return {};
 }
 
-Explanation explain(const Evidence& evidence) { return Inquiry(evidence).result(); }
+Explanation explain(const Evidence& evidence) {
+    Explanation said = Inquiry(evidence).result();
+    if (const history::Event* denial = current_denial(evidence)) {
+        said.denial = *denial;
+    }
+    return said;
+}
 
 }  // namespace causeway::sessions

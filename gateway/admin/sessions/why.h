@@ -1,4 +1,4 @@
-// Why a client is connected or not, in one sentence with the remedy. Pure.
+// Why a client is connected or not and what it was denied, in one sentence with the remedy. Pure.
 #pragma once
 
 #include <cstdint>
@@ -27,12 +27,18 @@ struct Evidence {
         std::uint64_t since_ms = 0;
         std::uint64_t denied_publishes = 0;
         std::uint64_t refused_publishes = 0;
+        std::string client_id{};
+        std::string device{};    // its key; empty: the client is no device
+        std::string protocol{};  // as protocol_in_words() gives it
     };
+
+    [[nodiscard]] bool is_connected() const { return live || !under_other_ids.empty(); }
 
     std::string client_id;
     std::uint64_t now_ms = 0;
     std::optional<Live> live;
-    Events events;  // as story_of() gives them
+    std::vector<Live> under_other_ids;  // of the device whose key is `client_id`; only the first
+    Events events;                      // as story_of() gives them
     SessionFacts session;
     std::shared_ptr<const auth::Catalogue> catalogue;  // null: not known
     auth::DeviceLookup device;                         // of device_in_question()
@@ -45,6 +51,8 @@ struct Evidence {
 struct Explanation {
     std::string cause;
     std::string sentence;
+    // The newest denial, unless the client has connected or been refused since.
+    std::optional<history::Event> denial{};
 };
 
 // The key of the device of a known product that the client id or its last event names, or

@@ -6,9 +6,9 @@
 #include <variant>
 
 #include "core/base/check.h"
-#include "core/io/clock.h"
 #include "gateway/access/identity/refusal_log.h"
 #include "gateway/devices/server/device_scram.h"
+#include "gateway/devices/server/notes.h"
 
 namespace causeway::net {
 namespace {
@@ -66,30 +66,6 @@ std::size_t pubacks_size(std::string_view packets) {
         size += 2U + static_cast<std::uint8_t>(packets[size + 1]);
     }
     return size;
-}
-
-// The note with what the connection knows, where it says nothing itself.
-history::Note completed(history::Note note, Connection& connection) {
-    const session::Session& session = connection.session();
-    if (note.client_id.empty()) {
-        note.client_id = session.client_id();
-    }
-    if (note.name.empty()) {
-        note.name = device_of(connection);
-    }
-    // Its id is new with each connection, so nobody would find the note.
-    if (!connection.channel().listener().options.translated.empty() && !note.name.empty()) {
-        note.client_id = note.name;
-        if (note.kind != history::Kind::kConnected && note.cause == Cause::kDisconnect) {
-            note.kind = history::Kind::kDisconnected;  // also if its login was still under way
-            note.detail = "it had no more to send, as is usual in its protocol";
-        }
-    }
-    note.address = session.host();
-    note.listener = connection.channel().listener().name;
-    note.epoch = session.epoch();
-    note.time_ms = io::SystemClock().wall_ms();
-    return note;
 }
 
 void bound_connections_of(Connection& connection, Connection::Shared& shared) {

@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "gateway/devices/server/notes.h"
+
 namespace causeway::net {
 namespace {
 
@@ -93,10 +95,8 @@ void Connections::perform(Connection& connection) {
     const bool queues_changed = effects.queues.changed;
     const bool queue_room = effects.queues.room;
     const session::End end = effects.end;
-    if (end != session::End::kNone) {
-        connection.note_end({.cause = effects.cause,
-                             .code = static_cast<std::uint8_t>(effects.code),
-                             .detail = effects.detail});
+    if (end != session::End::kNone || !effects.report.denials.empty()) {
+        note_report(effects, connection, shared_.history);
     }
     effects.clear();
     if (queues_changed) {

@@ -60,7 +60,7 @@ void authenticate(Context& c, std::string_view data, Effects& out) {
         return;
     }
     if (will_denied(c)) {
-        out.detail = c.will->topic;
+        report_denied_will(c, out);
         refuse_connect(c, ReasonCode::kNotAuthorized, out, Cause::kWillDenied);
         return;
     }

@@ -51,6 +51,10 @@ WillView view_of(const mqtt::Will& will, std::string_view body) {
     return view;
 }
 
+Denied explain_will(const Context& c, const mqtt::Will& will) {
+    return explain_denial(c, Cause::kWillDenied, will.topic, will.qos, will.retain);
+}
+
 // Of a CONNECT that is refused although its client may log in.
 Cause cause_of_refusal(ReasonCode code) {
     switch (code) {
@@ -124,8 +128,10 @@ void on_connect(Context& c, const mqtt::Connect& packet, bool core_available, Ef
     if (const auto code = refusal(c, packet, core_available)) {
         c.counters->limits.topic += *code == ReasonCode::kTopicNameInvalid ? 1 : 0;  // of the will
         const Cause cause = c.peer.may_connect ? cause_of_refusal(*code) : Cause::kNoCredentials;
-        if (cause == Cause::kWillDenied || cause == Cause::kTopicLimit) {
-            out.detail = packet.will->topic;
+        if (cause == Cause::kWillDenied) {
+            out.report.denials.push_back(explain_will(c, *packet.will));
+        } else if (cause == Cause::kTopicLimit) {
+            out.report.detail = packet.will->topic;
         }
         refuse_connect(c, *code, out, cause);
         return;
@@ -177,6 +183,8 @@ void on_connect(Context& c, const mqtt::Connect& packet, bool core_available, Ef
             c.will = std::make_unique<LeftWill>(
                 LeftWill{std::string(packet.will->topic), packet.will->qos, packet.will->retain});
         }
+    } else if (packet.will) {
+        c.extras().dropped_will = std::make_unique<Denied>(explain_will(c, *packet.will));
     }
     if (packet.properties.authentication_method) {
         c.extras().auth_method = std::string(*packet.properties.authentication_method);
@@ -240,6 +248,9 @@ void opened(Context& c, ResultCode code, std::string_view detail, Effects& out) 
     tell_readable(c, out);
     open_queues(c, c.terms.asked_expiry_s != 0 || answer.session_present, detail, out);
     if (c.rare) {
+        if (const auto will = std::move(c.rare->dropped_will)) {
+            out.report.denials.push_back(*will);
+        }
         c.rare->assigned_client_id = {};
         c.drop_idle_extras();
     }
@@ -283,7 +294,7 @@ void refuse_connect(Context& c, mqtt::ReasonCode code, Effects& out, Cause cause
         packet.properties = {};
         c.send(packet, out);
     }
-    out.code = code;
+    out.report.code = code;
     c.finish(End::kFlush, "CONNECT refused", out, cause);  // [MQTT-3.2.2-7] [MQTT-4.13.2-1]
 }
 
@@ -296,7 +307,7 @@ void on_disconnect(Context& c, const mqtt::Disconnect& packet, Effects& out) {
     // Only 0x00 discards the will [MQTT-3.14.4-3].
     const bool normal = packet.reason_code == ReasonCode::kSuccess;
     c.submit_close(normal ? CloseReason::kNormal : CloseReason::kWithWill, expiry, out);
-    out.code = packet.reason_code;
+    out.report.code = packet.reason_code;
     c.finish(End::kNow, "DISCONNECT", out, Cause::kDisconnect);
 }
 

@@ -13,7 +13,7 @@ bool Extras::idle() const {
     return aliases.empty() && sent_aliases.empty() && held == nullptr && subscribes.empty() &&
            unsubscribes.empty() && consumer == nullptr && shared.empty() && receiving.empty() &&
            assigned_client_id.empty() && auth_method.empty() && exchange == nullptr &&
-           paid.latest_ns() == 0 && traced.empty();
+           paid.latest_ns() == 0 && traced.empty() && dropped_will == nullptr;
 }
 
 Extras& Context::extras() {
@@ -94,9 +94,9 @@ void Context::fail(mqtt::ReasonCode code, std::string_view why, Effects& out, Ca
     if (phase == Phase::kOnline) {
         submit_close(CloseReason::kLost, std::nullopt, out);
     }
-    out.code = code;
+    out.report.code = code;
     if (cause == Cause::kProtocolError) {
-        out.detail = why;
+        out.report.detail = why;
     }
     finish(End::kFlush, why, out, cause);  // [MQTT-3.14.4-1] [MQTT-3.14.4-2] [MQTT-4.13.2-1]
 }
@@ -113,7 +113,7 @@ void Context::finish(End end, std::string_view why, Effects& out, Cause cause) {
     rare.reset();
     out.end = end;
     out.why = why;
-    out.cause = cause;
+    out.report.cause = cause;
     out.deadline_changed = true;
 }
 

@@ -134,6 +134,7 @@ struct Extras {
     std::string pending_open;          // the command, until the client is authenticated
     std::unique_ptr<AuthExchange> exchange;
     std::vector<Traced> traced;
+    std::unique_ptr<Denied> dropped_will;  // until CONNACK
     std::uint8_t auth_steps = 0;
     auth::RateTimes paid;  // of a client that has no account in the RateBook
 

@@ -52,7 +52,8 @@ private:
     bool resolve_alias(Context& c, const mqtt::Publish& packet, std::string_view& topic,
                        Effects& out);
     // Answers a publish that is not permitted, or closes the connection.
-    void deny_publish(Context& c, const mqtt::Publish& packet, Effects& out);
+    void deny_publish(Context& c, const mqtt::Publish& packet, std::string_view topic,
+                      Effects& out);
     void refuse_topic(Context& c, const mqtt::Publish& packet, mqtt::ReasonCode code, Effects& out);
     void pass_on(Context& c, const mqtt::Publish& packet, std::string_view topic,
                  const std::optional<trace::Mark>& mark, Effects& out,

@@ -56,6 +56,16 @@ void on_policy(Context& c, std::shared_ptr<const auth::Policy> policy, Effects& 
                                bool retain);
 // The client has left a will that it may not publish.
 [[nodiscard]] bool will_denied(const Context& c);
+// Says why the client may not publish this message or will. Precondition: it may not.
+[[nodiscard]] Denied explain_denial(const Context& c, Cause cause, std::string_view topic,
+                                    std::uint8_t qos, bool retain);
+// Effect: reports why the client may not have its will. Precondition: will_denied().
+void report_denied_will(const Context& c, Effects& out);
+// Effect: reports why the client may not subscribe, unless this step has reported enough denials.
+void report_denied_filter(const Context& c, std::string_view filter, std::uint8_t qos,
+                          Effects& out);
+// Effect: reports one more publish that a limit or quota has refused.
+void report_not_stored(Effects& out);
 // The result has views into the client's Admission and into `readable`, which this fills.
 [[nodiscard]] Opener opener(const Context& c, std::string& readable);
 // Effect: the core is told what the client may read now, if that has changed.

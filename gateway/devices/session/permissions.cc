@@ -5,6 +5,7 @@
 
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"
+#include "gateway/access/history/history.h"
 #include "gateway/devices/session/bridge.h"
 #include "gateway/devices/session/parts.h"
 
@@ -15,6 +16,8 @@ using mqtt::ReasonCode;
 namespace {
 
 constexpr std::size_t kSharedMax = 256;  // shared subscriptions of one client
+// One byte more than the history keeps, so that it sees where it cuts.
+constexpr std::size_t kDeniedTopicBytesMax = history::kIdBytesMax + 1;
 
 }  // namespace
 
@@ -26,6 +29,54 @@ bool may_publish(const Context& c, std::string_view topic, std::uint8_t qos, boo
 
 bool will_denied(const Context& c) {
     return c.will != nullptr && !may_publish(c, c.will->topic, c.will->qos, c.will->retain);
+}
+
+Denied explain_denial(const Context& c, Cause cause, std::string_view topic, std::uint8_t qos,
+                      bool retain) {
+    using Kind = auth::Objection::Kind;
+    Denied denied{cause,
+                  {.kind = Kind::kHubTopic, .qos = qos, .retain = retain},
+                  std::string(topic.substr(0, kDeniedTopicBytesMax))};
+    if (is_own_topic(topic) && bridge_of(topic) != c.client_id) {
+        return denied;
+    }
+    const auth::Access* access = c.access();
+    const auto address = shadow::is_reserved(topic, c.limits->features_of)
+                             ? shadow::address_of(topic)
+                             : std::nullopt;
+    // What a login brings can deny a device even its own requests, which are never retained.
+    if (access == nullptr || (address && (address->device != access->device_key() ||
+                                          access->may_publish(topic, qos, false)))) {
+        denied.objection.kind = Kind::kReserved;
+    } else {
+        denied.objection =
+            access->objection_to_publish(topic, qos, retain && !address, denied.matched);
+    }
+    return denied;
+}
+
+void report_denied_will(const Context& c, Effects& out) {
+    out.report.denials.push_back(
+        explain_denial(c, Cause::kWillDenied, c.will->topic, c.will->qos, c.will->retain));
+}
+
+void report_denied_filter(const Context& c, std::string_view filter, std::uint8_t qos,
+                          Effects& out) {
+    if (out.report.denials.size() < history::kDenialsOfClientMax) {
+        Denied& denied = out.report.denials.emplace_back();
+        denied.cause = Cause::kSubscribeDenied;
+        denied.objection = c.access()->objection_to_subscribe(filter, qos, denied.matched);
+        denied.topic = filter.substr(0, kDeniedTopicBytesMax);
+    }
+}
+
+void report_not_stored(Effects& out) {
+    std::vector<Denied>& denials = out.report.denials;
+    if (!denials.empty() && denials.back().cause == Cause::kNotStored) {
+        ++denials.back().count;
+    } else {
+        denials.push_back({Cause::kNotStored});
+    }
 }
 
 Opener opener(const Context& c, std::string& readable) {
@@ -95,11 +146,15 @@ void on_policy(Context& c, std::shared_ptr<const auth::Policy> policy, Effects& 
     if (c.half_open()) {
         return;  // what it asks for is checked behind its proof
     }
+    if (will_denied(c)) {
+        report_denied_will(c, out);
+    }
     causeway::Unsubscribe denied;
     if (c.rare) {
         for (const SharedFilter& one : c.rare->shared) {
             if (!c.access()->may_subscribe(one.filter, one.qos)) {
                 denied.filters.push_back(one.filter);
+                report_denied_filter(c, one.filter, one.qos, out);
             }
         }
     }

@@ -155,15 +155,18 @@ void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) 
             ? c.access() != nullptr && !c.access()->may_publish(topic, packet.qos, packet.retain)
             : !may_publish(c, topic, packet.qos, packet.retain)) {
         trace_denial(c, mark, topic, packet.qos, out);
-        deny_publish(c, packet, out);
+        deny_publish(c, packet, topic, out);
         return;
     }
     pass_on(c, packet, topic, mark, out);
 }
 
-void Inbound::deny_publish(Context& c, const mqtt::Publish& packet, Effects& out) {
+void Inbound::deny_publish(Context& c, const mqtt::Publish& packet, std::string_view topic,
+                           Effects& out) {
     ++c.counters->denied.publishes;
     ++c.tally.denied_publishes;
+    out.report.denials.push_back(
+        explain_denial(c, Cause::kPublishDenied, topic, packet.qos, packet.retain));
     if (c.terms.version == Version::k5 || packet.qos == 0 || c.limits->close_denied) {
         refuse_topic(c, packet, ReasonCode::kNotAuthorized, out);
         return;
@@ -206,7 +209,7 @@ void Inbound::refuse_topic(Context& c, const mqtt::Publish& packet, ReasonCode c
     if (c.terms.version != Version::k5) {
         const Cause cause =
             code == ReasonCode::kNotAuthorized ? Cause::kPublishDenied : Cause::kTopicLimit;
-        out.detail = packet.topic;
+        out.report.detail = packet.topic;
         // There is no negative answer in 3.1.1 [MQTT-3.3.5-2]
         c.fail(code, "a topic clients may not publish to", out, cause);
     } else if (packet.qos == 1) {
@@ -301,7 +304,10 @@ void Inbound::published(Context& c, std::uint64_t what, ResultCode code, Effects
     if (code == ResultCode::kNoSubscribers) {
         reason = ReasonCode::kNoMatchingSubscribers;
     } else if (!ok) {
-        c.tally.refused_publishes += code == ResultCode::kQuotaExceeded ? 1 : 0;
+        if (code == ResultCode::kQuotaExceeded) {
+            ++c.tally.refused_publishes;
+            report_not_stored(out);
+        }
         reason = code == ResultCode::kQuotaExceeded ? ReasonCode::kQuotaExceeded
                                                     : ReasonCode::kUnspecifiedError;
     }

@@ -88,7 +88,7 @@ bool Inbound::take_request(Context& c, const mqtt::Publish& packet, std::string_
                c.access()->device_key() != address->device ||
                !c.access()->may_publish(topic, packet.qos, false)) {
         trace_denial(c, mark, topic, packet.qos, out);
-        deny_publish(c, packet, out);
+        deny_publish(c, packet, topic, out);
     } else {
         std::string marked;
         if (mark) {

@@ -107,7 +107,7 @@ void Session::on_decode_error(const mqtt::DecodeError& error, Effects& out) {
     const Cause cause = cause_of(error, context_.phase == Phase::kNew);
     if (context_.phase == Phase::kNew) {
         context_.terms.version = error.version;
-        out.detail = cause == Cause::kProtocolError ? error.statement : std::string_view{};
+        out.report.detail = cause == Cause::kProtocolError ? error.statement : std::string_view{};
         const bool protocol = error.reason_code == ReasonCode::kProtocolError;
         ++(protocol ? context_.counters->protocol_errors : context_.counters->malformed);
         context_.counters->limits.packet_bytes +=
@@ -304,7 +304,7 @@ void Session::on_last_word(std::string_view fault, Effects& out) {
         out.withdraw = make_token(Ticket::kOpen, 0);
     }
     context_.counters->protocol_errors += fault.empty() ? 0 : 1;
-    out.detail = fault;
+    out.report.detail = fault;
     context_.finish(End::kFlush, "the last response is sent", out,
                     fault.empty() ? Cause::kDisconnect : Cause::kBadRequest);
 }

@@ -38,6 +38,7 @@ void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out) {
         if (c.access() != nullptr &&
             !c.access()->may_subscribe(subscription.filter, subscription.qos)) {
             ++c.counters->denied.filters;
+            report_denied_filter(c, subscription.filter, subscription.qos, out);
             pending.codes.push_back(ReasonCode::kNotAuthorized);
             // An earlier connection may have joined.
             if (c.terms.asked_expiry_s != 0 && is_shared_filter(subscription.filter)) {

@@ -119,7 +119,7 @@ void Timers::on_timer(Context& c, MonoMs now, Effects& out) {
         return;
     }
     ++c.counters->keep_alive_timeouts;
-    out.detail = std::to_string(c.terms.keep_alive_s) + " s";
+    out.report.detail = std::to_string(c.terms.keep_alive_s) + " s";
     c.fail(ReasonCode::kKeepAliveTimeout, "keep alive timeout", out, Cause::kKeepAlive);
 }
 

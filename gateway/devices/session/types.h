@@ -17,6 +17,7 @@
 #include "core/message/submitter.h"
 #include "core/shadow/topics.h"
 #include "core/trace/marker.h"
+#include "gateway/access/auth/objection.h"
 #include "gateway/access/history/cause.h"
 #include "gateway/devices/mqtt/packet.h"
 #include "gateway/devices/mqtt/reason_code.h"
@@ -134,6 +135,15 @@ struct LeasedMessage {
     }
 };
 
+// A publish, subscription or will that was turned down, for the client's history.
+struct Denied {
+    Cause cause = Cause::kUnknown;
+    auth::Objection objection{};  // none for Cause::kNotStored
+    std::string topic{};          // or filter; only the start of a long one
+    std::string matched{};        // the filter of the objection's permission
+    std::uint32_t count = 1;
+};
+
 struct Effects {
     // Bytes for the client. A large body is kept by reference and goes in front of bytes[at].
     struct Piece {
@@ -193,10 +203,16 @@ struct Effects {
     std::optional<std::uint64_t> withdraw;
     End end = End::kNone;
     std::string_view why;  // for the log, when `end` is set; static
-    // For the client's history, when `end` is set.
-    Cause cause = Cause::kUnknown;
-    mqtt::ReasonCode code = mqtt::ReasonCode::kSuccess;
-    std::string detail;
+    // For the client's history.
+    struct Report {
+        // These three say why the connection ends, when `end` is set.
+        Cause cause = Cause::kUnknown;
+        mqtt::ReasonCode code = mqtt::ReasonCode::kSuccess;
+        std::string detail;
+        // At most history::kDenialsOfClientMax. One with the cause of the end explains that.
+        std::vector<Denied> denials;
+    };
+    Report report;
     bool deadline_changed = false;
     // For clients that consume queues.
     struct {
@@ -222,8 +238,9 @@ struct Effects {
         withdraw.reset();
         end = End::kNone;
         why = {};
-        code = mqtt::ReasonCode::kSuccess;
-        detail.clear();
+        report.code = mqtt::ReasonCode::kSuccess;
+        report.detail.clear();
+        report.denials.clear();
         deadline_changed = false;
         queues.changed = false;
         queues.room = false;

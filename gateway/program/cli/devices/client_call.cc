@@ -9,6 +9,7 @@
 #include "core/base/digits.h"
 #include "core/base/one_line.h"
 #include "core/message/steer.h"
+#include "gateway/admin/sessions/events.h"
 #include "gateway/admin/sessions/handles.h"
 #include "gateway/program/cli/shared/harmless_output.h"
 
@@ -22,6 +23,7 @@ using Names = std::vector<std::string>;
 
 // Of a name that still fits into a request when every byte is escaped.
 constexpr std::size_t kInUrlBytesMax = 2'048;
+constexpr std::size_t kUserNameShown = 32;
 
 Json ask(const Call& call, const std::string& method, const std::string& path,
          const std::optional<std::string>& body = std::nullopt) {
@@ -130,6 +132,18 @@ void flatten_client(Json& client) {
     }
 }
 
+// Effect: flattens a client or an event, and spells out its `device` and `protocol`.
+void spell_out_who(Json& row) {
+    flatten_client(row);
+    if (row.contains("device")) {
+        row["device"] = row.value("product", "") + "/" + row.value("device", "");
+    }
+    if (row.contains("protocol")) {
+        row["protocol"] =
+            sessions::protocol_in_words(row.value("protocol", ""), row.value("websocket", false));
+    }
+}
+
 void print_client(Json& client) {
     flatten_client(client);
     make_typeable(client, "client_id");
@@ -172,10 +186,18 @@ void print_events(Json& events, const char* if_empty) {
         std::cout << if_empty << "\n";
     }
     for (Json& event : events) {
+        spell_out_who(event);
         std::cout << cell(event, "time_ms") << "  " << cell(event, "client_id") << "  "
                   << cell(event, "kind") << " at " << cell(event, "node");
         if (event.contains("address")) {
             std::cout << " from " << cell(event, "address");
+        }
+        if (event.contains("device") && event["device"] != event.value("client_id", "")) {
+            std::cout << (event.contains("user") ? " as user " : " as device ")
+                      << cell(event, "device");
+        }
+        if (event.contains("protocol")) {
+            std::cout << " with " << cell(event, "protocol");
         }
         if (event["count"] > 1) {
             std::cout << ", " << event["count"] << " times since " << cell(event, "first_ms");
@@ -231,11 +253,19 @@ int clear_retained(const Call& call) {
 int list(const Call& call) {
     return present(call, ask_pages(call, "clients"), [](Json& answer) {
         for (Json& client : answer["clients"]) {
-            flatten_client(client);
+            spell_out_who(client);
+            // A device's user name says no more than its key, and may be long.
+            if (client.contains("user")) {
+                client.erase("device");
+            } else if (!client.contains("device")) {
+                client["user"] = first_words(client.value("username", ""), kUserNameShown);
+            }
             client["inbox"] = client.value("inbox_messages", Json());
         }
         print_list(answer["clients"],
-                   {"client_id", "connected", "node", "address", "inbox", "dropped"}, "no clients");
+                   {"client_id", "connected", "node", "address", "inbox", "dropped", "device",
+                    "user", "protocol"},
+                   "no clients");
     });
 }
 
@@ -250,6 +280,12 @@ int history(const Call& call) {
 int refused(const Call& call) {
     return present(call, ask_pages(call, "refusals"), [](Json& answer) {
         print_events(answer["refusals"], "no node remembers a refusal");
+    });
+}
+
+int denied(const Call& call) {
+    return present(call, ask_pages(call, "denials"), [](Json& answer) {
+        print_events(answer["denials"], "no node remembers a denial");
     });
 }
 

@@ -29,6 +29,7 @@ int show(const Call& call);
 int history(const Call& call);
 int why(const Call& call);
 int refused(const Call& call);
+int denied(const Call& call);
 int kick(const Call& call);
 int ban(const Call& call);
 int end_session(const Call& call);

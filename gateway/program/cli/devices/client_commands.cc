@@ -59,10 +59,14 @@ void add_client_verbs(const Verbs& verbs) {
     verbs.add_only(verb, "dropped", "Only those whose full inbox has dropped messages");
     verbs.add_paging(verb);
     verbs.add_for_one("show", "Its connection, subscriptions, will and inbox", show);
-    verbs.add_for_one("why", "Why it is not connected, and what to do", why);
-    verbs.add_for_one("history", "Its last connects, disconnects and refusals", history);
+    verbs.add_for_one("why", "Why it is not connected or was denied, and what to do", why);
+    verbs.add_for_one("history", "Its last connects, disconnects, refusals and denials", history);
     verb = verbs.add("refused", "The last refusals of any client", refused);
     verb->add_option("--prefix", call.query["prefix"], "Only ids that begin with this");
+    verbs.add_limit(verb);
+    verb = verbs.add("denied", "The last denied publishes, subscriptions and wills", denied);
+    verb->add_option("--prefix", call.query["prefix"],
+                     "Only ids, devices or addresses that begin with this");
     verbs.add_limit(verb);
     verbs.add_for_one("kick", "Close its connection", kick);
     verb = verbs.add_for_one("ban", "Close its connection and refuse its client id", ban);

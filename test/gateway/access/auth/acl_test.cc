@@ -2,6 +2,7 @@
 // answers over every filter and topic of a small alphabet.
 #include <random>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -56,6 +57,58 @@ TEST(Acl, ADeviceIsKeptToItsOwnTopics) {
     for (const char* filter : {"#", "+/#", "thermo/#", "thermo/+/up", "+/d1/up", "$SYS/#"}) {
         EXPECT_FALSE(access->may_subscribe(filter, 0)) << filter;
     }
+}
+
+using Objected = std::tuple<Objection::Kind, Objection::Source, int, std::string>;
+
+Objected to_publish(const Access& access, std::string_view topic, std::uint8_t qos = 0,
+                    bool retain = false) {
+    EXPECT_FALSE(access.may_publish(topic, qos, retain)) << topic;
+    std::string matched;
+    const Objection found = access.objection_to_publish(topic, qos, retain, matched);
+    return {found.kind, found.source, found.permission, matched};
+}
+
+Objected to_subscribe(const Access& access, std::string_view filter, std::uint8_t qos = 0) {
+    EXPECT_FALSE(access.may_subscribe(filter, qos)) << filter;
+    std::string matched;
+    const Objection found = access.objection_to_subscribe(filter, qos, matched);
+    return {found.kind, found.source, found.permission, matched};
+}
+
+TEST(Acl, AnObjectionNamesThePermissionThatDecidedOrNearlyAllowed) {
+    using Kind = Objection::Kind;
+    using Source = Objection::Source;
+    const std::vector<Permission> given = {rule(true, {"${product}/${device}/$shadow/#"})};
+    const std::vector<Permission> own = {rule(false, {"own/no"})};
+    std::vector<Permission> product = {rule(true, {"x", "up/${device}/#"}), rule(false, {"no/+"})};
+    product[0].qos = 0b011;
+    product[0].retain = false;
+    const std::vector<Permission> listener = {rule(true, {"y"}), rule(false, {"z"})};
+    const Policy::List lists[] = {given, own, product, listener};
+    const auto access = Access::bind(Policy::compile(lists), kDevice);
+    const Objected none{Kind::kNotAllowed, Source::kProduct, 0, ""};
+    EXPECT_EQ(to_publish(*access, "other"), none);
+    EXPECT_EQ(to_publish(*access, "own/no"), Objected(Kind::kDenied, Source::kDevice, 1, "own/no"));
+    EXPECT_EQ(to_publish(*access, "no/1"), Objected(Kind::kDenied, Source::kProduct, 2, "no/+"));
+    EXPECT_EQ(to_publish(*access, "z"), Objected(Kind::kDenied, Source::kListener, 2, "z"));
+    EXPECT_EQ(to_publish(*access, "up/d1", 2),
+              Objected(Kind::kQos, Source::kProduct, 1, "up/d1/#"));
+    EXPECT_EQ(to_publish(*access, "x", 1, true), Objected(Kind::kRetain, Source::kProduct, 1, "x"));
+    EXPECT_EQ(to_subscribe(*access, "thermo/#"), none);
+    EXPECT_EQ(to_subscribe(*access, "x", 2), Objected(Kind::kQos, Source::kProduct, 1, "x"));
+    EXPECT_EQ(to_subscribe(*access, "up/#"),
+              Objected(Kind::kTooWide, Source::kProduct, 1, "up/d1/#"));
+    EXPECT_EQ(to_subscribe(*access, "$share/g/no/#"),
+              Objected(Kind::kDenied, Source::kProduct, 2, "no/+"));
+    EXPECT_EQ(to_publish(*access_of({}), "a"),
+              Objected(Kind::kNotAllowed, Source::kListener, 0, ""));
+
+    const std::vector<Permission> brought = {rule(false, {"x"})};
+    const auto narrower = Access::bind(Policy::within(Policy::compile(lists), brought), kDevice);
+    EXPECT_EQ(to_publish(*narrower, "other"), none);
+    EXPECT_EQ(to_publish(*narrower, "x"), Objected(Kind::kDenied, Source::kLogin, 1, "x"));
+    EXPECT_EQ(to_subscribe(*narrower, "y"), Objected(Kind::kNotAllowed, Source::kLogin, 0, ""));
 }
 
 std::unique_ptr<Access> filtering(const std::vector<Permission>& rules, Subject subject) {

@@ -6,6 +6,7 @@
 #include "core/base/digits.h"
 #include "core/crypto/crypto.h"
 #include "gateway/access/auth/authenticate.h"
+#include "gateway/access/auth/explain.h"
 
 namespace causeway::auth {
 namespace {
@@ -19,6 +20,27 @@ SchemeSet all_schemes() {
         set.add(static_cast<Scheme>(i));
     }
     return set;
+}
+
+TEST(Explain, TellsWhenAPasswordLoginWasMeantForTheLoginService) {
+    Product of_service;
+    of_service.auth = all_schemes();
+    Device record;
+    const auto told = [&](Denial denial, const Device* found, SchemeSet listener = all_schemes()) {
+        return explain_password(denial, listener, &of_service, found) == kWhyServiceNotAsked;
+    };
+    EXPECT_TRUE(told(Denial::kBadCredentials, &record));
+    EXPECT_FALSE(told(Denial::kBadCredentials, &record, {}));
+    EXPECT_FALSE(told(Denial::kDisabled, &record));
+    EXPECT_FALSE(told(Denial::kUnknownDevice, nullptr));
+    of_service.outside_logins = true;
+    EXPECT_TRUE(told(Denial::kUnknownDevice, nullptr));
+    record.passwords.emplace_back();
+    EXPECT_FALSE(told(Denial::kBadCredentials, &record));
+    of_service.auth = {};
+    EXPECT_FALSE(told(Denial::kUnknownDevice, nullptr));
+    of_service.auth.add(Scheme::kHttp);
+    EXPECT_TRUE(told(Denial::kSchemeNotAllowed, &record, {}));
 }
 
 Device device() {

@@ -1,10 +1,12 @@
 #include "gateway/access/history/history.h"
 
+#include <algorithm>
 #include <string>
 
 #include <gtest/gtest.h>
 
 #include "gateway/access/auth/authenticate.h"
+#include "gateway/access/history/wording.h"
 
 namespace causeway::history {
 namespace {
@@ -64,7 +66,7 @@ TEST(History, AStormPushesOutOnlyItsOwnKind) {
     EXPECT_EQ(kept.refusals("", 1).at(0).client_id, "storm19999");
     EXPECT_TRUE(kept.of("storm2").empty());
     EXPECT_GT(kept.forgotten_ms("storm2"), 2U);
-    EXPECT_LE(kept.memory_bytes(), std::size_t{1'024} * 270);
+    EXPECT_LE(kept.memory_bytes(), std::size_t{1'024} * 280);
 }
 
 TEST(History, OneClientKeepsItsNewestAndItsRareEventsAndLeavesOthersAlone) {
@@ -104,6 +106,66 @@ TEST(History, CutsLongTextsBetweenCharactersAndTellsLongIdsApart) {
     EXPECT_EQ(events[0].client_id, std::string(127, 'x'));
     EXPECT_TRUE(events[0].client_id_cut);
     EXPECT_TRUE(kept.of(id + "2").empty());
+}
+
+Note denial(std::string_view id, std::string_view topic) {
+    return {.kind = Kind::kDenied,
+            .cause = Cause::kPublishDenied,
+            .client_id = id,
+            .name = "p/d",
+            .detail = topic,
+            .client = {.login = Client::Login::kDevice},
+            .objection = {auth::Objection::Kind::kNotAllowed, auth::Objection::Source::kProduct}};
+}
+
+TEST(History, FindsAClientByItsDeviceAndListsItsDenialOnce) {
+    History kept(64, 1);
+    kept.add({.kind = Kind::kConnected, .client_id = "own", .name = "p/d"});
+    kept.add(denial("own", "a"));
+    kept.add(denial("own", "a"), 9);
+    EXPECT_EQ(kept.of("own").size(), 2U);
+    EXPECT_EQ(kept.of("p/d").size(), 2U);
+    EXPECT_TRUE(kept.refusals("", 10).empty());
+    const auto events = kept.denials("p/", 10);
+    ASSERT_EQ(events.size(), 1U);
+    EXPECT_EQ(events[0].count, 10U);
+    EXPECT_EQ(events[0].device(), "p/d");
+}
+
+TEST(History, AFloodOfDenialsTakesOnlyAFewPlaces) {
+    for (const bool new_ids : {false, true}) {
+        History kept(32, 1);
+        kept.add({.kind = Kind::kConnected, .client_id = "p/d"});
+        // These share the flood's cause and are older, so they would be the first to go.
+        for (int i = 0; i < 27; ++i) {
+            const std::string id = "other" + std::to_string(i);
+            Note other = denial(id, "a");
+            other.name = {};
+            kept.add(other);
+        }
+        for (int i = 0; i < 10'000; ++i) {
+            const std::string text = std::to_string(i);
+            kept.add(denial(new_ids ? std::string_view(text) : "p/d", text));
+        }
+        EXPECT_EQ(kept.denials("other", 100).size(), 27U) << new_ids;
+        const auto own = kept.of("p/d");
+        EXPECT_EQ(std::ranges::count(own, Kind::kConnected, &Event::kind), 1) << new_ids;
+        EXPECT_EQ(std::ranges::count(own, std::string("9999"), &Event::detail), 1) << new_ids;
+    }
+}
+
+TEST(History, MarksACutTopicAndKeepsNoPartOfAFilter) {
+    History kept(32, 1);
+    const std::string topic = "\x1b" + std::string(200, 't');
+    const std::string filter(100, 'f');
+    Note note = denial("p/d", topic);
+    note.objection.kind = auth::Objection::Kind::kDenied;
+    note.objection.permission = 2;
+    note.matched = filter;
+    kept.add(note);
+    EXPECT_EQ(reason(kept.of("p/d").at(0)),
+              "its publish to '?" + std::string(127, 't') +
+                  "…' at QoS 0 was denied: permission 2 of product p denies it");
 }
 
 TEST(History, CanBeTurnedOff) {

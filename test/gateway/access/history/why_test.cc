@@ -2,6 +2,7 @@
 #include "gateway/admin/sessions/why.h"
 
 #include <gtest/gtest.h>
+#include <nlohmann/json.hpp>
 
 #include "gateway/admin/sessions/connected_page.h"
 
@@ -38,6 +39,15 @@ protected:
         event.address = "192.0.2.1";
         event.first_ms = event.time_ms = known.now_ms - ago_s * 1000;
         event.first_epoch = event.epoch = epoch;
+        return event;
+    }
+    history::Event& deny(std::uint64_t ago_s) {
+        history::Event& event = add(Kind::kDenied, Cause::kPublishDenied, ago_s);
+        event.name = "p/d";
+        event.detail = "a/b";
+        event.client = {history::Client::Protocol::kMqtt5, true, history::Client::Login::kDevice};
+        event.objection = {auth::Objection::Kind::kDenied, auth::Objection::Source::kProduct, 2, 1};
+        event.matched = "a/#";
         return event;
     }
     ::testing::AssertionResult says(std::string_view cause, std::string_view words) {
@@ -131,6 +141,69 @@ TEST_F(Why, OrdersConnectionsAlthoughClocksDiffer) {
     add(Kind::kDisconnected, Cause::kKicked, 8, 2).node = "late";
     EXPECT_TRUE(says("kicked", "an operator"));
     EXPECT_EQ(known.events.at(2).detail, "from 192.0.2.1 at node late");
+}
+
+TEST_F(Why, TellsOfADenialUntilTheClientConnectsAgain) {
+    add(Kind::kConnected, {}, 9, 1);
+    deny(9);
+    add(Kind::kDisconnected, Cause::kDisconnect, 9, 1);
+    EXPECT_TRUE(says("disconnect",
+                     "DISCONNECT, but its publish to 'a/b' at QoS 1 was denied: permission 2 of "
+                     "product p ('a/#') denies it (9 s ago); use another topic, or change that "
+                     "permission in the product, with `causeway product show p`"));
+    EXPECT_TRUE(explain(known).denial);
+    add(Kind::kConnected, {}, 2, 2);
+    add(Kind::kDisconnected, Cause::kDisconnect, 1, 2);
+    EXPECT_TRUE(says("disconnect", "DISCONNECT; start it again"));
+    EXPECT_FALSE(explain(known).denial);
+}
+
+TEST_F(Why, TellsOfRefusedPublishesAfterANormalDisconnect) {
+    add(Kind::kDenied, Cause::kNotStored, 5).count = 7;
+    add(Kind::kDisconnected, Cause::kDisconnect, 4, 1);
+    EXPECT_TRUE(says("disconnect", "no room for 7 of its publishes; see causeway usage"));
+}
+
+TEST_F(Why, FindsADeviceUnderOtherClientIds) {
+    known.under_other_ids = {
+        {"n1", "192.0.2.1", known.now_ms - 60'000, 0, 0, "own", "p/d", "CoAP"}};
+    add(Kind::kDisconnected, Cause::kKeepAlive, 5, 1).client_id = "third";
+    events.back().count = 5;
+    EXPECT_TRUE(says("connected",
+                     "p/d has been connected to node n1 under the client id own from 192.0.2.1 "
+                     "with CoAP for 60 s."));
+    deny(30).client_id = "own";
+    add(Kind::kConnected, {}, 20, 1).client_id = "third";
+    EXPECT_TRUE(says("connected", "but its publish to 'a/b'"));
+    add(Kind::kRefused, Cause::kExpired, 1).client_id = "fourth";
+    EXPECT_TRUE(says("expired", "another of its clients was refused under the client id fourth"));
+}
+
+TEST_F(Why, ComparesOnlyTheEpochsOfOneClientId) {
+    add(Kind::kDisconnected, Cause::kKeepAlive, 9, 900).client_id = "old";
+    history::Event& last = add(Kind::kDisconnected, Cause::kKicked, 2, 3);
+    last.client_id = "new";
+    last.client.protocol = history::Client::Protocol::kMqtt311;
+    EXPECT_TRUE(says("kicked", "p/d (MQTT 3.1.1) was disconnected under the client id new"));
+}
+
+TEST_F(Why, EventsCrossBetweenNodesOfThisAndOtherVersions) {
+    deny(1).detail_cut = true;
+    nlohmann::json packed = pack_events(events);
+    Events heard;
+    unpack_events(packed, "n1", heard);
+    const nlohmann::json shown = event_in_words(heard.at(0));
+    EXPECT_EQ(shown, event_in_words(events.at(0)));
+    EXPECT_EQ(shown.at("denied"), nlohmann::json::parse(R"({"action": "publish", "topic": "a/b",
+        "topic_cut": true, "qos": 1, "retain": false, "because": "denied", "source": "product",
+        "permission": 2, "permission_topic": "a/#"})"));
+    EXPECT_EQ(shown.at("identity"), nlohmann::json::parse(R"({"product": "p", "device": "d"})"));
+    for (const char* key : {"denied", "login", "websocket"}) {
+        packed[0].erase(key);
+    }
+    packed[0]["protocol"] = "of a later version";
+    unpack_events(packed, "n1", heard);
+    EXPECT_FALSE(event_in_words(heard.at(1)).contains("protocol"));
 }
 
 struct Listed {

@@ -309,6 +309,9 @@ void Device::settle() {
               std::back_inserter(queue_done));
     std::move(effects_.queues.returned.begin(), effects_.queues.returned.end(),
               std::back_inserter(queue_returned));
+    if (!effects_.report.denials.empty()) {
+        denials = effects_.report.denials;
+    }
     queue_room_told = queue_room_told || effects_.queues.room;
     acknowledged.insert(acknowledged.end(), effects_.acknowledged.begin(),
                         effects_.acknowledged.end());

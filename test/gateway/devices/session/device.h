@@ -129,6 +129,7 @@ public:
     std::deque<Sent> sent;
     std::deque<Asked> asked;
     std::vector<Unlogged> unlogged;
+    std::vector<Denied> denials;  // of the last step that had any
     std::vector<Effects::Acknowledged> acknowledged;
     std::string kept;  // bytes of the client the driver holds back
     bool is_unread = false;

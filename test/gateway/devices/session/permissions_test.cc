@@ -106,6 +106,29 @@ TEST_P(PermissionsEachVersion, FiltersAreRefusedOneByOne) {
     EXPECT_EQ(device.counters.denied.filters, 3U);
 }
 
+TEST_P(PermissionsEachVersion, DenialsAreReportedWithinBounds) {
+    device.publish("$SYS/" + std::string(1'000, 'x'), 0, 0);
+    ASSERT_EQ(device.denials.size(), 1U);
+    EXPECT_EQ(device.denials[0].objection.kind, auth::Objection::Kind::kHubTopic);
+    EXPECT_EQ(device.denials[0].topic.size(), 129U);
+    mqtt::Subscribe packet;
+    packet.packet_id = 9;
+    for (int i = 0; i < 100; ++i) {
+        packet.subscriptions.emplace_back().filter = "#";
+    }
+    device.packet(packet);
+    ASSERT_EQ(device.denials.size(), 4U);
+    EXPECT_EQ(device.denials[0].cause, Cause::kSubscribeDenied);
+    EXPECT_EQ(device.denials[0].matched, "down/#");
+}
+
+TEST_P(PermissionsEachVersion, APublishThatFindsTheHubFullIsReported) {
+    device.publish("up/d1", 1, 4);
+    device.answer(ResultCode::kQuotaExceeded);
+    ASSERT_EQ(device.denials.size(), 1U);
+    EXPECT_EQ(device.denials[0].cause, Cause::kNotStored);
+}
+
 // Of a subscription that an earlier connection made, or that was permitted then.
 TEST_P(PermissionsEachVersion, ADeliveryThatIsDeniedIsDoneWith) {
     device.deliver("up/d1", 1, 41);
