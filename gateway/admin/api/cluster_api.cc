@@ -59,6 +59,8 @@ Json node_json(const node::ClusterView& view, const control::Node& node) {
               {"address", node.address},   {"roles", roles},
               {"draining", node.draining}, {"alive", alive},
               {"replicas", replicas},      {"leads", leads}};
+    // A hub without a cluster listens for no other node, and its stored address has port 0.
+    json["has_links"] = node::split_address(node.address).second != 0;
     if (!node.zone.empty()) {
         json["zone"] = node.zone;
     }

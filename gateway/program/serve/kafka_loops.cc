@@ -1,32 +1,13 @@
 #include "gateway/program/serve/kafka_loops.h"
 
-#include <unistd.h>
-
-#include <array>
-
 #include <absl/strings/str_cat.h>
 #include <spdlog/spdlog.h>
 
-#include "certs/server_name.h"
 #include "core/crypto/crypto.h"
+#include "gateway/program/serve/listeners_api.h"
 
 namespace causeway::root {
 namespace {
-
-// docs/reference/configuration.md, "Kafka listeners".
-std::string advertised_host(const Config& config, const ListenerConfig& listener) {
-    const bool any = listener.bind.host == "0.0.0.0" || listener.bind.host == "::";
-    if (any && config.tls.link.certificate.empty()) {
-        std::array<char, 256> machine{};
-        ::gethostname(machine.data(), machine.size() - 1);
-        return listener.tls ? certs::certified_name(listener.certificate, machine.data())
-                            : machine.data();
-    }
-    const Endpoint known{any ? config.node.host : listener.bind.host};
-    const Endpoint certified{listener.tls ? certs::certified_name(listener.certificate, known.host)
-                                          : known.host};
-    return certified.is_loopback() == known.is_loopback() ? certified.host : known.host;
-}
 
 kafka::Addresses advertised_addresses(const Config& config,
                                       const std::vector<std::uint16_t>& ports) {
@@ -34,9 +15,7 @@ kafka::Addresses advertised_addresses(const Config& config,
     for (std::size_t i = 0; i < config.listeners.size(); ++i) {
         const ListenerConfig& listener = config.listeners[i];
         if (listener.kafka) {
-            const Endpoint at = listener.advertise.port != 0
-                                    ? listener.advertise
-                                    : Endpoint{advertised_host(config, listener), ports[i]};
+            const Endpoint at = advertised_endpoint(config, listener, ports[i]);
             spdlog::info("Kafka's clients are told to come to {} (listeners[{}].advertise)",
                          at.text(), i);
             all.push_back({at.host, at.port});

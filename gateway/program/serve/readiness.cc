@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "gateway/program/serve/data_folder.h"
+#include "gateway/program/serve/listeners_api.h"
 #include "gateway/program/serve/service_manager.h"
 
 namespace causeway::root {
@@ -35,7 +36,9 @@ void Readiness::clear() {
     std::filesystem::remove(file_, error);
 }
 
-void Readiness::note_ports(const net::Gateway& gateway, const ApiServer* api) {
+void Readiness::note_ports(const net::Gateway& gateway, const ApiServer* api, api::Routes& routes,
+                           api::Questions& questions) {
+    add_listeners_route(config_, gateway.ports(), routes, questions);
     nlohmann::json ports;
     ports["listeners"] = nlohmann::json::array();
     for (std::size_t i = 0; i < config_.listeners.size(); ++i) {

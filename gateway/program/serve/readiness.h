@@ -1,11 +1,12 @@
-// Announces where the hub listens (DATA/ports.json) and that it serves ("ready" in the log, and to
-// systemd), each as soon as it is true. Admin loop.
+// Announces where the hub listens (DATA/ports.json and GET /v1/listeners) and that it serves
+// ("ready" in the log, and to systemd), each as soon as it is true. Admin loop.
 #pragma once
 
 #include <cstdint>
 #include <string>
 
 #include "core/io/timer.h"
+#include "gateway/admin/api/questions.h"
 #include "gateway/devices/server/gateway.h"
 #include "gateway/program/config/config.h"
 #include "gateway/program/serve/api_server.h"
@@ -22,8 +23,10 @@ public:
 
     // Effect: removes the ports.json of the previous run.
     void clear();
-    // Effect: remembers where everything listens, for start(). `api`: null: there is none.
-    void note_ports(const net::Gateway& gateway, const ApiServer* api);
+    // Effect: remembers where everything listens, for start(), and adds the route that tells it.
+    // `api` is null if there is none.
+    void note_ports(const net::Gateway& gateway, const ApiServer* api, api::Routes& routes,
+                    api::Questions& questions);
     // Effect: announces the hub once clients are served, or at the latest after core_wait_ms(). The
     // gateway must be running, and both arguments must live as long as the loop runs.
     void start(net::Gateway& gateway, const ApiServer* api);

@@ -30,7 +30,7 @@ api::Allowance allowance_of(const std::string& data_dir) {
             .disk_total_bytes = unknown ? 0 : disk.capacity};
 }
 
-io::HttpResponse resources_of_all(const std::vector<api::NodeSays>& said) {
+io::HttpResponse list_by_node(const std::vector<api::NodeSays>& said) {
     api::Json nodes = api::Json::array();
     api::Json missing = api::Json::array();
     for (const api::NodeSays& one : said) {
@@ -47,6 +47,16 @@ io::HttpResponse resources_of_all(const std::vector<api::NodeSays>& said) {
 
 }  // namespace
 
+api::Handler answers_of_all_nodes(api::Questions& questions, const char* question) {
+    return [&questions, question](api::Call& call) {
+        questions.ask_all(
+            question, "",
+            [to = std::move(call.responder)](const std::vector<api::NodeSays>& said) mutable {
+                to.respond(list_by_node(said));
+            });
+    };
+}
+
 Resources::Resources(io::Loop& loop, api::Routes& routes, api::Questions& questions,
                      std::string data_dir)
     : data_dir_(std::move(data_dir)), samples_{sample(), sample()}, timer_(loop, [this] {
@@ -55,15 +65,9 @@ Resources::Resources(io::Loop& loop, api::Routes& routes, api::Questions& questi
     timer_.start(kProcessorSampleMs, kProcessorSampleMs);
     questions.add(kResourcesQuestion,
                   [this](std::string_view, api::Questions::Reply reply) { reply(own_figures()); });
-    const auto show = [&questions](api::Call& call) {
-        questions.ask_all(
-            kResourcesQuestion, "",
-            [to = std::move(call.responder)](const std::vector<api::NodeSays>& said) mutable {
-                to.respond(resources_of_all(said));
-            });
-    };
     routes.add("reference/api.md",
-               {{"GET /v1/cluster/resources?limit", api::kReader, show, "Show what nodes use",
+               {{"GET /v1/cluster/resources?limit", api::kReader,
+                 answers_of_all_nodes(questions, kResourcesQuestion), "Show what nodes use",
                  "{nodes!:[{name!}] missing_nodes!:[text]}"}});
 }
 

@@ -11,6 +11,10 @@
 
 namespace causeway::root {
 
+// Returns a handler that asks every node `question`. It lists the objects that they answer in
+// `nodes`, each with its `name`, and the nodes that are silent or too old in `missing_nodes`.
+[[nodiscard]] api::Handler answers_of_all_nodes(api::Questions& questions, const char* question);
+
 class Resources {
 public:
     // Effect: adds the route, and answers the other nodes. The loop must not run after this object

@@ -287,7 +287,7 @@ Result<> Hub::open() {
     api::add_audit_search(admin_, routes_, *questions_, directory_,
                           [this] { return api_ ? api_->audit_log() : nullptr; });
     kept_.forget_others();
-    readiness_.note_ports(*gateway_, api_.get());
+    readiness_.note_ports(*gateway_, api_.get(), routes_, *questions_);
     return {};
 }
 

@@ -81,7 +81,8 @@ void print_nodes(const Json& view) {
                             : node["draining"].get<bool>()  ? "draining"
                             : node.value("disk_low", false) ? "disk low"
                                                             : "alive";
-        rows.push_back({node["id"].dump(), node["name"], node["address"], roles, state,
+        const std::string address = node.value("has_links", true) ? node.value("address", "") : "-";
+        rows.push_back({node["id"].dump(), node["name"], address, roles, state,
                         node.value("version", "-"), node["replicas"].dump(), node["leads"].dump(),
                         node.contains("level") ? node["level"].dump() : "-"});
     }
