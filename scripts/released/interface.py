@@ -35,7 +35,8 @@ def commands_in_help(program: str, *command: str) -> Iterator[str]:
     for names in re.findall(r"^ {2,4}(-\S+)", text, re.MULTILINE):
         yield from (" ".join(["flag", *command, flag]) for flag in re.findall(FLAG, names)
                     if flag not in ("-h", "--help"))
-    below = text.partition("\nSubcommands:\n")[2].partition("\n\n")[0]
+    # Since 1.19 the top level has several lists, such as "Commands for devices:".
+    below = "".join(re.findall(r"^(?:Subcommands|Commands .*):\n((?:.+\n)+)", text, re.MULTILINE))
     for word in re.findall(r"^  ([a-z][\w-]*)", below, re.MULTILINE):
         yield from commands_in_help(program, *command, word)
 

@@ -31,6 +31,9 @@ def test_commands_and_flags():
     present = [line.split() for line in interface.commands_in_help(PROGRAM)]
     commands = [words[1:] for words in present if words[0] == "command"]
     flags = [(words[1:-1], words[-1]) for words in present if words[0] == "flag"]
+    script = subprocess.check_output([PROGRAM, "completion", "zsh"], text=True)
+    completed = re.findall(r"^ +'causeway ([^']+)' '", script, re.MULTILINE)
+    assert sorted(commands) == sorted(map(str.split, completed)), "--help must list every command exactly once"
 
     def has_command(name):
         words = name.split()

@@ -3,12 +3,15 @@
 
 #include <exception>
 #include <iostream>
+#include <span>
+#include <string>
 
 #include <CLI/CLI.hpp>
 
 #include "core/base/one_line.h"
 #include "core/io/heap.h"
 #include "gateway/program/bench/cli.h"
+#include "gateway/program/cli/command_help.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/harmless_output.h"
 #include "gateway/program/cli/shared/http_client.h"
@@ -16,6 +19,17 @@
 #include "gateway/program/serve/program.h"
 
 namespace causeway::root {
+namespace {
+
+// Prints the help, the version or the mistake, and returns the exit status.
+int report_parse_error(const CLI::App& app, const CLI::ParseError& error,
+                       std::span<char* const> words) {
+    const std::string why = error.get_exit_code() == 0 ? "" : explain_command(app, words);
+    std::cerr << why;
+    return why.empty() && app.exit(error) == 0 ? 0 : 2;
+}
+
+}  // namespace
 
 int run_command_line(int argc, char** argv) {
     hold_standard_streams();
@@ -32,6 +46,7 @@ int run_command_line(int argc, char** argv) {
         "passwords\n"
         "  causeway serve --config causeway.json  as the file says "
         "(docs/reference/configuration.md)\n"
+        "  causeway status                        whether all is well, and where to connect\n"
         "  causeway rules test docs/examples/rules\n"
         "  causeway queue receive alarms\n"
         "  causeway bench pub --port 1883 --connections 64 --qos 1 --duration 10\n"
@@ -41,6 +56,8 @@ int run_command_line(int argc, char** argv) {
     int exit_code = 0;
     add_init_command(app, exit_code);
     add_serve_command(app, exit_code);
+    add_demo_command(app, exit_code);
+    add_status_command(app, exit_code);
     add_live_commands(app, exit_code);
     add_cert_commands(app, exit_code);
     add_rules_commands(app, exit_code);
@@ -63,10 +80,11 @@ int run_command_line(int argc, char** argv) {
     add_sealing_commands(app, exit_code);
     bench::add_bench_commands(app, exit_code, fetch);
     add_completion_command(app, exit_code);
+    group_commands(app);
     try {
         app.parse(argc, argv);
     } catch (const CLI::ParseError& error) {
-        exit_code = app.exit(error) == 0 ? 0 : 2;
+        exit_code = report_parse_error(app, error, {argv + 1, argv + argc});
     } catch (const std::exception& error) {  // that a subcommand did not expect
         std::cerr << "causeway: " << one_line(error.what()) << "\n";
         exit_code = 2;

@@ -62,6 +62,12 @@ Result<std::string> api_url(std::string text) {
     return text;
 }
 
+std::string api_host(const std::string& url) {
+    const std::string host =
+        curl::parse_url(url.starts_with("//") ? "http:" + url : url).value_or(curl::Url()).host;
+    return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
+}
+
 std::string api_of_environment() {
     const char* given = std::getenv("CAUSEWAY_API");
     return given == nullptr || *given == '\0' ? api_of_config_variables() : given;

@@ -17,6 +17,9 @@ namespace causeway::root {
 // line: `text` is no address, or has a query or a fragment.
 [[nodiscard]] Result<std::string> api_url(std::string text);
 
+// Returns the host of what api_url() has made, an IPv6 address without brackets.
+[[nodiscard]] std::string api_host(const std::string& url);
+
 // CAUSEWAY_API as it is written, or else the address that the variables of the configuration give
 // the API; empty: neither is set.
 [[nodiscard]] std::string api_of_environment();

@@ -14,6 +14,8 @@ namespace causeway::root {
 
 void add_init_command(CLI::App& app, int& exit_code);
 void add_serve_command(CLI::App& app, int& exit_code);
+void add_demo_command(CLI::App& app, int& exit_code);
+void add_status_command(CLI::App& app, int& exit_code);
 void add_cert_commands(CLI::App& app, int& exit_code);
 void add_rules_commands(CLI::App& app, int& exit_code);
 // To those that need no server, under `causeway rules`.

@@ -138,6 +138,8 @@ void add_access_options(CLI::App& app) {
         ->envname("CAUSEWAY_API_KEY");
 }
 
+const std::string& api_ca_file() { return access().ca; }
+
 struct HttpClient::Handle {
     explicit Handle(curl::Options options) : client(std::move(options)) {}
     curl::BlockingClient client;

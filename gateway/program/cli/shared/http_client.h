@@ -26,6 +26,9 @@ struct HttpAnswer {
 // of this process then uses. Before the command line is read.
 void add_access_options(CLI::App& app);
 
+// Returns the file that --api-ca or its variable names, or an empty text.
+[[nodiscard]] const std::string& api_ca_file();
+
 // Keeps its connection between requests.
 class HttpClient {
 public:
