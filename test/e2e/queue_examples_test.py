@@ -69,7 +69,7 @@ def test_the_requests_of_the_pages_succeed():
     hook = Hook()
     with Hub(sys.argv[1]) as hub:
         for page in ("queues", "topics", "transactions"):
-            commands = re.findall(r"^    curl (?:.*\\\n)*.*", (ROOT / f"docs/{page}.md").read_text(), re.M)
+            commands = re.findall(r"^    curl (?:.*\\\n)*.*", (ROOT / f"docs/apps/{page}.md").read_text(), re.M)
             assert commands, page
             for command in commands:
                 command = command.replace("http://127.0.0.1:8080", hub.api).replace("http://127.0.0.1:9000", hook.url)
