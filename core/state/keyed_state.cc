@@ -19,7 +19,7 @@ constexpr std::uint32_t kKeyedStep = 256;
 constexpr std::uint64_t kTimersPauseItems = 4'096;
 constexpr std::uint64_t kTimersPauseBytes = 16U << 20;
 constexpr std::uint64_t kRecallsMax = 262'144;
-constexpr std::uint64_t kRecallBytesMax = 256U << 20;
+constexpr std::uint64_t kRecallBytesMax = WayReserves::kRecallBytesMax;
 
 const std::string& timer_prefix() {
     static const std::string prefix = key_of(Table::kKeptTimer);
@@ -66,7 +66,10 @@ void KeyedState::flush() {
     dirty_.clear();
 }
 
-bool KeyedState::has_room() const { return waits_less(queues_, kRecallsMax, kRecallBytesMax); }
+bool KeyedState::has_room() const {
+    return waits_less(queues_, kRecallsMax, kRecallBytesMax) ||
+           peers_.reserves().is_open(WayReserves::kRecalls);
+}
 
 void KeyedState::take(std::string_view key, std::string_view observation) {
     if (context_.layout.owns(key)) {
@@ -179,12 +182,6 @@ void KeyedState::keep(KeptRuleRow& rule, std::string_view key, KeptKeyRow before
 }
 
 void KeyedState::recall(KeptRuleRow& rule, const keyed::Recall& recall) {
-    if (!waits_less(queues_, 2 * kRecallsMax, 2 * kRecallBytesMax) &&
-        !queues_.keeps_more_for_rules()) {
-        ++rule.totals.dropped;
-        context_.lose(Loss::kRuleFull, rule.name.rule);
-        return;
-    }
     SelfItem told{0,  recall.message.topic, {}, recall.message.client_id, 0, false,
                   {}, context_.now()};
     encode(recall, told.event);
@@ -193,6 +190,15 @@ void KeyedState::recall(KeptRuleRow& rule, const keyed::Recall& recall) {
     item.message.client_id = told.client_id;
     item.event = told.event;
     item.from_event = recall.from_event;
+    // A recall that no event has led to is owed to an acknowledged message or a will. These are
+    // bounded where they arise: publishes are refused, other sets wait, and timers pause.
+    const bool is_owed = !recall.from_event && context_.since(kLevelOfFairWaits);
+    if (!is_owed && !waits_less(queues_, 2 * kRecallsMax, 2 * kRecallBytesMax) &&
+        !queues_.keeps_more_for_rules({}, item.message.client_id, item.bytes())) {
+        ++rule.totals.dropped;
+        context_.lose(Loss::kRuleFull, rule.name.rule);
+        return;
+    }
     told.n = queues_.send(queues_.open(QueueKind::kSelf, "self"), item, 0);
     context_.out->self_items.push_back(std::move(told));
 }

@@ -28,10 +28,9 @@ trace::Copy copy_for(const RouteOutput& output) {
 
 // Most publishes name no holder. The client id of a device begins with its product.
 WayReserves::Claim claim_of(const Publish& command, WayReserves::Kind kind) {
-    const std::string_view name = command.holder.empty() ? command.client_id : command.holder;
-    const bool has_owner = !command.holder.empty() || !member_in(name).empty();
-    return {kind, has_owner ? owner_in(name) : "", name,
-            name.size() + command.topic.size() + command.body.size() + command.outputs.size()};
+    return WayReserves::claim_for(
+        kind, command.holder, command.client_id,
+        command.topic.size() + command.body.size() + command.outputs.size());
 }
 
 }  // namespace
@@ -123,7 +122,13 @@ ResultCode Publisher::check(const Publish& command, const Origin& origin) const 
         return ResultCode::kInvalid;
     }
     const auto fits = [&] { return lack(command, origin) == ""; };
-    if (cause->empty() || peers_.reserves().lend(claim_of(command, WayReserves::kWays), fits)) {
+    const auto fits_by_ways = [&] {
+        return peers_.reserves().lend(claim_of(command, WayReserves::kWays), fits);
+    };
+    // A publish may need either reserve, or both.
+    if (cause->empty() || fits_by_ways() ||
+        (!keys_.has_room() && peers_.reserves().lend(claim_of(command, WayReserves::kRecalls),
+                                                     [&] { return fits() || fits_by_ways(); }))) {
         return ResultCode::kOk;
     }
     steps::refused(context_, command.body, *cause);
@@ -545,6 +550,7 @@ ResultCode Publisher::self_publish(const SelfPublish& command) {
         return ResultCode::kNotFound;
     }
     queues_.remove(*queue, command.n, item);
+    peers_.reserves().repay(item.bytes());
     ++context_.counters().self_done;
     if (!item.event.empty()) {
         perform_event_outputs(command.outputs, item);

@@ -1,5 +1,5 @@
 """Each limit of the manual has a case that uses it up, a test of the bound that keeps clients below it, or a reason
-why one client harms no other through it. The exceptions are in UNSHARED and LESS_EXACT.
+why one client harms no other through it. The exceptions are in LESS_EXACT.
 
 A name below is the beginning of one row of docs/reference/limits.md or of a CoAP limit, or a key of
 docs/reference/configuration.md.
@@ -66,6 +66,11 @@ USED_UP = {
         "test_refusals_that_are_remembered": "refused publishes that are remembered",
         "test_inboxes_that_refuse_publishers": "full inboxes that refuse",
         "test_hints_of_spread_prefixes": "hints | filters of one form | refusals that the owner hands"},
+    "budgets_waits_test.py": {
+        "test_subscribes_that_wait_for_another_set": "SUBSCRIBEs that wait",
+        "test_records_that_wait_for_their_stream": "records that wait for the definition",
+        "test_large_events_that_wait_for_rules": "events, wills and later runs",
+        "test_only_the_offenders_events_are_dropped": "events that a set keeps"},
     "budgets_core_test.py": {"test_births": "Sparkplug births", "test_producers": "pairs of idempotent"},
     "standby_test.py": {"test_neighbours_go_on_beside_a_device_that_fills_the_way": "limits.ways_bytes_max",
                         "test_a_long_outage_fills_the_partner": "limits.standby_bytes_max"},
@@ -76,13 +81,6 @@ USED_UP = {
 KEPT_BELOW = {
     "../cluster/sets/way_test.cc": {"SendsAWindowOnceTheReceiverHasAnswered": "frames that a leader"},
     "../gateway/devices/server/lookups_test.cc": {"AnAbandonedLoginKeepsItsHalfOpenPlace": "lookups of devices"},
-}
-
-# One client can fill these, and its neighbours are then refused. The cases show that, and so they fail.
-UNSHARED = {
-    "budgets_unshared_test.py": {"test_subscribes_that_wait_for_another_set": "SUBSCRIBEs that wait",
-                                 "test_records_that_wait_for_their_stream": "records that wait for the definition",
-                                 "test_large_events_that_wait_for_rules": "events, wills and later runs"},
 }
 
 # One client can fill these, and no case does. Nobody is refused, but docs/concepts/owners.md says what others lose.
@@ -179,7 +177,7 @@ def constant(file, name):
 
 
 class Budgets(unittest.TestCase):
-    FILES = [*USED_UP.items(), *KEPT_BELOW.items(), *UNSHARED.items()]
+    FILES = [*USED_UP.items(), *KEPT_BELOW.items()]
 
     def test_each_limit_has_one_entry(self):
         left = limits()

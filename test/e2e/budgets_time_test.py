@@ -71,7 +71,7 @@ def test_a_flood_on_a_hub_with_one_set():
 
 
 def test_events_that_wait_for_rules():
-    """The brake keeps small events far below their limit. budgets_unshared_test.py reaches that with large ones."""
+    """The brake keeps small events far below their limit. budgets_waits_test.py reaches that with large ones."""
     add_rules([{"id": "drops", "sql": "SELECT clientid FROM '$events/message/dropped' WHERE reason = 'expired'",
                 "actions": [{"queue": {"name": "drops"}}]}])
     leave_sessions("users/ann", [f"away{n}" for n in range(200)], "users/ann/wide")

@@ -40,7 +40,9 @@ std::uint64_t unplaced_weight(const streaming::MqttRecord& record) {
 bool Intake::load() {
     return load_table<UnplacedRow>(context_.kv, Table::kUnplaced,
                                    [this](ByteReader key, const UnplacedRow& row) {
-                                       unplaced_[std::string(row.stream)].push_back(key.key_u64());
+                                       Unplaced& of_stream = unplaced_[std::string(row.stream)];
+                                       of_stream.rows.push_back(key.key_u64());
+                                       of_stream.bytes += unplaced_weight(row.record);
                                        unplaced_bytes_ += unplaced_weight(row.record);
                                    });
 }
@@ -61,6 +63,18 @@ bool Intake::is_full_for_all(std::uint64_t margin) const {
            totals_.records.bytes >= limits.streams_bytes_max - margin;
 }
 
+// A stream's part of the reserve does not depend on how far the others are beyond the limit, since
+// the records of wills and events can take them any distance.
+bool Intake::has_room_to_wait(std::string_view stream) const {
+    if (unplaced_bytes_ < kUnplacedBytesMax) {
+        return true;
+    }
+    const auto found = unplaced_.find(stream);
+    return context_.since(kLevelOfFairWaits) &&
+           (found == unplaced_.end() ||
+            found->second.bytes < kUnplacedBytesMax / kReserveParts / unplaced_.size());
+}
+
 std::string Intake::lack(std::string_view stream, const streaming::MqttRecord& record) const {
     const streaming::Definition* known = definitions_.find(stream);
     if (known == nullptr) {
@@ -69,7 +83,7 @@ std::string Intake::lack(std::string_view stream, const streaming::MqttRecord& r
             !definitions_.has_room(wanted, wanted * streaming::Settings{}.partitions, {})) {
             return "the table of streams";
         }
-        return unplaced_bytes_ < kUnplacedBytesMax || context_.layout.owns(stream)
+        return has_room_to_wait(stream) || context_.layout.owns(stream)
                    ? ""
                    : "the room for records that wait for their stream's definition";
     }
@@ -114,9 +128,11 @@ void Intake::add(const streaming::Definition& stream, const streaming::MqttRecor
 }
 
 bool Intake::hold(std::string_view stream, const streaming::MqttRecord& record) {
-    std::vector<std::uint64_t>& rows = unplaced_[std::string(stream)];
+    Unplaced& of_stream = unplaced_[std::string(stream)];
+    std::vector<std::uint64_t>& rows = of_stream.rows;
     rows.push_back(context_.meta.next_id++);
     put_row(context_.kv, key_of(Table::kUnplaced, rows.back()), UnplacedRow{stream, record});
+    of_stream.bytes += unplaced_weight(record);
     unplaced_bytes_ += unplaced_weight(record);
     ++totals_.waiting;
     return rows.size() == 1;
@@ -128,7 +144,7 @@ void Intake::release(const streaming::Definition& stream) {
         return;
     }
     std::string bytes;
-    for (const std::uint64_t number : waiting.mapped()) {
+    for (const std::uint64_t number : waiting.mapped().rows) {
         const std::string key = key_of(Table::kUnplaced, number);
         UnplacedRow row;
         CW_CHECK(context_.kv.get(key, bytes) && read_row(bytes, row));
@@ -142,7 +158,7 @@ void Intake::release(const streaming::Definition& stream) {
 std::vector<std::string> Intake::awaited() const {
     std::vector<std::string> names;
     names.reserve(unplaced_.size());
-    for (const auto& [name, rows] : unplaced_) {
+    for (const auto& [name, of_stream] : unplaced_) {
         names.push_back(name);
     }
     return names;
@@ -229,7 +245,7 @@ void Intake::take(const streaming::Forwarded::Batch& batch, const streaming::Bat
     }
 }
 
-bool Intake::give_away(std::uint64_t number) {
+bool Intake::give_away(std::uint64_t number, Unplaced& of_stream) {
     const std::string key = key_of(Table::kUnplaced, number);
     std::string bytes;
     UnplacedRow row;
@@ -241,6 +257,7 @@ bool Intake::give_away(std::uint64_t number) {
         return false;
     }
     context_.kv.erase(key);
+    of_stream.bytes -= unplaced_weight(row.record);
     unplaced_bytes_ -= unplaced_weight(row.record);
     return true;
 }
@@ -249,9 +266,10 @@ void Intake::divide() {
     const Half& half = context_.half;
     std::uint64_t kept = 0;
     for (auto at = unplaced_.begin(); at != unplaced_.end();) {
-        std::erase_if(at->second, [this](std::uint64_t number) { return give_away(number); });
-        kept += at->second.size();
-        at = at->second.empty() ? unplaced_.erase(at) : std::next(at);
+        std::vector<std::uint64_t>& rows = at->second.rows;
+        std::erase_if(rows, [&](std::uint64_t number) { return give_away(number, at->second); });
+        kept += rows.size();
+        at = rows.empty() ? unplaced_.erase(at) : std::next(at);
     }
     if (half.child) {
         totals_.arrived = kept;

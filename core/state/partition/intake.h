@@ -20,7 +20,8 @@ namespace causeway::state {
 
 class Intake {
 public:
-    // Limits the records that wait for a stream's definition, since one entry places them all.
+    // Limits the records that wait for a stream's definition, since one entry places them all. From
+    // kLevelOfFairWaits on it has a reserve, which the awaited streams share in equal parts.
     static constexpr std::uint64_t kUnplacedBytesMax = 16U << 20;
 
     Intake(Context& context, Peers& peers, const StreamDefinitions& definitions,
@@ -61,6 +62,11 @@ public:
 
 private:
     [[nodiscard]] bool is_full_for_all(std::uint64_t margin) const;
+    [[nodiscard]] bool has_room_to_wait(std::string_view stream) const;
+    struct Unplaced {
+        std::vector<std::uint64_t> rows;
+        std::uint64_t bytes = 0;
+    };
     struct Open {
         std::string_view name;  // Definitions change only after seal().
         streaming::BatchBuilder batch;
@@ -76,7 +82,7 @@ private:
     bool append(const streaming::Forwarded::Batch& batch, const streaming::BatchHead& head);
     void take(const streaming::Forwarded::Batch& batch, const streaming::BatchHead& head);
     // Effect: erases the waiting record if the other half of a split owns it. True: erased.
-    bool give_away(std::uint64_t number);
+    bool give_away(std::uint64_t number, Unplaced& of_stream);
 
     Context& context_;
     Peers& peers_;
@@ -85,7 +91,7 @@ private:
     const StreamBytes& bytes_;
     StreamTotalsRow& totals_;
     std::map<GroupId, Gathered> open_;
-    std::map<std::string, std::vector<std::uint64_t>, std::less<>> unplaced_;  // rows, by stream
+    std::map<std::string, Unplaced, std::less<>> unplaced_;  // by stream
     std::uint64_t unplaced_bytes_ = 0;
 };
 

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "core/message/level.h"
+#include "core/state/session/holders.h"
 #include "core/state/table/rows.h"
 #include "core/state/table/tables.h"
 
@@ -46,14 +47,17 @@ std::string_view Events::host_of(const Open& command) const {
 }
 
 void Events::emit(Event event, const Session& session) {
+    if (!context_.wants(event.kind)) {
+        return;
+    }
     std::string row;
     LoginRow login;
-    if (session.login.has_row && context_.wants(event.kind) &&
-        context_.kv.get(key_of(Table::kLogin, session.id), row) && decode(row, login)) {
+    if (session.login.has_row && context_.kv.get(key_of(Table::kLogin, session.id), row) &&
+        decode(row, login)) {
         event.username = login.username;
         event.peer_host = login.peer_host;
     }
-    queues_.emit(event);
+    queues_.emit(event, device_of(session));
 }
 
 void Events::opened(const Session& session, const Open& command) {
@@ -68,7 +72,7 @@ void Events::opened(const Session& session, const Open& command) {
         event.session_present = session.connection.present;
         event.clean_start = command.clean_start;
         event.session_expiry_interval_s = session.expiry_s;
-        queues_.emit(event);
+        queues_.emit(event, command.opener.device);
     }
 }
 
@@ -81,7 +85,7 @@ void Events::refused(const Open& command, std::string_view why) {
     event.reason = why;
     event.clean_start = command.clean_start;
     event.session_expiry_interval_s = command.session_expiry_interval_s;
-    queues_.emit(event);
+    queues_.emit(event, command.opener.device);
 }
 
 void Events::detached(const Session& session, std::string_view why) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/state/table/outboxes.h"
+#include "core/state/table/peers.h"
 #include "core/state/table/rows.h"
 #include "core/state/table/steps.h"
 #include "core/state/table/tables.h"
@@ -234,7 +235,18 @@ void Queues::remove(Queue& queue, std::uint64_t n, std::uint64_t bytes) {
 constexpr std::uint64_t kEventsMax = 65'536;
 constexpr std::uint64_t kEventBytesMax = 64U << 20;
 
-void Queues::emit(const Event& event) {
+bool Queues::keeps_more_for_rules(std::string_view holder, std::string_view client_id,
+                                  std::uint64_t bytes) {
+    const Queue& self = open(QueueKind::kSelf, "self");
+    if (self.messages < (2U << 20) && self.bytes < WayReserves::kEventBytesMax) {
+        return context_.since(kLevelOfBackpressure);
+    }
+    return peers_->reserves().lend(
+        WayReserves::claim_for(WayReserves::kEvents, holder, client_id, bytes),
+        [] { return true; });
+}
+
+void Queues::emit(const Event& event, std::string_view holder) {
     if (!context_.wants(event.kind)) {
         return;
     }
@@ -248,8 +260,11 @@ void Queues::emit(const Event& event) {
     item.message.body = unmarked(event.body);
     item.message.client_id = event.client_id;
     item.event = encoded;
+    // Sessions without an owner may be any number, so their copies count for the publisher.
+    const std::string_view client_id =
+        event.from_client_id.empty() ? event.client_id : event.from_client_id;
     if ((self.messages >= kEventsMax || self.bytes + item.bytes() > kEventBytesMax) &&
-        !keeps_more_for_rules()) {
+        !keeps_more_for_rules(holder, client_id, item.bytes())) {
         ++context_.counters().events_dropped;
         context_.lose(Loss::kEventsFull, event.client_id);
         return;

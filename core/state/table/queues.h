@@ -139,8 +139,8 @@ public:
     // `answer` gets one ResultCode byte a receipt.
     ResultCode acknowledge(const QueueAck& command, std::string& answer);
     // Effect: the event becomes an item of the self stream, if the rules ask for it; too many that
-    // wait are dropped and counted.
-    void emit(const Event& event);
+    // wait are dropped and counted. `holder` is the device of its session, if that is known.
+    void emit(const Event& event, std::string_view holder = {});
 
     // Effect: removes up to `budget` items older than the retention; sets the queue's next timer.
     void expire(Queue& queue, std::uint32_t budget);
@@ -170,12 +170,9 @@ public:
     // One more event or run of a rule can wait, though the bounds of older levels are reached.
     // Commands and the items of other sets wait behind what the rules have yet to see, so only
     // entries that are already proposed can add to it. This protects the leader's memory from
-    // those.
-    [[nodiscard]] bool keeps_more_for_rules() {
-        const Queue& self = open(QueueKind::kSelf, "self");
-        return context_.since(kLevelOfBackpressure) && self.messages < (2U << 20) &&
-               self.bytes < (1U << 30);
-    }
+    // those. Beyond its own bounds it borrows `bytes` from the reserve, for the holder or client.
+    [[nodiscard]] bool keeps_more_for_rules(std::string_view holder, std::string_view client_id,
+                                            std::uint64_t bytes);
 
 private:
     friend class Outboxes;

@@ -96,10 +96,11 @@ enum class Table : char {
     // From level 17 on.
     kAccount = '/',   // owner: what it holds and may hold (ledger.h)
     kRetainer = ':',  // key of a device: how much it has retained
-    kReserve = '!',   // kind: what is lent beyond full ways or covers (way_reserves.h)
+    kReserve = '!',   // kind: what is lent beyond a limit (way_reserves.h)
     kHolder = ';',    // session id: its holder, where that does not follow from the session
     kBirthHolder = '[',  // storage, key: the device that has sent that birth (births.h)
     kBirthsHeld = ']',   // key of a device: how many births it has, and their bytes
+    kLastSeen = '@',     // key of a record: when its device was last connected; from level 18 on
 };
 
 inline std::string key_of(Table table) { return {static_cast<char>(table)}; }

@@ -42,16 +42,23 @@ void count_loan(std::vector<Borrower>& borrowers, Borrower loan) {
 
 }  // namespace
 
+WayReserves::Claim WayReserves::claim_for(Kind kind, std::string_view holder,
+                                          std::string_view client_id, std::uint64_t bytes) {
+    const std::string_view name = holder.empty() ? client_id : holder;
+    const bool has_owner = !holder.empty() || !member_in(name).empty();
+    return {kind, has_owner ? owner_in(name) : "", name, name.size() + bytes};
+}
+
 bool WayReserves::load() {
     std::string bytes;
-    return std::ranges::all_of(std::array{kWays, kCovers}, [&](Kind kind) {
+    return std::ranges::all_of(kKinds, [&](Kind kind) {
         return !context_.kv.get(key_of(Table::kReserve, kind), bytes) ||
                read_row(bytes, rows_[kind]);
     });
 }
 
 void WayReserves::flush() {
-    for (const Kind kind : {kWays, kCovers}) {
+    for (const Kind kind : kKinds) {
         if (!std::exchange(changed_[kind], false)) {
             continue;
         }
@@ -63,15 +70,27 @@ void WayReserves::flush() {
     }
 }
 
+std::uint64_t WayReserves::limit_behind(Kind kind) const {
+    switch (kind) {
+        case kWays:
+            return context_.meta.limits.peer.bytes_max;
+        case kCovers:
+            return context_.meta.limits.cover_bytes_max;
+        case kRecalls:
+            return kRecallBytesMax;
+        case kEvents:
+            return kEventBytesMax;
+    }
+    return 0;
+}
+
 // An owner may have as much as is still free, and a member an eighth of that.
 bool WayReserves::lend(const Claim& claim, absl::FunctionRef<bool()> fits) {
-    if (!context_.since(kLevelOfOwners)) {
+    if (!context_.since(claim.kind < kRecalls ? kLevelOfOwners : kLevelOfFairWaits)) {
         return false;
     }
-    const StateLimits& limits = context_.meta.limits;
     ReserveRow& row = rows_[claim.kind];
-    const std::uint64_t size =
-        (claim.kind == kWays ? limits.peer.bytes_max : limits.cover_bytes_max) / kReserveParts;
+    const std::uint64_t size = limit_behind(claim.kind) / kReserveParts;
     const std::uint64_t free = size - std::min(size, row.lent);
     const std::uint64_t bytes = claim.bytes + kItemHeadBytes;
     const std::uint64_t owner = hash64(claim.owner);
@@ -79,9 +98,9 @@ bool WayReserves::lend(const Claim& claim, absl::FunctionRef<bool()> fits) {
     if (lent_to(row, owner) + bytes > free || lent_to(row, member) + bytes > free / kReserveParts) {
         return false;
     }
-    open_ = true;
+    open_[claim.kind] = true;
     const bool is_lent = fits();
-    open_ = false;
+    open_[claim.kind] = false;
     if (is_lent) {
         row.lent += bytes;
         count_loan(row.borrowers, {owner, bytes});
@@ -94,6 +113,18 @@ bool WayReserves::lend(const Claim& claim, absl::FunctionRef<bool()> fits) {
 void WayReserves::refill(Kind kind) {
     rows_[kind] = {};
     changed_[kind] = true;
+}
+
+void WayReserves::repay(std::uint64_t item_bytes) {
+    const std::uint64_t bytes = item_bytes + kItemHeadBytes;
+    for (const Kind kind : {kRecalls, kEvents}) {
+        if (rows_[kind].lent > bytes) {
+            rows_[kind].lent -= bytes;
+            changed_[kind] = true;
+        } else if (has_lent(kind)) {
+            refill(kind);
+        }
+    }
 }
 
 }  // namespace causeway::state

@@ -1,16 +1,13 @@
-"""One client fills a budget that a set does not share by owners, and its neighbour is refused too.
+"""One client fills what waits inside a set, and its neighbours go on. Each case needs a cluster of its own.
 
-Each case reaches its limit, and then FAILS where it checks the neighbour, so ctest does not run them. Apply decides
-these refusals, and a fair share therefore needs a new format level. docs/concepts/owners.md tells users of them.
-Each case needs a cluster of its own.
-
-Usage: budgets_unshared_test.py PROGRAM TEST
+Usage: budgets_waits_test.py PROGRAM TEST
 """
 import contextlib
 import struct
 import sys
 
-from budgets import REFUSED, Device, add_device, add_rules, metric, neighbours_go_on, numbers, repeating, run, until
+from budgets import (REFUSED, Device, add_device, add_rules, metric, neighbours_go_on, numbers, repeating, run, scene,
+                     until)
 from budgets_sets_test import INBOX_MAX, LIMITS, leave_sessions
 from fleet import far_from
 from rig.mqtt import packet, text
@@ -63,22 +60,40 @@ def test_records_that_wait_for_their_stream():
         neighbours_go_on()
 
 
-def test_large_events_that_wait_for_rules():
-    """One small message pushes a large one out of 280 inboxes, and each event has the whole payload."""
+def push_out_a_large_message(sessions):
+    """One small message pushes a large one out of that many inboxes, and each event has the whole payload.
+
+    Commands that come later wait behind the events. So the two publishes that must meet the full budget are sent
+    with the small message. One is for a rule with memory, and the other makes an event of another user's session."""
     key, blue = neighbour()
-    add_rules([{"id": "drops", "sql": "SELECT clientid FROM '$events/message/dropped' WHERE reason = 'expired'",
-                "actions": [{"queue": {"name": "drops"}}]},
+    add_rules([{"id": "drops", "sql": "SELECT clientid FROM '$events/message/dropped' WHERE topic = 'users/ann/bob'",
+                "actions": [{"queue": {"name": "blue-drops"}}]},
                {"id": "ann-memory", "sql": "SELECT VALUE 1 FROM 'users/ann/door' WHERE changed(payload)",
-                "actions": [{"queue": {"name": "doors"}}]}])
-    leave_sessions("users/ann", [near(f"away{n}-{{}}") for n in range(280)], "users/ann/wide")
+                "actions": [{"queue": {"name": "blue-doors"}}]}])
+    leave_sessions("users/ann", [near(f"away{n}-{{}}") for n in range(sessions)], "users/ann/wide")
+    leave_sessions("users/bob", [near("bob{}")], "users/ann/bob")
     codes = set()
     with blue, Device("users/ann", near("camera{}")) as camera:
         assert camera.publish("users/ann/wide", bytes(1_000_000)) == 0
-        assert set(camera.publish_all(["users/ann/wide"] * (INBOX_MAX - 1))) == {0}
+        assert set(camera.publish_all(["users/ann/wide"] * (INBOX_MAX - 1) + ["users/ann/bob"] * INBOX_MAX)) == {0}
         with repeating(lambda _: codes.add(blue.publish(f"{key}/door", b"%d" % next(numbers)))):
-            assert camera.publish_all(["users/ann/wide", "users/ann/door"]) == [0, REFUSED]
+            assert camera.publish_all(["users/ann/wide", "users/ann/bob", "users/ann/door"]) == [0, 0, 0]
     assert codes == {0}, "the neighbour's publish for a rule with memory is refused"
+    for queue in ("blue-drops", "blue-doors"):
+        until(f"a message in {queue}",
+              lambda: scene.blue.ask("POST", f"/v1/queues/{queue}/receive", {"wait_s": 1})[1].get("messages"))
     neighbours_go_on()
+
+
+def test_large_events_that_wait_for_rules():
+    push_out_a_large_message(280)
+    assert metric('self_items_total{outcome="made"}') > 280
+    assert metric('self_items_total{outcome="dropped"}') == 0
+
+
+def test_only_the_offenders_events_are_dropped():
+    push_out_a_large_message(1120)
+    assert metric('self_items_total{outcome="dropped"}') > 0
 
 
 if __name__ == "__main__":
