@@ -80,7 +80,7 @@ def pass_every_kind(sender, topic, receiver, topic_there):
 def test_the_manuals_example():
     environment = {"CAUSEWAY_SINK_CLOUD": "hush-hush"}
     with Mosquitto(reserved_port(), users={"site7": "hush-hush"}) as broker:
-        rules = manual_example("MQTT bridge", host="127.0.0.1", port=broker.tcp, tls=None)
+        rules = manual_example("mqtt-bridge.md", host="127.0.0.1", port=broker.tcp, tls=None)
         rules[0]["in"].append({"filter": "plant/#", "remote_prefix": "site/7/"})  # so that a loop is possible
         with Hub(PROGRAM, rules, environment=environment) as hub:
             assert output_of(PROGRAM, "rules", "test", hub.rules) == "1 passed, 0 failed\n"

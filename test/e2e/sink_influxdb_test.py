@@ -1,4 +1,4 @@
-"""The InfluxDB sink against real InfluxDB 1 and VictoriaMetrics, by the example of docs/rules/sinks.md.
+"""The InfluxDB sink against real InfluxDB 1 and VictoriaMetrics, by the example of docs/rules/influxdb.md.
 
 Usage: sink_influxdb_test.py PATH_OF_CAUSEWAY [TEST...]
 """
@@ -24,7 +24,7 @@ VERSION_2 = {"database": None, "user": None, "password": None, "bucket": "a b", 
 
 
 def example(server, **settings):
-    return manual_example("InfluxDB", **{"url": server.url, "dead_letter": "bad-points"} | settings)
+    return manual_example("influxdb.md", **{"url": server.url, "dead_letter": "bad-points"} | settings)
 
 
 def login(server):

@@ -122,7 +122,7 @@ def test_into_another_hub():
 
 def test_the_manuals_example_and_sink_test():
     def example(**changes):
-        return manual_example("Kafka", **{"brokers": [real.sasl], **login("scram-sha-512"), **changes})
+        return manual_example("kafka.md", **{"brokers": [real.sasl], **login("scram-sha-512"), **changes})
 
     def tried(expected, words, *flags, secret=real.password, **changes):
         code, output = sink_test(PROGRAM, example(**changes), {SECRET: secret}, *flags)

@@ -23,10 +23,10 @@ DEVICES = 8
 KILLS = 6  # of the server and of a node in turns
 
 
-def manual_example(heading, **settings):
-    """The objects of the first example under that heading of docs/rules/sinks.md. A setting of None is removed."""
-    section = (ROOT / "docs/rules/sinks.md").read_text().split(f"\n## {heading}\n")[1]
-    objects = json.loads(re.search(r"```json\n(.*?)```", section, re.S)[1])
+def manual_example(page, **settings):
+    """The objects of the first example on that page of docs/rules. A setting of None is removed."""
+    markdown = (ROOT / "docs/rules" / page).read_text()
+    objects = json.loads(re.search(r"```json\n(.*?)```", markdown, re.S)[1])
     sink = next(one for one in objects if "sink" in one)
     sink.update(settings)
     for key in [key for key, value in settings.items() if value is None]:

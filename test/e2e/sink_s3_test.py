@@ -1,4 +1,4 @@
-"""The S3 sink against a real SeaweedFS, which verifies signatures, by the example of docs/rules/sinks.md.
+"""The S3 sink against a real SeaweedFS, which verifies signatures, by the example of docs/rules/s3.md.
 
 Usage: sink_s3_test.py PATH_OF_CAUSEWAY [TEST...]
 It installs the server with micromamba, and is skipped without that.
@@ -39,7 +39,7 @@ def with_bucket(name):
 
 def example(server, **settings):
     defaults = {"url": server.url, "bucket": server.bucket, "batch": {"wait_ms": 200}, "dead_letter": "bad-lines"}
-    return manual_example("S3", **defaults | settings)
+    return manual_example("s3.md", **defaults | settings)
 
 
 def login(server):

@@ -122,8 +122,8 @@ def test_a_mended_rule_frees_the_rows_behind_a_mistyped_field():
 
 
 def test_the_example_of_the_manual():
-    heading = "PostgreSQL" if POSTGRES else "MySQL and MariaDB"
-    rules = manual_example(heading, host="localhost", port=SERVER.port, tls=None)
+    page = "postgresql.md" if POSTGRES else "mysql.md"
+    rules = manual_example(page, host="localhost", port=SERVER.port, tls=None)
     rules[0]["retry"] = SOON["retry"]
     trial(rules, 1, "ok login", "FAILED table", "sink schema")
     trial(rules, 1, "FAILED login", environment={"CAUSEWAY_SINK_DB": "a wrong s3cret"})

@@ -5,8 +5,10 @@
 #include <string>
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
 
 #include "gateway/http/setting_json.h"
+#include "rules/kinds/kinds.h"
 
 namespace causeway::formats {
 
@@ -40,6 +42,42 @@ inline std::string manual_table(std::span<const Setting> table) {
                         values_text(setting), " | ", std::string(setting.meaning), " |\n");
     }
     return text;
+}
+
+inline std::string values_text(const rules::SettingKey& key) {
+    switch (key.type) {
+        case rules::SettingType::kText:
+            return "text";
+        case rules::SettingType::kUrl:
+            return "URL";
+        case rules::SettingType::kSecret:
+            return "[secret](sinks.md#secrets)";
+        case rules::SettingType::kNumber:
+            return absl::StrCat(key.low, " to ", key.high);
+        case rules::SettingType::kFlag:
+            return "`true`, `false`";
+        case rules::SettingType::kChoice:
+            return "`" + absl::StrReplaceAll(std::string(key.choices), {{" ", "`, `"}}) + "`";
+        case rules::SettingType::kTexts:
+            return "list of texts";
+        case rules::SettingType::kTopicMaps:
+            return "list of topic maps";
+    }
+    return "";
+}
+
+// The settings of one kind of sink, for its page in docs/rules. Blank lines part the table from
+// the marks around it, as MkDocs needs.
+inline std::string sink_table(std::string_view type) {
+    std::string text = "\n| setting | default | values | meaning |\n|---|---|---|---|\n";
+    for (const rules::SettingKey& key : rules::find_sink_kind(type)->settings) {
+        const std::string usual =
+            key.fallback.empty() ? "none" : "`" + std::string(key.fallback) + "`";
+        absl::StrAppend(&text, "| `", std::string(key.name), "` | ",
+                        key.required ? "required" : usual, " | ", values_text(key), " | ",
+                        std::string(key.help), " |\n");
+    }
+    return text + "\n";
 }
 
 inline std::string console_kind(const Setting& setting) {
