@@ -1,8 +1,9 @@
 // format_tables FOLDER [--write]: compares the tables in the pages of docs/formats, and those of
-// settings in the manual and the console, with the descriptions in the code, or writes them anew.
-// Exit status 1: one is stale or has no place.
+// settings and configuration keys in the manual and the console, with the descriptions in the code,
+// or writes them anew. Exit status 1: one is stale or has no place.
 #include <fstream>
 #include <iostream>
+#include <map>
 #include <sstream>
 
 #include "cluster/campus/word_fields.h"
@@ -27,6 +28,7 @@
 #include "core/streaming/cursor_fields.h"
 #include "core/streaming/settings.h"
 #include "core/wal/record_fields.h"
+#include "gateway/program/config/known_keys.h"
 #include "gateway/queues/client/settings.h"
 #include "rules/engine/memory/kept_message_fields.h"
 #include "rules/engine/original_fields.h"
@@ -277,10 +279,32 @@ std::vector<Table> setting_tables() {
     const std::string console = "../../gateway/admin/console/web/src/hub/settings.ts";
     queues::Definition queue;
     streaming::Settings stream;
-    return {{"../queue-api.md", "settings", manual_table(table_of(queue))},
-            {"../stream-api.md", "settings", manual_table(table_of(stream))},
+    return {{"../apps/queue-api.md", "settings", manual_table(table_of(queue))},
+            {"../apps/stream-api.md", "settings", manual_table(table_of(stream))},
+            {"../rules/postgresql.md", "postgres", sink_table("postgres")},
+            {"../rules/mysql.md", "mysql", sink_table("mysql")},
+            {"../rules/kafka.md", "kafka", sink_table("kafka")},
+            {"../rules/mqtt-bridge.md", "mqtt", sink_table("mqtt")},
+            {"../rules/influxdb.md", "influxdb", sink_table("influxdb")},
+            {"../rules/s3.md", "s3", sink_table("s3")},
             {console, "queue", console_table(table_of(queue))},
             {console, "stream", console_table(table_of(stream))}};
+}
+
+std::vector<Table> configuration_tables() {
+    const root::KnownKeys keys;
+    std::map<std::string, std::string> rows;
+    for (const root::KeyDescription& one : keys.descriptions()) {
+        absl::StrAppend(&rows[one.table], "| `", one.key, "` | ", one.usual, " | ", one.values,
+                        " | ", one.meaning, " |\n");
+    }
+    std::vector<Table> all;
+    all.reserve(rows.size());
+    for (const auto& [name, text] : rows) {
+        all.push_back({"../reference/configuration.md", name,
+                       "| key | default | values | meaning |\n|---|---|---|---|\n" + text});
+    }
+    return all;
 }
 
 // Whether the page has the table as it should be, afterwards.
@@ -323,8 +347,9 @@ int main(int argc, char** argv) try {
         return 2;
     }
     bool fresh = true;
-    for (const auto& some : {causeway::formats::tables(), causeway::formats::later_tables(),
-                             causeway::formats::setting_tables()}) {
+    for (const auto& some :
+         {causeway::formats::tables(), causeway::formats::later_tables(),
+          causeway::formats::setting_tables(), causeway::formats::configuration_tables()}) {
         for (const auto& table : some) {
             fresh = causeway::formats::visit(argv[1], table, write) && fresh;
         }

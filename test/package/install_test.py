@@ -61,7 +61,7 @@ def test_man_pages_have_every_word_of_the_docs():
     rules = [(("7", "causeway-rules"), name) for name in (
         "rules/rules.md", "reference/rule-functions.md", "rules/rules-with-memory.md")]
     for page, source in [(("5", "causeway.json"), "reference/configuration.md"), *rules]:
-        without_heads = re.sub(r"\|.*\n\|---.*|```.*", "", (DOCS / source).read_text())
+        without_heads = re.sub(r"\|.*\n\|---.*|```.*|<!--.*-->", "", (DOCS / source).read_text())
         missing = set(re.findall(r"\w+", without_heads.lower())) - set(re.findall(r"\w+", man(*page).lower()))
         assert not missing, (source, missing)
 

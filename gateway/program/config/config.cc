@@ -2,42 +2,67 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <limits>
 #include <system_error>
 #include <utility>
 
 #include <absl/strings/ascii.h>
 
-#include "core/curl/url.h"
 #include "core/io/loopback.h"
-#include "core/queue/parking.h"
-#include "gateway/access/tokens/sign_in.h"
 #include "gateway/program/config/bindings.h"
-#include "gateway/program/config/config_cluster.h"
 #include "gateway/program/config/config_section.h"
 
 namespace causeway::root {
 namespace {
 
-constexpr std::uint64_t kMiB = 1U << 20;
-constexpr std::uint64_t kTiB = std::uint64_t{1} << 40;
-constexpr std::uint64_t kU32 = std::numeric_limits<std::uint32_t>::max();
-
 std::string read_node(const Json& json, Config& out) {
     Section section(json, "node");
-    section.text("id", out.node.name);
-    section.text("data_dir", out.node.data_dir);
-    section.text("zone", out.node.zone);
+    section.text("id", out.node.name,
+                 "The node's name, of 1 to 64 characters without spaces. Rules see it as the "
+                 "field `node`.");
+    section.text("data_dir", out.node.data_dir,
+                 "The data directory, which holds [everything durable](../formats/README.md). "
+                 "Only one process can use it at a time. Each start logs its path and closes it "
+                 "to other users. If it also holds other files, the hub closes only its own. "
+                 "The option `--data-dir` overrides this key and its variable.");
+    section.text("zone", out.node.zone,
+                 "The node's [availability zone](../operate/balancers.md#zones), of up to 64 "
+                 "ASCII characters without spaces. It is converted to lower case.");
     absl::AsciiStrToLower(&out.node.zone);
     const auto is_visible = [](unsigned char c) { return c > ' ' && c < 0x7F; };
     if (out.node.zone.size() > control::kNameBytesMax ||
         !std::ranges::all_of(out.node.zone, is_visible)) {
         section.fault("zone", "must have at most 64 characters of ASCII, without spaces");
     }
-    section.number("batch_ms", out.node.batch_ms, 0, 20);
-    section.flag("keep_last_good", out.files.keep_last_good);
-    section.seconds("finish_upgrade_after_s", out.node.finish_upgrade_ms, 0, 365 * 86'400);
-    if (const Json* roles = section.take("roles")) {
+    section.under("batching");
+    section.number("batch_ms", out.node.batch_ms, 0, 20,
+                   "The interval at which a gateway loop forwards publishes under load, so that "
+                   "many share one log entry and one fsync. 0 turns batching off. It starts "
+                   "when a loop receives 100 publishes a second from devices that each publish "
+                   "only occasionally, and stops below half of that rate. With the default, a "
+                   "PUBACK arrives up to 10 ms later, and a subscriber whose session is in "
+                   "another set than the topic can wait one more interval. An ordinary QoS 0 "
+                   "publish does not wait. Neither does that of a client whose previous publish "
+                   "was forwarded within the last 50 ms, since it may be waiting for each "
+                   "answer. Give all nodes the same value and keep their clocks synchronized: a "
+                   "difference costs CPU time, but never a message. Batching needs [format "
+                   "level 16](../formats/levels.md).");
+    section.under("last good");
+    section.flag("keep_last_good", out.files.keep_last_good,
+                 "If true, the hub keeps copies of the last valid files in `DATA/last-good`, "
+                 "which only its user can read, so that it can also restart while a file is "
+                 "broken. A start fails if it needs a copy and has none. The configuration file "
+                 "and the secrets of sinks are never copied. Set it to false if keys must not "
+                 "be written to the disk.");
+    section.under("node");
+    section.seconds("finish_upgrade_after_s", out.node.finish_upgrade_ms, 0, 365 * 86'400,
+                    "An [upgrade](../operate/operating.md#finish) finishes automatically when "
+                    "every node has run the new program for this long. With 0, only the command "
+                    "finishes it.");
+    if (const Json* roles = section.take(
+            "roles", "array of `gateway`, `core`",
+            "By default a node has both roles. A gateway serves clients, and a core node stores "
+            "sets. Only a node that joins a cluster can omit `core`. A node without `gateway` "
+            "must have no `listeners`.")) {
         const auto has = [&](const char* role) {
             return roles->is_array() &&
                    std::find(roles->begin(), roles->end(), role) != roles->end();
@@ -54,19 +79,40 @@ std::string read_node(const Json& json, Config& out) {
 
 std::string read_leave(const Json& json, LeaveConfig& out) {
     Section section(json, "leave");
-    section.seconds("within_s", out.within_ms, 0, 86'400);
-    section.seconds("notice_s", out.notice_ms, 0, 3'600);
-    section.number("clients_per_s", out.clients_per_s, 1, 1'000'000);
+    section.seconds("within_s", out.within_ms, 0, 86'400,
+                    "The time within which a node of a cluster [drains its clients at "
+                    "SIGTERM](../operate/balancers.md#graceful-shutdown). With 0, it closes them "
+                    "all at once. The systemd unit sets 120 by a variable, so change it there, "
+                    "together with `TimeoutStopSec`.");
+    section.seconds("notice_s", out.notice_ms, 0, 3'600,
+                    "How long the node keeps serving after it has reported that it is not "
+                    "ready. At SIGTERM it waits at most a third of `leave.within_s`. The key "
+                    "also applies to [rebalancing](../operate/balancers.md#rebalancing).");
+    section.number("clients_per_s", out.clients_per_s, 1, 1'000'000,
+                   "How many clients the node disconnects per second when it drains or "
+                   "rebalances. It drains faster if `leave.within_s` requires that.");
     return section.done();
 }
 
 std::string read_wal(const Json& json, wal::LogOptions& log, wal::WriterOptions& writer) {
     Section section(json, "wal");
-    section.number("segment_bytes", log.segment_bytes, 8 * kMiB, 1024 * kMiB);
-    section.number("bytes_max", log.bytes_max, 64 * kMiB, kTiB);
-    section.number("sync_delay_us", writer.sync_delay_us, 0, 1'000'000);
-    section.number("sync_max_count", writer.sync_max_count, 1, 1'000'000);
-    section.number("sync_max_bytes", writer.sync_max_bytes, 4096, 64 * kMiB);
+    section.number("segment_bytes", log.segment_bytes, 8 * kMiB, 1024 * kMiB,
+                   "The size of a segment, which is one file of the log. It must be a multiple "
+                   "of 4096, and at least twice the sum of `limits.packet_bytes_max` and 2 MiB. "
+                   "In a cluster, the largest packet limit of any node counts. Three segments "
+                   "remain when everything is flushed.");
+    section.number("bytes_max", log.bytes_max, 64 * kMiB, kTiB,
+                   "Above this size of the log, the hub frees the oldest segment by copying "
+                   "what it still needs to the end. If that does not help, it flushes the "
+                   "store. The size must hold at least four segments.");
+    section.number("sync_delay_us", writer.sync_delay_us, 0, 1'000'000,
+                   "How long a write waits for others to share its fsync. Everything is written "
+                   "to the log and synced before it is acknowledged.");
+    section.number("sync_max_count", writer.sync_max_count, 1, 1'000'000,
+                   "How many appends share one fsync. More wait for the next.");
+    section.number("sync_max_bytes", writer.sync_max_bytes, 4096, 64 * kMiB,
+                   "How many bytes share one fsync, but never more than half a segment. More "
+                   "wait for the next.");
     if (log.segment_bytes % 4096 != 0) {
         section.fault("segment_bytes", "must be a multiple of 4096");
     }
@@ -78,252 +124,21 @@ std::string read_wal(const Json& json, wal::LogOptions& log, wal::WriterOptions&
 
 std::string read_store(const Json& json, node::NodeOptions& out) {
     Section section(json, "store");
-    section.number("cache_bytes", out.store_cache_bytes, kMiB, kTiB);
-    section.number("write_buffer_bytes", out.store_write_buffer_bytes, kMiB, 4096 * kMiB);
-    section.number("disk_reserve_bytes", out.disk_reserve_bytes, 0, kTiB);
-    section.number("flush_bytes", out.flush.bytes, kMiB, kTiB);
-    section.number("flush_interval_s", out.flush.interval_s, 1, 86'400);
-    return section.done();
-}
-
-std::string read_limits(const Json& json, Config& out) {
-    net::ShardOptions& shard = out.gateway.shard;
-    net::AdmissionOptions& admission = shard.admission;
-    session::Limits& client = shard.limits;
-    StateLimits& state = out.node.limits;
-    Section section(json, "limits");
-    section.number("loops", out.gateway.loops, 0, 256);
-    section.number("connections_max", shard.connections_max, 1, 100'000'000);
-    section.number("packet_bytes_max", client.packet_bytes_max, 256, 4 * kMiB);
-    section.number("topic_levels_max", client.topic_levels_max, 1, 32'768);
-    section.number("topic_bytes_max", client.topic_bytes_max, 1, 65'535);
-    section.number("topic_aliases_max", client.topic_alias_maximum, 0, 65'535);
-    section.number("publish_rate_max", client.publish_rate_max, 0, 1'000'000);
-    section.number("publish_bytes_rate_max", client.publish_bytes_rate_max, 0, 1024 * kMiB);
-    section.number("receive_maximum", client.receive_maximum, 1, 65'535);
-    section.number("inflight_max", client.inflight_max, 1, 65'535);
-    section.number("output_bytes_max", shard.output_bytes_max, 64 << 10, 1024 * kMiB);
-    section.number("connect_timeout_s", client.connect_timeout_s, 1, 3600);
-    section.number("packet_timeout_s", client.packet_timeout_s, 0, 86'400);
-    section.number("listen_backlog", out.gateway.listen_backlog, 1, 65'535);
-    section.number("accept_rate_max", admission.accept_rate_max, 0, 1'000'000);
-    section.number("lobby_max", admission.lobby_max, 0, 1'000'000);
-    section.number("half_open_max", admission.half_open_max, 1, 1'000'000);
-    section.number("tls_handshakes_max", admission.tls_handshakes_max, 1, 65'535);
-    section.number("tls_handshakes_per_turn", shard.tls_handshakes_per_turn, 1, 65'535);
-    section.number("connects_in_flight_max", admission.connects_in_flight_max, 1, 65'535);
-    section.number("connect_queue_max", admission.connect_queue_max, 0, 1'000'000);
-    section.number("address_rate_max", admission.address_rate_max, 0, 1'000'000);
-    section.number("client_rate_max", admission.client_rate_max, 0, 1'000'000);
-    section.number("history_events_max", shard.history_events_max, 0, 262'144);
-    section.number("keep_alive_max_s", client.keep_alive_max_s, 0, 65'535);
-    section.number("sessions_max", state.sessions_max, 1, 1'000'000'000);
-    section.number("subscriptions_per_session_max", state.subscriptions_per_session_max, 1,
-                   1'000'000);
-    section.number("session_expiry_max_s", state.session_expiry_max_s, 0, kU32);
-    section.number("inbox_messages_max", state.inbox.messages_max, 1, 1'000'000'000);
-    section.number("inbox_bytes_max", state.inbox.bytes_max, 0, kTiB);
-    section.number("all_inboxes_bytes_max", state.all_inboxes_bytes_max, 0, 1024 * kTiB);
-    section.number("streams_bytes_max", state.streams_bytes_max, 0, 1024 * kTiB);
-    section.number("standby_bytes_max", state.cover_bytes_max, 0, 1024 * kTiB);
-    section.number("ways_bytes_max", out.node.disk_plan.ways_bytes_max, 0, 1024 * kTiB);
-    section.number("kafka_idle_timeout_s", out.kafka_idle_timeout_s, 1, 86'400);
-    section.number("retained_messages_max", state.retained.messages_max, 0, 1'000'000'000);
-    section.number("retained_bytes_max", state.retained.bytes_max, 0, kTiB);
-    section.number("queue_messages_max", state.queue.messages_max, 1, 1'000'000'000'000);
-    section.number("queue_bytes_max", state.queue.bytes_max, 1024, 1024 * kTiB);
-    section.number("outbox_messages_max", state.outbox.messages_max, 1, 1'000'000'000'000);
-    section.number("outbox_bytes_max", state.outbox.bytes_max, 0, 1024 * kTiB);
-    section.number("records_max", state.records.count_max, 0, 1'000'000'000);
-    section.number("records_bytes_max", state.records.bytes_max, 0, 1024 * kTiB);
-    section.number("parked_bytes_max", state.parked_bytes_max, 0, 1024 * kTiB);
-    rules::EvalLimits& budget = out.rules.limits;
-    section.flag("park_failures", budget.parks);
-    // A limit of one byte would say that nothing is parked.
-    state.parked_bytes_max += state.parked_bytes_max == kNoParking ? 1 : 0;
-    state.parked_bytes_max = budget.parks ? state.parked_bytes_max : kNoParking;
-    section.number("rule_steps_max", budget.steps_per_rule, 1'000, 10'000'000);
-    section.number("rule_memory_bytes_max", budget.scratch_bytes, 64 << 10, 256 * kMiB);
-    section.number("rule_output_bytes_max", budget.grown_output_bytes_max, 0, 16 * kMiB);
-    budget.steps = std::max(budget.steps, 4 * budget.steps_per_rule);
-    client.waiting_bytes_max = shard.output_bytes_max;
-    client.session_expiry_max_s = state.session_expiry_max_s;
-    return section.done();
-}
-
-std::string read_api(const Json& json, Config& out) {
-    Section section(json, "api");
-    ApiAccessConfig& access = out.api.access;
-    bool plaintext = false;
-    section.flag("enabled", out.api.enabled);
-    section.flag("plaintext", plaintext);
-    section.endpoint("bind", out.api.bind);
-    section.number("connections_max", out.api.connections_max, 1, 1'000'000);
-    section.text("public_url", out.api.public_url);
-    if (!out.api.public_url.empty() && !access::is_origin(out.api.public_url)) {
-        section.fault("public_url",
-                      "must be like https://hub1.example.com:8080, with no / at its end");
-    }
-    section.text("certificate", access.certificate);
-    section.text("private_key", access.private_key);
-    section.text("client_ca", access.client_ca);
-    section.text("crl", access.crl);
-    if (const Json* operators = section.take("operators")) {
-        section.adopt(read_roles(*operators, "api.operators", access.operators));
-    }
-    if (const Json* oidc = section.take("oidc")) {
-        section.adopt(read_oidc(*oidc, access));
-    }
-    std::size_t auth = out.api.bind.is_loopback() ? 0 : 1;
-    section.word("auth", auth, {"loopback", "required"});
-    access.required = auth == 1;
-    if (!out.api.bind.is_loopback() && !plaintext && access.certificate.empty()) {
-        section.fault("bind",
-                      "tokens would cross the network in the clear: bind it to loopback, give it a "
-                      "certificate, or say \"plaintext\": true");
-    }
-    if (!out.api.bind.is_loopback() && !access.required) {
-        section.fault("auth", "must be required: others than this machine reach the API");
-    }
-    if (access.certificate.empty() != access.private_key.empty()) {
-        section.fault("private_key", "certificate and private_key: both or neither");
-    }
-    if (access.client_ca.empty() != access.operators.empty() ||
-        (!access.client_ca.empty() && access.certificate.empty())) {
-        section.fault("client_ca",
-                      "operators' certificates need certificate, client_ca and operators (who has "
-                      "which role)");
-    }
-    if (!access.crl.empty() && access.client_ca.empty()) {
-        section.fault("crl", "no client certificate is asked for: set client_ca");
-    }
-    return section.done();
-}
-
-std::string read_registration(const Json& json, RegistrationConfig& out) {
-    Section section(json, "registration");
-    out.enabled = true;
-    section.endpoint("bind", out.bind);
-    section.text("certificate", out.certificate);
-    section.text("private_key", out.private_key);
-    section.number("address_rate_max", out.address_rate_max, 0, 1'000'000);
-    if (out.certificate.empty() != out.private_key.empty()) {
-        section.fault("private_key", "certificate and private_key: both or neither");
-    }
-    if (out.certificate.empty() && !out.bind.is_loopback()) {
-        section.fault("certificate", "devices are told their secrets here: needs a certificate");
-    }
-    return section.done();
-}
-
-std::string read_audit(const Json& json, audit::LogOptions& out) {
-    Section section(json, "audit");
-    section.number("file_bytes_max", out.file_bytes_max, 64 << 10, 1024 * kMiB);
-    section.number("files_max", out.files_max, 2, 10'000);
-    return section.done();
-}
-
-std::string read_cluster_node(const Json& json, const std::string& path, node::Member& out) {
-    constexpr std::uint64_t kFoundersMax = 7;
-    Section section(json, path);
-    std::uint64_t id = 0;
-    Endpoint address;
-    section.number("id", id, 1, kFoundersMax);
-    section.text("name", out.name);
-    section.endpoint("address", address);
-    if (id == 0 || out.name.empty() || address.port == 0) {
-        section.fault("", "needs id (from 1), name and address (ADDRESS:PORT)");
-    }
-    out.id = NodeId(id);
-    out.host = address.host;
-    out.port = address.port;
-    return section.done();
-}
-
-std::string read_cluster_nodes(const Json& json, std::vector<node::Member>& out) {
-    std::set<std::string> names;
-    for (std::size_t i = 0; i < json.size(); ++i) {
-        const std::string path = "cluster.nodes[" + std::to_string(i) + "]";
-        node::Member& node = out.emplace_back();
-        if (std::string fault = read_cluster_node(json[i], path, node); !fault.empty()) {
-            return fault;
-        }
-        if (node.id.value() != i + 1 || !names.insert(node.name).second) {
-            return path + ": ids are 1, 2, 3 … in this order, and each name is its own";
-        }
-    }
-    return "";
-}
-
-std::string read_cluster(const Json& json, node::NodeOptions& out, certs::PeerTlsConfig& tls) {
-    constexpr std::uint64_t kSetsMax = 64;
-    constexpr std::uint64_t kReplicasMax = 7;
-    Section section(json, "cluster");
-    section.text("name", out.cluster);
-    section.number("sets", out.sets, 0, kSetsMax);
-    section.number("lanes", out.lanes, 0, kSetsMax);
-    section.number("replicas", out.voters_per_set, 1, kReplicasMax);
-    std::size_t automatic = 0;
-    MonoMs grow_after_ms = 60'000;
-    section.word("grow", automatic, {"manual", "auto"});
-    section.seconds("grow_after_s", grow_after_ms, 1, 86'400);
-    out.growth.after_ms = automatic == 0 ? 0 : grow_after_ms;
-    std::size_t spreads = 0;
-    MonoMs spread_after_ms = 30'000;
-    section.word("spread", spreads, {"manual", "auto"});
-    section.seconds("spread_after_s", spread_after_ms, 1, 86'400);
-    out.growth.spread_after_ms = spreads == 0 ? 0 : spread_after_ms;
-    std::uint32_t busy_percent = out.growth.hot_load / 10;
-    section.number("busy_percent", busy_percent, 1, 100);
-    out.growth.hot_load = busy_percent * 10;
-    section.seconds("balance_leaders_after_s", out.balance_ms, 0, 86'400);
-    section.number("kept_entries", out.kept_entries, 0, 100'000'000);
-    Endpoint address;
-    section.endpoint("address", address);
-    if (address.port != 0) {
-        out.host = address.host;
-        out.port = address.port;
-    }
-    Endpoint bind{"", 0};
-    section.endpoint("bind", bind);
-    out.bind.host = bind.host;
-    out.bind.port = bind.port;
-    section.seconds("gateways_leave_after_s", out.gateways_leave_ms, 0, 86'400);
-    section.text("certificate", tls.certificate);
-    section.text("private_key", tls.private_key);
-    section.text("ca", tls.ca);
-    section.text("crl", tls.crl);
-    const Json* nodes = section.take("nodes");
-    if (nodes != nullptr && nodes->is_array()) {
-        section.adopt(read_cluster_nodes(*nodes, out.members));
-    }
-    const Json* seeds = section.take("seeds");
-    if (seeds != nullptr && seeds->is_array()) {
-        for (const Json& seed : *seeds) {
-            auto endpoint = parse_endpoint(seed.is_string() ? seed.get<std::string>() : "");
-            if (!endpoint) {
-                section.fault("seeds", endpoint.error().message);
-                break;
-            }
-            out.seeds.emplace_back(endpoint->host, endpoint->port);
-        }
-    }
-    check_cluster(section, out, tls);
-    return section.done();
-}
-
-std::string read_trace(const Json& json, tracing::Options& out) {
-    Section section(json, "trace");
-    section.number("sample_one_in", out.sample_one_in, 0, 1'000'000'000);
-    section.flag("follow_traceparent", out.follow_traceparent);
-    section.number("messages_per_s_max", out.messages_per_s_max, 1, 1'000'000);
-    section.number("ring_bytes", out.ring_bytes, kMiB, 1024 * kMiB);
-    section.text("otlp_url", out.otlp_url);
-    if (!out.otlp_url.empty() && !curl::parse_url(out.otlp_url)) {
-        section.fault("otlp_url", "must be a whole URL, such as http://127.0.0.1:4318/v1/traces");
-    }
-    section.text("otlp_ca_file", out.otlp_ca_file);
-    section.number("otlp_timeout_ms", out.otlp_timeout_ms, 100, 60'000);
+    section.number("cache_bytes", out.store_cache_bytes, kMiB, kTiB,
+                   "The size of the block cache of the store, which holds the state that "
+                   "results from the log.");
+    section.number("write_buffer_bytes", out.store_write_buffer_bytes, kMiB, 4096 * kMiB,
+                   "The size of a buffer for unflushed writes. There are up to three buffers.");
+    section.number("disk_reserve_bytes", out.disk_reserve_bytes, 0, kTiB,
+                   "With less free space than this, [the disk counts as "
+                   "full](../operate/troubleshooting.md#the-disk-is-full) and publishes are "
+                   "refused, until twice as much is free.");
+    section.number("flush_bytes", out.flush.bytes, kMiB, kTiB,
+                   "The store is flushed to the disk after this many bytes of log, and the log "
+                   "up to there can then be deleted. After a crash, a node replays the log "
+                   "since the last flush before it serves.");
+    section.number("flush_interval_s", out.flush.interval_s, 1, 86'400,
+                   "The store is also flushed after this time.");
     return section.done();
 }
 
@@ -342,41 +157,51 @@ void check_schemes(Section& section, const Config& config) {
     }
 }
 
-std::string read_alarms(const Json& json, alarms::Options& out) {
-    Section section(json, "alarms");
-    section.number("interval_ms", out.interval_ms, 100, 600'000);
-    section.seconds("raise_after_s", out.raise_after_ms, 0, 86'400);
-    section.seconds("clear_after_s", out.clear_after_ms, 0, 86'400);
-    section.number("disk_free_bytes", out.disk_free_bytes, 0, 1ULL << 60);
-    section.number("fsync_ms", out.fsync_ms, 0, 600'000);
-    section.number("certificate_days", out.certificate_days, 0, 3'650);
-    section.number("refusals_per_minute", out.refusals_per_minute, 0, 1'000'000'000);
-    section.number("clocks_apart_ms", out.clocks_apart_ms, 0, 86'400'000);
-    section.number("lag_entries", out.lag_entries, 0, 1'000'000'000);
-    section.seconds("backlog_age_s", out.backlog_age_ms, 0, 31'536'000);
-    section.number("queue_full_percent", out.queue_full_percent, 0, 100);
-    section.number("dead_letters", out.dead_letters, 0, 1'000'000'000);
-    section.number("group_lag_records", out.group_lag_records, 0, 1'000'000'000'000);
-    section.number("streams_full_percent", out.streams_full_percent, 0, 100);
-    section.number("budget_full_percent", out.budget_full_percent, 0, 100);
-    section.seconds("growth_stuck_s", out.growth_stuck_ms, 0, 86'400);
-    section.seconds("campus_lag_s", out.campus_lag_ms, 0, 86'400);
-    section.number("inbox_full_percent", out.inbox_full_percent, 0, 100);
-    section.number("ways_full_percent", out.ways_full_percent, 0, 100);
-    section.seconds("way_age_s", out.way_age_ms, 0, 86'400);
-    return section.done();
-}
-
-std::string read_sys(const Json& json, Config& out) {
-    Section section(json, "sys");
-    section.number("interval_s", out.sys_interval_s, 0, 86'400);
-    return section.done();
+void read_top_level_keys(Section& section, Config& out) {
+    section.under("node");
+    section.text("bootstrap_file", out.bootstrap.file,
+                 "A file with the products, devices and tokens that [a new hub starts "
+                 "with](../start/init.md#the-bootstrap-file). It needs the API.");
+    section.under("paths");
+    section.flag("strict_paths", out.files.strict_paths,
+                 "If true, a relative path in the configuration file always starts at the "
+                 "folder of that file. If false, the hub uses a path that exists relative to "
+                 "the working directory instead, and logs a warning. For `node.data_dir`, that "
+                 "path must hold a hub's data. An absolute path avoids the warning.");
+    section.under("node");
+    section.text("rules_dir", out.rules_dir,
+                 "The folder of the rule files. The hub reads every `*.json` below it, and "
+                 "skips names that begin with a dot. It follows symbolic links and reads each "
+                 "file once, so you can mount a Kubernetes ConfigMap here. While a link to a "
+                 "folder is broken, the rules from that folder stay active. Changes are loaded "
+                 "when the folder has been unchanged for half a second, and one error rejects "
+                 "all rule files. The folder is no longer read once rules have been [applied "
+                 "through the API](api.md#rules). The option `--rules` overrides this key and "
+                 "its variable.");
+    section.text("rules_secrets_dir", out.rules.secrets_dir,
+                 "The only folder from which sinks [may read "
+                 "files](../formats/rule-file.md#what-sinks-may-name) if the rules were applied "
+                 "through the API. Without it, they may read none.");
+    section.text("rules_output_dir", out.rules.output_dir,
+                 "The only folder to which file sinks may write if the rules were applied "
+                 "through the API. Without it, they may write to none.");
+    std::size_t level = 2;
+    const std::vector<std::string> levels = {"trace", "debug", "info", "warn", "warning", "error"};
+    section.word("log_level", level, levels,
+                 "The least severe level that is logged. `warn` and `warning` are the same. The "
+                 "log goes to standard output.");
+    out.log.level = levels[level];
+    std::size_t format = 0;
+    section.word("log_format", format, {"text", "json"},
+                 "With `json`, each line of the log is [one JSON "
+                 "object](../operate/operating.md#the-log-as-json).");
+    out.log.format = static_cast<LogFormat>(format);
 }
 
 std::string read_config(const Json& json, Config& out) {
     Section section(json, "");
     const auto inner = [&](const char* key, auto read) {
-        if (const Json* value = section.take(key)) {
+        if (const Json* value = section.find(key)) {
             section.adopt(read(*value));
         }
     };
@@ -414,18 +239,7 @@ std::string read_config(const Json& json, Config& out) {
             "wal.segment_bytes: must be at least twice (limits.packet_bytes_max + "
             "limits.rule_output_bytes_max + 3 MiB)");
     }
-    section.text("bootstrap_file", out.bootstrap.file);
-    section.flag("strict_paths", out.files.strict_paths);
-    section.text("rules_dir", out.rules_dir);
-    section.text("rules_secrets_dir", out.rules.secrets_dir);
-    section.text("rules_output_dir", out.rules.output_dir);
-    std::size_t level = 2;
-    const std::vector<std::string> levels = {"trace", "debug", "info", "warn", "warning", "error"};
-    section.word("log_level", level, levels);
-    out.log.level = levels[level];
-    std::size_t format = 0;
-    section.word("log_format", format, {"text", "json"});
-    out.log.format = static_cast<LogFormat>(format);
+    read_top_level_keys(section, out);
     return section.done();
 }
 

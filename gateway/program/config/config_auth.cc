@@ -19,9 +19,16 @@ bool is_http_url(const std::string& text) {
 }
 
 void read_jwks_url(Section& section, AuthConfig& out) {
-    section.text("jwks_url", out.issuer.jwks_url);
-    section.text("jwks_ca_file", out.issuer.ca_file);
-    section.seconds("jwks_refresh_s", out.issuer.refresh_ms, 1, 86'400);
+    section.text("jwks_url", out.issuer.jwks_url,
+                 "The URL at which [an identity "
+                 "provider](../devices/identity-providers.md#devices) publishes its keys, "
+                 "instead of `auth.jwks_file`. It must use HTTPS, except on loopback, and needs "
+                 "`auth.jwt_issuer` and `auth.jwt_audience`.");
+    section.text("jwks_ca_file", out.issuer.ca_file,
+                 "A PEM file with the CA of `auth.jwks_url`. By default the system's CAs are "
+                 "used.");
+    section.seconds("jwks_refresh_s", out.issuer.refresh_ms, 1, 86'400,
+                    "How often the keys are fetched from `auth.jwks_url`.");
     if (out.issuer.jwks_url.empty()) {
         return;
     }
@@ -36,6 +43,63 @@ void read_jwks_url(Section& section, AuthConfig& out) {
                       "needs jwt_issuer and jwt_audience, because a provider signs the tokens of "
                       "other services with the same keys");
     }
+}
+
+void read_login_limits(Section& section, net::AuthOptions& loop) {
+    section.number("password_threads", loop.slow_threads, 1, 64,
+                   "The number of threads that check passwords and derive SCRAM keys. A [slow "
+                   "hash](../devices/passwords.md#when-a-fleet-returns) takes 16 MiB, or up to "
+                   "256 MiB if it was imported.");
+    section.number("password_queue_max", loop.slow_queue_max, 1, 65'536,
+                   "How many logins may wait for the password threads. More are refused with "
+                   "0x97. Addresses take turns, and one address may fill half of the queue.");
+    section.number("address_failures_max", loop.address_failures.strikes_max, 0, 1'000'000,
+                   "An address with more failed logins than this in `auth.failure_window_s` is "
+                   "locked out with 0x9F. 0 means no limit. Each loop counts separately, and "
+                   "retries with the same token count once. Generated passwords, and devices "
+                   "that have logged in with a password from that address before, [can pass a "
+                   "lockout](../devices/passwords.md#while-somebody-guesses). A Kafka listener "
+                   "counts failures with different passwords, and closes the address's new "
+                   "connections without an answer.");
+    section.number("identity_failures_max", loop.identity_failures.strikes_max, 0, 1'000'000,
+                   "An identity with more failed logins than this from one address in "
+                   "`auth.failure_window_s` is locked out at that address with 0x9F. 0 means no "
+                   "limit. Failures from other addresses do not count, or anybody could lock a "
+                   "device out.");
+    section.seconds("failure_window_s", loop.address_failures.window_ms, 1, 86'400,
+                    "The time window in which failed logins are counted.");
+    section.seconds("failure_out_s", loop.address_failures.out_ms, 1, 86'400,
+                    "How long a lockout for failed logins lasts.");
+    loop.identity_failures.window_ms = loop.address_failures.window_ms;
+    loop.identity_failures.out_ms = loop.address_failures.out_ms;
+    section.number("flapping_max", loop.flapping.strikes_max, 0, 1'000'000,
+                   "A client id with more CONNECTs than this in `auth.flapping_window_s` is "
+                   "locked out with 0x9F. Each loop counts separately. 0 means no limit.");
+    section.seconds("flapping_window_s", loop.flapping.window_ms, 1, 86'400,
+                    "The time window in which the CONNECTs of a client id are counted.");
+    section.seconds("flapping_out_s", loop.flapping.out_ms, 1, 86'400,
+                    "How long a lockout for too many CONNECTs lasts.");
+}
+
+void read_login_service(Section& section, AuthConfig& out) {
+    section.text("http_url", out.http.url,
+                 "The URL of your [login service](../devices/devices.md#the-http-callback). The "
+                 "scheme `http` needs it.");
+    if (!out.http.url.empty() && !is_http_url(out.http.url)) {
+        section.fault("http_url", "must begin with https:// or http:// and name a host");
+    }
+    section.text("http_ca_file", out.http.ca_file,
+                 "A PEM file with the CA of the login service. By default the system's CAs are "
+                 "used.");
+    section.number("http_timeout_ms", out.http.timeout_ms, 100, 30'000,
+                   "If the login service does not answer within this time, the client is "
+                   "refused with 0x88.");
+    section.number("http_cache_s", out.http.cache_s, 0, 3600,
+                   "How long an answer of the login service is reused for an identical request.");
+    section.number("http_requests_max", out.http.requests_max, 1, 10'000,
+                   "How many requests to the login service each loop may have in flight. More "
+                   "clients are refused with 0x88, but [a reserve](limits.md#shares-of-a-node) "
+                   "remains for other addresses and user names.");
 }
 
 }  // namespace
@@ -59,37 +123,38 @@ std::string read_roles(const Json& json, const std::string& path,
 }
 
 std::string read_auth(const Json& json, AuthConfig& out, net::ShardOptions& shard) {
-    net::AuthOptions& loop = shard.auth;
     Section section(json, "auth");
-    section.text("jwks_file", out.jwks_file);
-    section.text("jwt_issuer", out.settings.jwt.issuer);
-    section.text("jwt_audience", out.settings.jwt.audience);
+    section.text("jwks_file", out.jwks_file,
+                 "A JWKS file with the keys that sign tokens. The scheme `jwt` needs this or "
+                 "`auth.jwks_url`. It may hold `oct` keys of at least 32 bytes, RSA keys of at "
+                 "least 2048 bits, EC keys on P-256 or P-384, and Ed25519 keys. Other keys are "
+                 "skipped and logged. With an `oct` key it is a [file with a "
+                 "secret](#files-with-a-secret). The hub can start with `{\"keys\": []}`, and "
+                 "reads new keys within 1 s. A running hub rejects a file without a usable key "
+                 "and keeps its keys, so to withdraw the only key, replace it or restart the "
+                 "hub.");
+    section.text("jwt_issuer", out.settings.jwt.issuer, "If set, a token's `iss` must equal this.");
+    section.text("jwt_audience", out.settings.jwt.audience,
+                 "If set, a token's `aud` must equal or contain this.");
     read_jwks_url(section, out);
-    section.text("jwt_claim", out.settings.jwt.claim);
-    section.number("jwt_leeway_s", out.settings.jwt.leeway_s, 0, 3600);
-    section.number("jwt_lifetime_max_s", out.settings.jwt.lifetime_max_s, 0, kSecondsMax);
-    section.number("hmac_age_max_s", out.settings.hmac_age_max_s, 0, kSecondsMax);
-    section.number("password_threads", loop.slow_threads, 1, 64);
-    section.number("password_queue_max", loop.slow_queue_max, 1, 65'536);
-    section.number("address_failures_max", loop.address_failures.strikes_max, 0, 1'000'000);
-    section.number("identity_failures_max", loop.identity_failures.strikes_max, 0, 1'000'000);
-    section.seconds("failure_window_s", loop.address_failures.window_ms, 1, 86'400);
-    section.seconds("failure_out_s", loop.address_failures.out_ms, 1, 86'400);
-    loop.identity_failures.window_ms = loop.address_failures.window_ms;
-    loop.identity_failures.out_ms = loop.address_failures.out_ms;
-    section.number("flapping_max", loop.flapping.strikes_max, 0, 1'000'000);
-    section.seconds("flapping_window_s", loop.flapping.window_ms, 1, 86'400);
-    section.seconds("flapping_out_s", loop.flapping.out_ms, 1, 86'400);
-    section.text("http_url", out.http.url);
-    if (!out.http.url.empty() && !is_http_url(out.http.url)) {
-        section.fault("http_url", "must begin with https:// or http:// and name a host");
-    }
-    section.text("http_ca_file", out.http.ca_file);
-    section.number("http_timeout_ms", out.http.timeout_ms, 100, 30'000);
-    section.number("http_cache_s", out.http.cache_s, 0, 3600);
-    section.number("http_requests_max", out.http.requests_max, 1, 10'000);
+    section.text("jwt_claim", out.settings.jwt.claim,
+                 "The claim that holds the device's `PRODUCT/NAME`, or its plain name on a "
+                 "listener with a `product`.");
+    section.number("jwt_leeway_s", out.settings.jwt.leeway_s, 0, 3600,
+                   "The clock skew that is tolerated when a token's times are checked.");
+    section.number("jwt_lifetime_max_s", out.settings.jwt.lifetime_max_s, 0, kSecondsMax,
+                   "A token is refused if it stays valid for longer than this plus the leeway. "
+                   "0 means no limit.");
+    section.number("hmac_age_max_s", out.settings.hmac_age_max_s, 0, kSecondsMax,
+                   "A signed user name is refused if its timestamp differs from the current "
+                   "time by more than this, or if its expiry is further ahead than this plus 30 "
+                   "s. 0 means no limit.");
+    read_login_limits(section, shard.auth);
+    read_login_service(section, out);
     std::size_t denied = 0;
-    section.word("on_denied", denied, {"close", "ignore"});
+    section.word("on_denied", denied, {"close", "ignore"},
+                 "What happens when an MQTT 3.1.1 client is denied a publish at QoS 1 or 2. "
+                 "`close` closes the connection. `ignore` acknowledges the message and drops it.");
     shard.limits.close_denied = denied == 0;
     return section.done();
 }
@@ -97,20 +162,36 @@ std::string read_auth(const Json& json, AuthConfig& out, net::ShardOptions& shar
 std::string read_oidc(const Json& json, ApiAccessConfig& out) {
     access::OidcPolicy& policy = out.oidc;
     Section section(json, "api.oidc");
-    section.text("issuer", policy.issuer);
-    section.text("client_id", policy.client_id);
-    section.text("client_secret_file", out.client_secret_file);
+    section.text("issuer", policy.issuer,
+                 "Required. The provider's URL, exactly as its tokens have it in `iss`. It must "
+                 "use HTTPS, except on loopback.");
+    section.text("client_id", policy.client_id,
+                 "Required. The name by which the provider knows the hub.");
+    section.text("client_secret_file", out.client_secret_file,
+                 "A [file with the client secret](#files-with-a-secret), which is read at the "
+                 "start. Without it, the hub is a public client.");
     policy.audience = policy.client_id;
-    section.text("audience", policy.audience);
-    section.text("scope", policy.scope);
-    section.text("name_claim", policy.name_claim);
-    section.text("role_claim", policy.role_claim);
-    if (const Json* roles = section.take("roles")) {
+    section.text("audience", policy.audience,
+                 "What `aud` must contain in the tokens that the API accepts. By default it is "
+                 "`api.oidc.client_id`.");
+    section.text("scope", policy.scope, "The scopes that a sign-in requests.");
+    section.text("name_claim", policy.name_claim,
+                 "The claim with the name for the audit log. If a token lacks it, `sub` is used.");
+    section.text("role_claim", policy.role_claim,
+                 "The claim with a person's roles or groups. Dots select nested objects, as in "
+                 "`realm_access.roles`.");
+    if (const Json* roles = section.take(
+            "roles", "object",
+            "Required. The hub's role for each value of the role claim, such as "
+            "`{\"hub-admins\": \"admin\"}`. A role is `read-only`, `operator` or `admin`.")) {
         section.adopt(read_roles(*roles, "api.oidc.roles", policy.roles));
     }
-    section.number("sign_in_s", policy.sign_in_s, 60, access::kSignInS);
-    section.text("ca_file", out.issuer.ca_file);
-    section.seconds("refresh_s", out.issuer.refresh_ms, 1, 86'400);
+    section.number("sign_in_s", policy.sign_in_s, 60, access::kSignInS,
+                   "How long a sign-in lasts.");
+    section.text("ca_file", out.issuer.ca_file,
+                 "A PEM file with the provider's CA. By default the system's CAs are used.");
+    section.seconds("refresh_s", out.issuer.refresh_ms, 1, 86'400,
+                    "How often the provider's keys are fetched.");
     out.issuer.issuer = policy.issuer;
     if (std::string fault = section.done(); !fault.empty()) {
         return fault;

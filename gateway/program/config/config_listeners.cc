@@ -8,15 +8,28 @@ namespace causeway::root {
 namespace {
 
 void read_certificates(Section& section, std::vector<CertificateConfig>& out) {
-    const Json* array = section.take("certificates");
+    section.under("older devices");
+    const Json* array = section.take(
+        "certificates", "array of objects",
+        "Further server certificates. A client gets [one that "
+        "fits](../internals/configuration.md#choosing-a-server-certificate) the name that "
+        "it asks for (SNI) and the key types that it supports, and otherwise the first. A "
+        "device that supports only RSA needs an RSA certificate from an RSA CA. Run "
+        "`causeway cert init --dir rsa --key rsa --name \"RSA CA\"` and `causeway cert "
+        "issue-server --dir rsa --key rsa --name hub.example.com`, add that certificate "
+        "here, and give the device rsa/ca.crt. Clients that can use an EC certificate for "
+        "that name still get it.");
     if (array == nullptr) {
         return;
     }
     for (std::size_t i = 0; array->is_array() && i < array->size(); ++i) {
         Section one((*array)[i], section.path("certificates[" + std::to_string(i) + "]"));
         CertificateConfig& files = out.emplace_back();
-        one.text("certificate", files.certificate);
-        one.text("private_key", files.private_key);
+        one.under("older devices");
+        one.text("certificate", files.certificate,
+                 "Required. A PEM file with a further certificate and its intermediates.");
+        one.text("private_key", files.private_key,
+                 "Required. A PEM file with that certificate's private key.");
         if (files.certificate.empty() || files.private_key.empty()) {
             one.fault("certificate", "needs certificate and private_key (PEM files)");
         }
@@ -27,23 +40,99 @@ void read_certificates(Section& section, std::vector<CertificateConfig>& out) {
     }
 }
 
+void read_listener_ciphers(Section& section, ListenerConfig& out) {
+    section.under("older devices");
+    section.text("ciphers", out.handshake.ciphers,
+                 "The cipher suites of TLS 1.2 and DTLS, in OpenSSL's notation and in order of "
+                 "preference. By default these are the AEAD suites with pre-shared keys, then "
+                 "ECDHE with AES-GCM or ChaCha20, and for DTLS `ECDHE-ECDSA-AES128-CCM8`. A "
+                 "value replaces the default, so write for example "
+                 "`ECDHE+AESGCM:ECDHE+CHACHA20:AES128-SHA256`. For a device that has only CCM, "
+                 "add `ECDHE-ECDSA-AES128-CCM8`. For CBC, add `ECDHE-ECDSA-AES128-SHA256`, "
+                 "`ECDHE-RSA-AES128-SHA256` or `PSK-AES128-CBC-SHA256`. For DHE, add "
+                 "`DHE-RSA-AES128-GCM-SHA256`, for which OpenSSL chooses a group as strong as "
+                 "the certificate's key. For RSA key exchange, add `AES128-GCM-SHA256` or "
+                 "`AES128-SHA256`, but whoever later steals the hub's key can then read "
+                 "recorded traffic.");
+    section.text("ciphersuites", out.handshake.ciphersuites,
+                 "The cipher suites of TLS 1.3. A value replaces the default, which is that of "
+                 "OpenSSL. For a device that has only CCM, add `TLS_AES_128_CCM_SHA256`. The "
+                 "hub warns if this key or `ciphers` names a suite that OpenSSL does not have "
+                 "or allow, or whose key type the listener lacks. It also warns if the suites "
+                 "exclude a certificate or the pre-shared keys, or prefer a certificate to "
+                 "those keys.");
+    section.under("pre-shared keys");
+    section.text("psk_file", out.psk_file,
+                 "A file with the pre-shared keys (PSK) of clients that are not in the "
+                 "registry. Each line is `IDENTITY:KEY`, and `#` begins a comment. An identity "
+                 "has 1 to 256 printable characters without spaces, and a key has 32 to 512 "
+                 "hexadecimal digits. If the listener also has a certificate, a client that "
+                 "offers a PSK suite is asked for a key. If you set `ciphers`, its order alone "
+                 "decides that under TLS 1.2, so put the PSK suites first. [Some "
+                 "libraries](../internals/configuration.md#handshakes-with-pre-shared-keys) "
+                 "offer PSK suites without having a key, and fail with `named no key` in the "
+                 "log. Give them a listener without keys, or put the PSK suites last. Under TLS "
+                 "1.2 the hub prefers ECDHE_PSK but accepts plain PSK, with which whoever later "
+                 "steals the key can read recorded traffic.");
+    section.under("resumption");
+    section.text("ticket_secret", out.handshake.ticket_secret,
+                 "A file with at least 32 secret bytes, by which nodes accept each other's TLS "
+                 "session tickets. A ticket saves a returning client the full handshake, and by "
+                 "default works only at the node that issued it. Make the file with `openssl "
+                 "rand -hex 32`, and guard it like a CA's key, because whoever has it can "
+                 "connect as any device. The nodes also need identical `client_ca` and `crl` "
+                 "files, and must agree on `verify`, `crl_required` and the use of pre-shared "
+                 "keys. A ticket [does not bypass a "
+                 "revocation](../internals/configuration.md#when-a-tls-ticket-is-void). It does "
+                 "not record intermediate CAs, so a change of the CAs or revocation lists "
+                 "closes resumed connections whose intermediate CA is not in `client_ca`. Put "
+                 "intermediates there to avoid that.");
+}
+
 void read_listener_tls(Section& section, ListenerConfig& out) {
-    section.text("certificate", out.certificate);
-    section.text("private_key", out.private_key);
+    section.under("certificates");
+    section.text("certificate", out.certificate,
+                 "A PEM file with the server's certificate and its intermediates. TLS needs it, "
+                 "unless the listener uses only pre-shared keys. Changed TLS files apply to new "
+                 "connections. The hub warns of a certificate that is not for a server, is too "
+                 "weak, is hidden by an earlier one, or lacks keyEncipherment for RSA key "
+                 "exchange.");
+    section.text("private_key", out.private_key,
+                 "A PEM file with the certificate's private key, which must not be encrypted.");
     read_certificates(section, out.certificates);
-    section.text("client_ca", out.client_ca);
-    section.text("crl", out.handshake.crl);
-    section.flag("crl_required", out.handshake.crl_required);
+    section.under("certificates");
+    section.text("client_ca", out.client_ca,
+                 "A PEM file with the CAs of client certificates. `verify` needs it, and the "
+                 "hub warns if it is set without `verify`. Every CA in it is trusted, root or "
+                 "not, unless `crl` revokes that CA or one above it. To replace a CA, add the "
+                 "new one, give the devices new certificates, and then remove the old one. "
+                 "After a change of this file, `crl` or `psk_file`, the hub closes the "
+                 "connections that it no longer trusts within 5 s, with 0x87.");
+    section.text("crl", out.handshake.crl,
+                 "A PEM file of up to 64 MiB with one or more certificate revocation lists. It "
+                 "needs `verify`. A list for one distribution point applies to every "
+                 "certificate that names no other point.");
+    section.flag("crl_required", out.handshake.crl_required,
+                 "If true, a client is accepted only if its CA, and each CA above it in "
+                 "`client_ca`, has a current revocation list. The hub warns if `crl` is then "
+                 "not set. If false, a missing or overdue list causes only a warning, and an "
+                 "overdue list still applies.");
     std::size_t tls_min = 0;
-    section.word("tls_min", tls_min, {"1.2", "1.3"});
+    section.word("tls_min", tls_min, {"1.2", "1.3"},
+                 "The oldest TLS version that is accepted. With 1.3, the hub warns if `ciphers` "
+                 "is set.");
     out.handshake.tls13_only = tls_min == 1;
-    section.flag("tls_hand_over", out.handshake.hand_over);
-    section.text("ciphers", out.handshake.ciphers);
-    section.text("ciphersuites", out.handshake.ciphersuites);
-    section.text("psk_file", out.psk_file);
-    section.text("ticket_secret", out.handshake.ticket_secret);
+    section.flag("tls_hand_over", out.handshake.hand_over,
+                 "If true, a connection with AES-GCM or ChaCha20 moves from OpenSSL to the "
+                 "hub's [own record layer](../operate/security.md#tls-after-the-handshake) "
+                 "after its handshake, which [saves memory](../bench/README.md).");
+    read_listener_ciphers(section, out);
     std::size_t verify = 0;
-    section.word("verify", verify, {"none", "optional", "required"});
+    section.under("certificates");
+    section.word("verify", verify, {"none", "optional", "required"},
+                 "Whether clients present a certificate (mutual TLS). With `required`, a client "
+                 "without a valid one fails the handshake, and every other client is accepted "
+                 "unless `auth` is set. On a Kafka listener, a certificate grants no rights.");
     out.verify = static_cast<Verify>(verify);
 }
 
@@ -82,8 +171,14 @@ void check_listener_tls(Section& section, const ListenerConfig& out) {
 
 void read_listener_output(Section& section, ListenerConfig& out) {
     transport::OutputLimits& limits = out.output;
-    section.number("inflight_bytes_max", limits.inflight_bytes_max, 0, 1U << 30U);
-    section.number("tls_record_bytes_max", limits.tls_record_bytes_max, 0, 16'384);
+    section.under("listeners");
+    section.number("inflight_bytes_max", limits.inflight_bytes_max, 0, 1U << 30U,
+                   "The bytes of messages that one client may have unacknowledged. Further "
+                   "messages wait. With 0, [the hub chooses](../devices/mqtt.md#small-devices).");
+    section.number("tls_record_bytes_max", limits.tls_record_bytes_max, 0, 16'384,
+                   "The most data in a [TLS record](../devices/mqtt.md#small-devices) that the "
+                   "hub sends after the handshake. A client may ask for less. With 0, the hub "
+                   "chooses. Any other value must be at least 64.");
     if (!out.tls && limits.tls_record_bytes_max != 0) {
         section.fault("tls_record_bytes_max", "belongs to a listener of type tls or wss");
     } else if (limits.tls_record_bytes_max != 0 && limits.tls_record_bytes_max < 64) {
@@ -92,15 +187,25 @@ void read_listener_output(Section& section, ListenerConfig& out) {
 }
 
 void read_listener_users(Section& section, auth::ListenerPolicy& out) {
-    section.text("product", out.product);
-    section.flag("filter_deliveries", out.filter_deliveries);
+    section.under("access");
+    section.text("product", out.product,
+                 "The product whose devices log in here as [users](../devices/users.md), with "
+                 "plain names and any client id. It needs `auth`.");
+    section.flag("filter_deliveries", out.filter_deliveries,
+                 "If true, clients that are not registered devices may subscribe to anything, "
+                 "and [receive only what they may "
+                 "read](../devices/users.md#filtered-deliveries). It needs `permissions` or "
+                 "`anonymous_permissions`.");
     if (!out.product.empty() && !auth::is_name(out.product)) {
         section.fault("product", "must be a product's name, 1 to 64 of A-Z a-z 0-9 _ . : -");
     } else if (!out.product.empty() && out.schemes.empty()) {
         section.fault("product",
                       "needs to know how its users log in: add \"auth\": [\"password\"]");
     }
-    if (const Json* permissions = section.take("anonymous_permissions")) {
+    if (const Json* permissions = section.take(
+            "anonymous_permissions", "array of objects",
+            "The permissions that replace `permissions` for clients that are not registered "
+            "devices.")) {
         auto parsed = auth::parse_permissions(permissions->dump());
         if (!parsed) {
             section.adopt(section.path("anonymous_" + parsed.error().message));
@@ -117,7 +222,12 @@ void read_listener_users(Section& section, auth::ListenerPolicy& out) {
 }
 
 void read_listener_auth(Section& section, ListenerConfig& out) {
-    if (const Json* schemes = section.take("auth")) {
+    section.under("access");
+    if (const Json* schemes = section.take(
+            "auth", "array of `x509`, `psk`, `hmac`, `password`, `jwt`, `http`, `scram`",
+            "The [authentication schemes](../devices/devices.md#how-a-device-proves-itself) by "
+            "which clients log in as devices of the registry. `x509` and `psk` need TLS, and "
+            "`x509` also needs `verify`.")) {
         for (const Json& one : *schemes) {
             const auto scheme = one.is_string()
                                     ? auth::parse_scheme(one.get_ref<const std::string&>())
@@ -133,7 +243,13 @@ void read_listener_auth(Section& section, ListenerConfig& out) {
             section.fault("auth", "must be an array that names at least one scheme");
         }
     }
-    if (const Json* permissions = section.take("permissions")) {
+    if (const Json* permissions = section.take(
+            "permissions", "array of objects",
+            "The [permissions](../devices/devices.md#permissions) (ACL) of every client of this "
+            "listener, such as `[{\"effect\": \"allow\", \"action\": \"both\", \"topics\": "
+            "[\"#\"]}]`. Without these and `anonymous_permissions`, a client that is not a "
+            "registered device may do everything on an anonymous listener, and nothing on any "
+            "other. The log warns of the latter case at the start.")) {
         auto parsed = auth::parse_permissions(permissions->dump());
         if (!parsed) {
             section.adopt(section.path(parsed.error().message));
@@ -146,7 +262,14 @@ void read_listener_auth(Section& section, ListenerConfig& out) {
 
 void read_listener_protocol(Section& section, ListenerConfig& out) {
     std::size_t protocol = 0;
-    section.word("protocol", protocol, {"mqtt", "kafka", "http", "coap"});
+    section.under("listeners");
+    section.word("protocol", protocol, {"mqtt", "kafka", "http", "coap"},
+                 "What clients speak: MQTT, [HTTP](../devices/device-http.md) or "
+                 "[CoAP](../devices/coap.md) for devices, or [Kafka's "
+                 "protocol](#kafka-listeners) for apps. A Kafka listener needs `api.enabled`, "
+                 "and rejects `auth`, `permissions`, `anonymous_permissions`, `product`, "
+                 "`filter_deliveries`, `inflight_bytes_max` and `psk_file`. Its entry in "
+                 "ports.json has `\"protocol\": \"kafka\"`.");
     out.kafka = protocol == 1;
     out.translated = protocol == 2 ? "http" : protocol == 3 ? "coap" : "";
     if (out.datagrams != (out.translated == "coap")) {
@@ -158,7 +281,17 @@ void read_listener_protocol(Section& section, ListenerConfig& out) {
             section.fault("type", "a listener for HTTP has no WebSocket: use tls or tcp");
         }
     }
-    section.endpoint("advertise", out.advertise);
+    section.under("kafka");
+    section.endpoint("advertise", out.advertise,
+                     "The host and port to which Kafka clients are told to connect after their "
+                     "first request. By default it is the listener's port and [a host that the "
+                     "hub chooses](../internals/configuration.md#the-address-of-a-kafka-broker) "
+                     "from `bind` and its certificate, and logs at the start. Set it if clients "
+                     "cannot reach that, as with a container's mapped port. Behind a load "
+                     "balancer, give all nodes the balancer's address. Nodes with the same "
+                     "address are one broker, and each of them serves every partition. For "
+                     "several networks, give every node its Kafka listeners in the same order: "
+                     "clients of a node's second listener learn the second one of each node.");
     const std::string& host = out.advertise.host;
     if (!out.kafka) {
         if (!host.empty()) {
@@ -176,7 +309,7 @@ void read_listener_protocol(Section& section, ListenerConfig& out) {
     }
     for (const char* key : {"auth", "permissions", "anonymous_permissions", "product",
                             "filter_deliveries", "inflight_bytes_max", "psk_file"}) {
-        if (section.take(key) != nullptr) {
+        if (section.find(key) != nullptr) {
             section.fault(key,
                           "is for MQTT: leave it out, for Kafka's clients log in with a token");
         }
@@ -184,15 +317,21 @@ void read_listener_protocol(Section& section, ListenerConfig& out) {
 }
 
 void read_listener_datagrams(Section& section, ListenerConfig& out) {
-    if (section.take("prove_addresses") != nullptr) {
-        section.flag("prove_addresses", out.prove_addresses.emplace(true));
+    section.under("listeners");
+    const Json* proves = section.take(
+        "prove_addresses", "`true`, `false`",
+        "A `udp` listener requires [proof of the client's "
+        "address](../devices/coap.md#addresses-are-proven) for all requests if this is "
+        "true, and for none if it is false. By default, publishing needs no proof.");
+    if (proves != nullptr) {
+        section.flag("prove_addresses", out.prove_addresses.emplace(true), "");
     }
     if (out.prove_addresses == false && (!out.datagrams || out.tls)) {
         section.fault("prove_addresses", "belongs to a listener of type udp");
     }
     for (const char* key :
          {"proxy_protocol", "tls_min", "tls_hand_over", "ciphersuites", "tls_record_bytes_max"}) {
-        if (out.datagrams && section.take(key) != nullptr) {
+        if (out.datagrams && section.find(key) != nullptr) {
             section.fault(key, "is for TCP: leave it out");
         }
     }
@@ -201,17 +340,36 @@ void read_listener_datagrams(Section& section, ListenerConfig& out) {
 std::string read_listener(const Json& json, const std::string& path, ListenerConfig& out) {
     Section section(json, path);
     std::size_t type = 0;
-    section.word("type", type, {"tcp", "tls", "ws", "wss", "udp", "dtls"});
+    section.under("listeners");
+    section.word("type", type, {"tcp", "tls", "ws", "wss", "udp", "dtls"},
+                 "The transport. `ws` is WebSocket, and `wss` is WebSocket over TLS. HTTP and "
+                 "Kafka use `tcp` or `tls`. CoAP uses `udp` or `dtls`, which reject "
+                 "`proxy_protocol`, `ciphersuites` and the keys that begin with `tls_`.");
     constexpr std::uint16_t kPorts[] = {1883, 8883, 8083, 8084, 5683, 5684};
     out.tls = type % 2 == 1;
     out.websocket = type == 2 || type == 3;
     out.datagrams = type >= 4;
     out.bind.port = kPorts[type];
     read_listener_protocol(section, out);
-    section.flag("proxy_protocol", out.proxy_protocol);
-    section.endpoint("bind", out.bind);
-    section.flag("anonymous", out.policy.anonymous);
-    section.flag("plaintext", out.plaintext);
+    section.under("listeners");
+    section.flag("proxy_protocol", out.proxy_protocol,
+                 "If true, each connection must begin with a PROXY protocol header of version 1 "
+                 "or 2. Anybody who reaches the port can claim any address, so let only the "
+                 "load balancer reach it.");
+    section.endpoint("bind", out.bind,
+                     "The address to listen on. Write IPv6 as `[::1]:1883`. Port 0 means any "
+                     "free port. The default port depends on the listener: 8883 for `tls`, 8083 "
+                     "for `ws`, 8084 for `wss`, 5683 for `udp` and 5684 for `dtls`. HTTP uses "
+                     "8081, or 8443 with TLS, and Kafka uses 9092, or 9093 with TLS.");
+    section.under("access");
+    section.flag("anonymous", out.policy.anonymous,
+                 "If true, clients without credentials are accepted. If `auth` is set too, "
+                 "wrong credentials are still refused. Every listener but Kafka's needs this, "
+                 "`auth`, `psk_file` or `\"verify\": \"required\"`. On a Kafka listener, a "
+                 "client that does not log in may then use all streams and groups.");
+    section.under("listeners");
+    section.flag("plaintext", out.plaintext,
+                 "Must be true to use `tcp`, `ws` or `udp` on an address that is not loopback.");
     read_listener_output(section, out);
     read_listener_auth(section, out);
     read_listener_users(section, out.policy);

@@ -6,38 +6,16 @@
 #include <utility>
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 
+#include "core/base/one_line.h"
+#include "core/base/setting.h"
 #include "gateway/program/config/config_section.h"
 
 namespace causeway::root {
 namespace {
-
-// The keys of the section at `place`; none if there is no section.
-std::vector<std::string> keys_of_section(const Json::json_pointer& place) {
-    Json asking;
-    asking[place] = Section::question();
-    Config ignored;
-    const std::string answer = read_config_keys(asking, ignored);
-    if (!answer.starts_with('\n')) {
-        return {};
-    }
-    return absl::StrSplit(answer, '\n', absl::SkipEmpty());
-}
-
-// False: there is no section at `place`.
-bool add_keys_of_section(const Json::json_pointer& place, const std::string& prefix,
-                         std::vector<std::string>& out) {
-    const std::vector<std::string> keys = keys_of_section(place);
-    for (const std::string& key : keys) {
-        if (!add_keys_of_section(place / key, prefix + key + ".", out) &&
-            !add_keys_of_section(place / key / std::size_t{0}, prefix + key + "[0].", out)) {
-            out.push_back(prefix + key);
-        }
-    }
-    return !keys.empty();
-}
 
 // The key with `number` for the item of each list.
 std::string with_item_number(std::string_view key, std::string_view number) {
@@ -54,6 +32,47 @@ std::string with_item_number(std::string_view key, std::string_view number) {
         }
     }
     return result;
+}
+
+// The keys of the section at `place`, without its path; none if there is no section.
+std::vector<KeyDescription> keys_of_section(const Json::json_pointer& place) {
+    Json asking;
+    asking[place] = Section::question();
+    Config ignored;
+    const std::string answer = read_config_keys(asking, ignored);
+    if (!answer.starts_with('\n')) {
+        return {};
+    }
+    std::vector<KeyDescription> keys;
+    for (const auto line : absl::StrSplit(answer, '\n', absl::SkipEmpty())) {
+        const std::vector<std::string> cells = absl::StrSplit(line, '\t');
+        keys.push_back({cells.at(0), cells.at(1), cells.at(2), cells.at(3), cells.at(4)});
+    }
+    return keys;
+}
+
+// False: there is no section at `place`.
+bool add_keys_of_section(const Json::json_pointer& place, const std::string& prefix,
+                         std::vector<std::string>& keys, std::vector<KeyDescription>& described) {
+    const std::vector<KeyDescription> own = keys_of_section(place);
+    for (const KeyDescription& one : own) {
+        const std::string key = prefix + one.key;
+        if (!one.meaning.empty()) {
+            described.push_back(one);
+            described.back().key = with_item_number(key, "");
+        }
+        if (!add_keys_of_section(place / one.key, key + ".", keys, described) &&
+            !add_keys_of_section(place / one.key / std::size_t{0}, key + "[0].", keys, described)) {
+            keys.push_back(key);
+        }
+    }
+    return !own.empty();
+}
+
+std::string without_markup(const std::string& markdown) {
+    Setting setting;
+    setting.meaning = markdown;
+    return setting.plain_meaning();
 }
 
 // How many characters must be added, removed or replaced (Levenshtein).
@@ -82,7 +101,28 @@ bool is_within_key(std::string_view key, std::string_view outer) {
            (key.size() == outer.size() || key[outer.size()] == '.' || key[outer.size()] == '[');
 }
 
-KnownKeys::KnownKeys() { add_keys_of_section(Json::json_pointer(), "", keys_); }
+KnownKeys::KnownKeys() {
+    add_keys_of_section(Json::json_pointer(), "", keys_, descriptions_);
+    std::ranges::sort(keys_);
+}
+
+Result<std::string> KnownKeys::describe(std::string_view key) const {
+    const std::string wanted = with_item_number(key, "");
+    std::string text;
+    for (const KeyDescription& one : descriptions_) {
+        if (is_within_key(one.key, wanted)) {
+            absl::StrAppend(&text, text.empty() ? "" : "\n", one.key,
+                            "\n  values:  ", without_markup(one.values),
+                            "\n  default: ", without_markup(one.usual), "\n  ",
+                            without_markup(one.meaning), "\n");
+        }
+    }
+    if (text.empty()) {
+        return fail(one_line(key) + ": no such key; the nearest is " +
+                    with_item_number(nearest(key), ""));
+    }
+    return text;
+}
 
 bool KnownKeys::has(std::string_view key) const {
     const std::string first = with_item_number(key, "0");

@@ -10,6 +10,7 @@
 #include "gateway/program/cli/setup/init_folder.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/config/config_paths.h"
+#include "gateway/program/config/known_keys.h"
 #include "gateway/program/serve/program_log.h"
 #include "gateway/program/serve/serve.h"
 #include "gateway/program/serve/serve_check.h"
@@ -21,6 +22,7 @@ struct ServeArguments {
     ConfigOptions options;
     bool check = false;
     std::string init_dir;  // empty: none
+    std::string described_key;
 };
 
 // The credentials do not go into the log, which every reader of the API may see.
@@ -39,6 +41,16 @@ bool initialize_if_new(const std::string& dir) {
                        : "causeway: cannot start: " + one_line(plan.error().message))
               << "\n";
     return plan.has_value();
+}
+
+int print_key_description(const std::string& key) {
+    const auto text = KnownKeys().describe(key);
+    if (!text) {
+        std::cerr << "causeway: " << text.error().message << "\n";
+        return 2;
+    }
+    std::cout << *text;
+    return 0;
 }
 
 int run(const ServeArguments& arguments) {
@@ -85,6 +97,11 @@ void add_serve_command(CLI::App& app, int& exit_code) {
     command->add_option("--rules", arguments->options.rules_dir, "Directory of rule files");
     command->add_flag("--check", arguments->check,
                       "Say whether a start would take the files as they are, and end");
+    const CLI::Option* describes =
+        command
+            ->add_option("--describe", arguments->described_key,
+                         "Explain a configuration key or section, such as limits.loops, and exit")
+            ->excludes("--check");
     command->footer(
         "Without --config: plaintext on 127.0.0.1:1883, TLS on 127.0.0.1:8883 when\n"
         "DATA/certs holds a server certificate, the HTTP API on 127.0.0.1:8080, open to\n"
@@ -97,7 +114,10 @@ void add_serve_command(CLI::App& app, int& exit_code) {
         "Examples:\n"
         "  causeway serve --rules docs/examples/rules\n"
         "  causeway serve --config /etc/causeway.json --data-dir /var/lib/causeway");
-    command->callback([arguments, &exit_code] { exit_code = run(*arguments); });
+    command->callback([arguments, describes, &exit_code] {
+        exit_code = describes->count() == 0 ? run(*arguments)
+                                            : print_key_description(arguments->described_key);
+    });
 }
 
 }  // namespace causeway::root

@@ -150,7 +150,7 @@ TEST_F(Variables, ReachEveryKeyOfTheManual) {
             continue;
         }
         std::string key = line.substr(3, line.find('`', 3) - 3);
-        if (const std::size_t list = key.find("[]"); list != std::string::npos) {
+        for (std::size_t list = 0; (list = key.find("[]")) != std::string::npos;) {
             key.insert(list + 1, "0");
         }
         EXPECT_TRUE(known.has(key)) << key;
