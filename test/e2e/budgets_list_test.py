@@ -47,7 +47,6 @@ USED_UP = {
     "budgets_time_test.py": {
         "test_a_flood_for_sessions_in_another_set": "messages and outputs of rules that wait",
         "test_a_flood_for_sessions_in_its_own_set": "copies that the publishes",
-        "test_fetches_that_wait_for_the_disk": "fetches that wait",
         "test_retained_publishes_that_wait_for_their_owner": "retained publishes that wait",
         "test_shared_filters_that_hold_up_a_split": "in a set that is to split"},
     "budgets_node_test.py": {
@@ -74,6 +73,8 @@ USED_UP = {
     "budgets_core_test.py": {"test_births": "Sparkplug births", "test_producers": "pairs of idempotent"},
     "standby_test.py": {"test_neighbours_go_on_beside_a_device_that_fills_the_way": "limits.ways_bytes_max",
                         "test_a_long_outage_fills_the_partner": "limits.standby_bytes_max"},
+    # These two fill only while the disk stands still.
+    "../cluster/node/batch_reader_test.cc": {"LargeFetchesLeaveRoomForSmallOnes": "fetches that wait"},
     "../gateway/admin/audit/log_test.cc": {"ACallerThatFillsWhatWaitsIsRefusedAlone": "records that wait for the aud"},
 }
 

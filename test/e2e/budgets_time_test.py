@@ -9,9 +9,8 @@ import socket
 import struct
 import sys
 
-import kafka_wire
-from budgets import (LIMIT_S, PROGRAM, App, Device, add_rules, first_node, metric, neighbours_go_on, operator,
-                     repeating, run, scene, until)
+from budgets import (LIMIT_S, PROGRAM, Device, add_rules, first_node, metric, neighbours_go_on, operator, repeating,
+                     run, scene, until)
 from budgets_sets_test import LIMITS, flooding, leave_sessions, spread
 from fleet import far_from
 from hub import Hub
@@ -112,35 +111,5 @@ def test_shared_filters_that_hold_up_a_split():
     neighbours_go_on()
 
 
-def test_fetches_that_wait_for_the_disk():
-    """A loop has 8 reads of 2,048 batches in flight to a set, so it takes more than 16 loops to fill a lane."""
-    def burst(_):
-        for wire in wires:
-            wire.socket.sendall(fetch)
-        for wire in wires:
-            errors.add(wire.response("Fetch", 11, 1)["topics"][0]["partitions"][0]["error"])
-    in_one_set, errors = range(64), set()
-    scene.red.done("PUT", "/v1/streams/red-history", {"partitions": 128})
-    for _ in range(33):
-        scene.red.done("POST", "/v1/streams/red-history/records",
-                       {"records": [{"value": "x", "partition": index} for index in in_one_set]})
-    scene.blue.done("PUT", "/v1/streams/blue-news", {"partitions": 2})
-    scene.blue.done("POST", "/v1/streams/blue-news/records",
-                    {"records": [{"value": "x", "partition": index} for index in range(2)]})
-    fetch = kafka_wire.request("Fetch", 11, 1, topics=[
-        {"name": "red-history", "partitions": [{"index": index, "offset": 0} for index in in_one_set]}])
-    with contextlib.ExitStack() as stack:
-        wires = [App(node, scene.red.token).kafka() for node in scene.cluster.nodes for _ in range(200)]
-        for wire in wires:
-            stack.enter_context(wire.socket)
-            stack.enter_context(wire.input)
-        with repeating(burst):
-            until("a fetch is dropped", lambda: errors - {0})
-            for _ in range(10):
-                assert len(scene.blue.done("GET", "/v1/streams/blue-news/records")["records"]) == 2
-            neighbours_go_on()
-
-
 if __name__ == "__main__":
-    cases = chosen_tests(sys.modules[__name__])
-    run(cases, LIMITS | ({"loops": 12} if test_fetches_that_wait_for_the_disk in cases else {}))
+    run(chosen_tests(sys.modules[__name__]), LIMITS)
