@@ -48,7 +48,10 @@ std::vector<Block> blocks_of_manual() {
     for (const char* page :
          {"docs/rules/rules.md", "docs/rules/rules-with-memory.md",
           "docs/reference/rule-functions.md", "docs/rules/payloads.md",
-          "docs/rules/stream-rules.md", "docs/devices/shadows.md", "docs/rules/sinks.md"}) {
+          "docs/rules/stream-rules.md", "docs/devices/shadows.md", "docs/rules/testing-rules.md",
+          "docs/rules/http.md", "docs/rules/postgresql.md", "docs/rules/mysql.md",
+          "docs/rules/kafka.md", "docs/rules/mqtt-bridge.md", "docs/rules/influxdb.md",
+          "docs/rules/s3.md"}) {
         add_blocks(page, blocks);
     }
     return blocks;
