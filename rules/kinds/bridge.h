@@ -1,5 +1,5 @@
 // What the rules and the connections of an MQTT bridge must agree on: its name, its topic maps, and
-// how a delivery holds a message. Pure; any thread. Source: docs/rules/sinks.md, "MQTT bridge".
+// how a delivery holds a message. Pure; any thread. Source: docs/rules/mqtt-bridge.md.
 #pragma once
 
 #include <cstdint>

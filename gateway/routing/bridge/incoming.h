@@ -1,6 +1,6 @@
 // The half of an MQTT bridge that receives. Every node with sets has one for each sink with `in`
 // maps, and only the leader of the set that is home to the sink's name connects. Its loop's thread.
-// Source: docs/rules/sinks.md, "MQTT bridge".
+// Source: docs/rules/mqtt-bridge.md.
 #pragma once
 
 #include <cstdint>

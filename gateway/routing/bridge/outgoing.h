@@ -1,5 +1,5 @@
 // The half of an MQTT bridge that sends: the Destination of the kind `mqtt`. Each has a loop of its
-// own, which turns on the destination's thread. Source: docs/rules/sinks.md, "MQTT bridge".
+// own, which turns on the destination's thread. Source: docs/rules/mqtt-bridge.md.
 #pragma once
 
 #include <memory>

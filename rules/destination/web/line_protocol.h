@@ -1,5 +1,5 @@
 // A record as one line of InfluxDB's line protocol, and what a server's answer to such lines means.
-// Pure; any thread. Source: docs/rules/sinks.md, "InfluxDB".
+// Pure; any thread. Source: docs/rules/influxdb.md.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // What goes to S3 and what comes back: lines, keys, signed requests and errors. Pure; any thread.
-// Source: docs/rules/sinks.md, "S3"; the S3 API Reference, "Signature Version 4" and "Error
+// Source: docs/rules/s3.md; the S3 API Reference, "Signature Version 4" and "Error
 // responses".
 #pragma once
 

@@ -1,4 +1,4 @@
-// The destinations that are reached by HTTP. Source: docs/rules/sinks.md, "InfluxDB" and "S3".
+// The destinations that are reached by HTTP. Source: docs/rules/{influxdb,s3}.md.
 #pragma once
 
 #include <memory>
