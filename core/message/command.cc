@@ -149,6 +149,11 @@ void encode(const CommandHeader& header, const SetQuota& command, std::string& o
 }
 bool decode(ByteReader& in, SetQuota& out) { return read_command(in, out); }
 
+void encode(const CommandHeader& header, const DevicesSeen& command, std::string& out) {
+    write_command(header, command, out);
+}
+bool decode(ByteReader& in, DevicesSeen& out) { return read_command(in, out); }
+
 void encode(const Covered& covered, std::string& out) { flat::write(covered, out); }
 bool decode(std::string_view in, Covered& out) {
     return flat::read<flat::Refuse::kOverflow>(in, out);

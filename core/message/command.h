@@ -75,6 +75,7 @@ enum class CommandKind : std::uint8_t {
     kShadow,  // shadows, commands to devices and jobs (core/shadow); from level 11 on
     kSpread,  // an order about a spread prefix (spread.h); from level 16 on
     kQuota,   // what a quota leaves an owner in this set (usage.h); from level 17 on
+    kSeen,    // when devices were last connected (seen.h); from level 18 on
 };
 
 // What apply decided. The gateway maps it to an MQTT reason code, the API to an HTTP status.

@@ -12,6 +12,7 @@
 #include "core/message/cover.h"
 #include "core/message/peer.h"
 #include "core/message/run.h"
+#include "core/message/seen.h"
 #include "core/message/split.h"
 #include "core/message/spread.h"
 #include "core/message/usage_fields.h"
@@ -458,6 +459,13 @@ void fields(auto& a, flat::Is<SpreadOrder> auto& v) {
     a.string("prefix", v.prefix);
 }
 
+void fields(auto& a, flat::Is<DevicesSeen> auto& v) {
+    a.list("devices", v.devices, DevicesSeen::kDevicesMax, [&](auto& device) {
+        a.string("key", device.key);
+        a.varint("age in ms", device.age_ms);
+    });
+}
+
 inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<Hello>(CommandKind::kHello, "hello"),
     flat::Kind<GatewayDown>(CommandKind::kGatewayDown, "gateway down"),
@@ -496,6 +504,7 @@ inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<CoverOrder>(CommandKind::kCover, "cover"),
     flat::Kind<SpreadOrder>(CommandKind::kSpread, "spread"),
     flat::Kind<SetQuota>(CommandKind::kQuota, "quota"),
+    flat::Kind<DevicesSeen>(CommandKind::kSeen, "seen"),
 };
 
 }  // namespace causeway

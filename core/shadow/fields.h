@@ -199,6 +199,7 @@ void fields(auto& a, flat::Is<ExaminedDevice> auto& v) {
     a.varint("revision", v.record.revision);
     a.string("record", v.record.value);
     a.list("values", v.values, kConditionsMax);
+    a.varint("last seen in s (0: never)", v.last_seen_s);
 }
 
 void fields(auto& a, flat::Is<SearchSlice> auto& v) {

@@ -18,7 +18,7 @@ inline constexpr std::size_t kConditionsMax = 16;
 inline constexpr std::size_t kConditionBytesMax = 512;
 inline constexpr std::size_t kShownValueBytesMax = 256;
 // A set ends a slice after so many devices, or when it has read so many bytes of shadows. A shadow
-// counts once for each condition.
+// counts once for each condition. Without conditions, a slice is as large as a scan of records.
 inline constexpr std::uint32_t kSliceDevicesMax = 256;
 inline constexpr std::size_t kSliceBytesMax = 1U << 20;
 
@@ -69,6 +69,7 @@ struct ExaminedDevice {
     Record record;  // only its key, unless the device matches
     bool matches = false;
     std::vector<std::string> values{};  // as matched_values() returns them
+    std::uint64_t last_seen_s = 0;      // since 1970; 0: never
 };
 
 struct SearchSlice {

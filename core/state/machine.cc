@@ -213,6 +213,7 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
         case CommandKind::kRecordDelete:
         case CommandKind::kForget:
         case CommandKind::kQuota:
+        case CommandKind::kSeen:
         case CommandKind::kShadow:
             result.code = perform_by_key(header, in, result.detail);
             break;
@@ -410,6 +411,8 @@ ResultCode Machine::Parts::perform_by_key(const CommandHeader& header, ByteReade
             return shadows.perform(in, detail);
         case CommandKind::kQuota:
             return with<SetQuota>(in, [&](const SetQuota& c) { return set_quota(context, c); });
+        case CommandKind::kSeen:
+            return with<DevicesSeen>(in, [&](const auto& c) { return records.note_seen(c); });
         default:
             return with<Forget>(in, [&](const Forget& c) { return keys.forget(c, detail); });
     }

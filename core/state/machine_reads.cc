@@ -142,10 +142,12 @@ ReadPlan Machine::plan_read(const RecordQuery& query) const {
     } else if (const auto of_shadows = shadow::query_of(query.key)) {
         encode(parts_->shadows.read(*of_shadows), found.records.emplace_back().value);
     } else if (const auto search = shadow::search_of(query.key)) {
-        const RecordQuery devices{search->prefix, true, search->after,
-                                  std::min(search->max, shadow::kSliceDevicesMax)};
-        encode(parts_->shadows.search(*search, parts_->records.read(devices)),
-               found.records.emplace_back().value);
+        const std::uint32_t max =
+            search->conditions.empty() ? kRecordScanMax : shadow::kSliceDevicesMax;
+        const RecordQuery devices{search->prefix, true, search->after, std::min(search->max, max)};
+        shadow::SearchSlice slice = parts_->shadows.search(*search, parts_->records.read(devices));
+        parts_->records.read_last_seen(slice);
+        encode(slice, found.records.emplace_back().value);
     } else if (query.key == kUsageQuery && parts_->context.since(kLevelOfOwners)) {
         const Parts& p = *parts_;
         const Meta& meta = p.context.meta;

@@ -129,6 +129,33 @@ void Records::remove(std::string_view key, const Held& held) {
     --totals_.count;
     dirty_ = true;
     context_.kv.erase(key_of(Table::kRecord, key));
+    const std::string seen_key = key_of(Table::kLastSeen, key);
+    if (LastSeenRow seen; get_row(context_.kv, seen_key, seen)) {
+        context_.kv.erase(seen_key);
+    }
+}
+
+ResultCode Records::note_seen(const DevicesSeen& command) {
+    if (!context_.since(kLevelOfLastSeen)) {
+        return ResultCode::kInvalid;
+    }
+    ResultCode code = ResultCode::kOk;
+    for (const SeenDevice& device : command.devices) {
+        if (context_.has_moved(device.key)) {
+            code = ResultCode::kMoved;
+            continue;
+        }
+        const std::uint64_t at_s =
+            (context_.now() - std::min(context_.now(), device.age_ms)) / 1000;
+        const std::string key = key_of(Table::kLastSeen, device.key);
+        // A row proves that the record is there, which then need not be read.
+        LastSeenRow seen;
+        const bool exists = get_row(context_.kv, key, seen) || find(device.key).revision != 0;
+        if (exists && at_s > seen.at_s) {
+            put_row(context_.kv, key, LastSeenRow{at_s});
+        }
+    }
+    return code;
 }
 
 bool Records::erase_ghosts(std::string& cursor) {
@@ -168,6 +195,25 @@ RecordsFound Records::read(const RecordQuery& query) const {
         return true;
     });
     return found;
+}
+
+// The range has at most a row for each record that was read for the slice, ghosts included.
+void Records::read_last_seen(shadow::SearchSlice& slice) const {
+    if (slice.devices.empty()) {
+        return;
+    }
+    auto device = slice.devices.begin();
+    const std::string from = key_of(Table::kLastSeen, device->record.key);
+    const std::string to = key_of(Table::kLastSeen, slice.devices.back().record.key) + '\0';
+    context_.kv.scan(from, to, [&device](std::string_view key, std::string_view value) {
+        while (device->record.key < key.substr(1)) {
+            ++device;
+        }
+        if (LastSeenRow seen; device->record.key == key.substr(1) && read_row(value, seen)) {
+            device->last_seen_s = seen.at_s;
+        }
+        return true;
+    });
 }
 
 }  // namespace causeway::state

@@ -1,6 +1,7 @@
 // Records of a set: keys with values that the state does not look into (RecordPut, command.h), one
-// each in the table; memory holds their number, bytes and the next revision only. Apply thread
-// only.
+// each in the table; memory holds their number, bytes and the next revision only. A record may have
+// a second row, with the time at which its device was last seen, and that goes with the record.
+// Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +9,8 @@
 #include <string_view>
 
 #include "core/message/records.h"
+#include "core/message/seen.h"
+#include "core/shadow/search.h"
 #include "core/state/table/context.h"
 #include "core/state/table/rows.h"
 
@@ -24,12 +27,16 @@ public:
     // of a record. Names the key in Outputs::changed_records.
     ResultCode put(const RecordPut& command, std::string& detail);
     ResultCode erase(const RecordDelete& command);
+    // Effect: as DevicesSeen says. No record changes, and Outputs::changed_records names none.
+    ResultCode note_seen(const DevicesSeen& command);
     // Effect: so many revisions are never given out.
     void skip_revisions(std::uint64_t count);
     // Effect: erases a slice of what a split has given to the other half. True: nothing is left.
     bool erase_ghosts(std::string& cursor);
 
     [[nodiscard]] RecordsFound read(const RecordQuery& query) const;
+    // Effect: each device of the slice that was ever seen gets its time.
+    void read_last_seen(shadow::SearchSlice& slice) const;
     [[nodiscard]] std::uint64_t count() const { return totals_.count; }
     [[nodiscard]] std::uint64_t bytes() const { return totals_.bytes; }
 

@@ -76,8 +76,10 @@ def fill(hub: Deployment) -> Json:
               ["hmac", "meter/hmac", _secret("another"), 0x86], ["hmac", "meter/disabled", _secret("disabled"), 0x87],
               ["hmac", "meter/banned", _secret("banned"), 0x8A], ["anonymous", "pest", "", 0x8A],
               *(["password", f"meter/{name}", password, 0] for name, (password, _) in hashes.items())]
-    return {"logins": logins, "product_secrets": [PRODUCT_SECRET, rotated],
-            **{name: hub.ask("GET", path)[name] for name, path in LISTS.items()}}
+    lists = {name: hub.ask("GET", path)[name] for name, path in LISTS.items()}
+    for device in lists["devices"]:
+        device.pop("last_seen_ms", None)  # Each login changes it, and last_seen.py checks it.
+    return {"logins": logins, "product_secrets": [PRODUCT_SECRET, rotated], **lists}
 
 
 def check(hub: Deployment, expected: Json, report: Report) -> None:

@@ -102,6 +102,7 @@ std::string state_rows() {
         row<state::UserRow>("user"),
         row<state::OwnerRow>("owner"),
         row<state::RecordRow>("record"),
+        row<state::LastSeenRow>("last seen"),
         row<state::RecordTotalsRow>("record totals"),
         row<state::AnnouncedRow>("announced"),
         row<state::SplitRow>("split"),

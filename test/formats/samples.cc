@@ -721,6 +721,7 @@ std::vector<Sample> samples() {
     add_shadow_samples(all);
     add_spread_samples(all);
     add_owner_samples(all);
+    add_seen_samples(all);
     return all;
 }
 

@@ -182,7 +182,7 @@ shadow::SearchSlice Shadows::search(const shadow::Search& asked, RecordsFound de
         ShadowTable::Place place{
             ShadowTable::key(ShadowTable::Kind::kShadow, record.key, asked.name)};
         shadow::ShadowRow row;
-        const bool exists = table_.find(place, row) && row.exists;
+        const bool exists = !asked.conditions.empty() && table_.find(place, row) && row.exists;
         bytes += place.bytes.size() * asked.conditions.size();
         shadow::ExaminedDevice& device = slice.devices.emplace_back();
         if (auto values =

@@ -3,6 +3,7 @@
 
 #include "core/base/flat_reader.h"
 #include "core/base/flat_writer.h"
+#include "core/state/table/row_codec.h"
 #include "core/state/table/row_fields.h"
 
 namespace causeway::state {
@@ -12,6 +13,8 @@ namespace {
 constexpr flat::Refuse kRowsRefuse = flat::Refuse::kNothingMore;
 
 }  // namespace
+
+template struct RowCodec<LastSeenRow>;
 
 Counters& Counters::operator+=(const Counters& other) {
     each_counter([](const char*, auto& sum, const auto& more) { sum += more; }, *this, other);

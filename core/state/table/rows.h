@@ -70,6 +70,9 @@ struct RecordRow {
     std::uint64_t revision = 0;
     std::string_view value;
 };
+struct LastSeenRow {
+    std::uint64_t at_s = 0;  // set time
+};
 struct RecordTotalsRow {
     std::uint64_t next_revision = 1;
     std::uint64_t count = 0;

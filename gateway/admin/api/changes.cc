@@ -15,8 +15,10 @@ std::optional<std::uint64_t> expected_of(const io::HttpRequest& request, const J
 }
 
 NamedCredentials take_device_body(Json& device) {
-    device.erase("key");
-    device.erase("revision");
+    for (const char* shown :
+         {"key", "revision", "last_seen_ms", "online", "client_ids", "missing_nodes"}) {
+        device.erase(shown);
+    }
     const auto named = [&device](const char* kind) {
         const auto found = device.find(kind);
         if (found != device.end() && found->is_number()) {

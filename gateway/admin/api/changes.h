@@ -28,7 +28,7 @@ struct NamedCredentials {
                                                        const Json& body);
 
 // Effect: takes out of a device's JSON what GET has put there and nobody can store: its key, its
-// revision, how many secrets it has. So what was read can be changed and sent back.
+// revision, its presence, how many secrets it has. So what was read can be changed and sent back.
 NamedCredentials take_device_body(Json& device);
 // The same of a product.
 void take_product_body(Json& product);

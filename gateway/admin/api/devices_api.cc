@@ -4,6 +4,7 @@
 
 #include <absl/strings/str_join.h>
 
+#include "core/io/clock.h"
 #include "core/message/level.h"
 #include "gateway/admin/api/devices_list.h"
 #include "gateway/admin/api/documents_api.h"
@@ -153,7 +154,8 @@ DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& recor
         });
     };
     const Handler list = with_documents(directory_, [this, authorizer](Call& call) {
-        auto filter = device_filter_of(call.request, call.who, *directory_.catalogue());
+        auto filter = device_filter_of(call.request, call.who, *directory_.catalogue(),
+                                       io::SystemClock().wall_ms());
         if (filter) {
             list_devices(records_, questions_, std::move(*filter), call);
             return;
@@ -166,18 +168,20 @@ DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& recor
     constexpr Right kEdit = changes(Area::kDevices);
     // clang-format off
     routes.define("Device", 
-        "{key product name enabled:bool client_id tags:{...} password revision:int ...}");
+        "{key product name enabled:bool client_id tags:{...} password revision:int "
+        "last_seen_ms:int? online:bool ...}");
     routes.add("reference/api.md", {
         {"GET /v1/devices?product prefix search tag:[text] reported:[text] desired:[text] shadow "
-         "enabled:bool online:bool presence:bool count:bool after max:1..1000",
+         "enabled:bool online:bool seen:bool seen_since not_seen_since presence:bool count:bool "
+         "after max:1..1000",
          kReader, list, "List devices",
          "{devices!:[Device] counts:[{product! all!:int online:int disabled!:int}] next "
          "examined:int conditions:int missing_nodes:[text]}"},
         {"POST /v1/devices/import?mode:create|replace generate cost:full|light|none", kEdit,
          with_documents(directory_, by(this, &DevicesApi::import)), "Import devices",
          "{done!:int failed!:int failures:[{line!:int error!}]}", "application/x-ndjson"},
-        {"GET /v1/devices/{product}/{device}", kReader, use(&DevicesApi::show), "Show a device",
-         "Device"},
+        {"GET /v1/devices/{product}/{device}?presence:bool", kReader, use(&DevicesApi::show),
+         "Show a device", "Device"},
         {"PUT /v1/devices/{product}/{device}?revision:int generate cost:full|light|none", kEdit,
          use(&DevicesApi::put), "Put a device", "Device", "Device"},
         {"DELETE /v1/devices/{product}/{device}?revision:int", kEdit, use(&DevicesApi::erase),
@@ -202,7 +206,17 @@ DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& recor
 
 // --- one device --------------------------------------------------------------------------------
 
-void DevicesApi::show(const std::string& key, const io::HttpRequest&, io::HttpResponder responder) {
+void DevicesApi::show(const std::string& key, const io::HttpRequest& request,
+                      io::HttpResponder responder) {
+    if (directory_.level() >= kLevelOfLastSeen) {
+        const std::string presence = request.query_value("presence").value_or("false");
+        if (presence == "true" || presence == "false") {
+            show_seen_device(records_, questions_, key, presence == "true", std::move(responder));
+        } else {
+            responder.respond(error(400, "presence is true or false"));
+        }
+        return;
+    }
     records_.find(key, [responder = std::move(responder)](const RecordsFound* found) mutable {
         if (found == nullptr) {
             responder.respond(unavailable());

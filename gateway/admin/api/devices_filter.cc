@@ -1,16 +1,19 @@
 #include "gateway/admin/api/devices_filter.h"
 
 #include <algorithm>
+#include <forward_list>
 #include <utility>
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_split.h>
 
 #include "core/base/concat.h"
+#include "core/message/level.h"
 #include "core/shadow/texts.h"
 #include "core/shadow/topics.h"
 #include "core/shadow/tree.h"
 #include "gateway/http/json_body.h"
+#include "gateway/http/json_fields.h"
 
 namespace causeway::api {
 namespace {
@@ -40,7 +43,7 @@ bool device_has_tag(const auth::Device& device, const shadow::Condition& conditi
         condition);
 }
 
-// Each of the next three functions adds to the filter, and returns what is wrong, or nothing.
+// Each of the next four functions adds to the filter, and returns what is wrong, or nothing.
 
 std::string add_device_condition(const std::string& parameter, const std::string& text,
                                  DeviceFilter& filter) {
@@ -91,8 +94,19 @@ std::string read_device_conditions(const io::HttpRequest& request, DeviceFilter&
     return {};
 }
 
-std::string read_device_query(const io::HttpRequest& request, const std::string& product,
+std::string read_device_times(const io::HttpRequest& request, std::uint64_t now_ms,
                               DeviceFilter& filter) {
+    std::forward_list<std::string> texts;
+    const JsonView query = view_query(request.query, texts);
+    std::string fault;
+    JsonFields parameters(query, "", fault);
+    filter.seen_since_ms = parameters.time("seen_since", now_ms).at_ms;
+    filter.not_seen_since_ms = parameters.time("not_seen_since", now_ms).at_ms;
+    return fault;
+}
+
+std::string read_device_query(const io::HttpRequest& request, const std::string& product,
+                              std::uint64_t now_ms, DeviceFilter& filter) {
     const auto text = [&request](const char* key) { return request.query_value(key).value_or(""); };
     const auto max = number_of(request, "max", 100);
     if (!max || *max == 0 || *max > kDevicePageMax ||
@@ -104,7 +118,7 @@ std::string read_device_query(const io::HttpRequest& request, const std::string&
     if (search.size() > kDeviceSearchBytesMax || prefix.size() > kDeviceSearchBytesMax) {
         return "search and prefix have at most 256 bytes";
     }
-    for (const char* key : {"online", "presence", "enabled", "count"}) {
+    for (const char* key : {"online", "presence", "enabled", "seen", "count"}) {
         if (const std::string word = text(key);
             !word.empty() && word != "true" && word != "false") {
             return concat(key, " is true or false");
@@ -118,7 +132,11 @@ std::string read_device_query(const io::HttpRequest& request, const std::string&
     filter.enabled = flag("enabled");
     filter.online = flag("online");
     filter.count = flag("count").value_or(false);
-    filter.presence = filter.online.has_value() || flag("presence").value_or(filter.count);
+    filter.seen = flag("seen");
+    if (std::string fault = read_device_times(request, now_ms, filter); !fault.empty()) {
+        return fault;
+    }
+    filter.presence = filter.selects_by_presence() || flag("presence").value_or(filter.count);
     filter.max = *max;
     return read_device_conditions(request, filter);
 }
@@ -136,13 +154,29 @@ bool DeviceFilter::selects(const std::string& key,
                        }));
 }
 
+// The times are compared by their seconds, so a device is not missed in the second of its leaving.
+bool DeviceFilter::selects_presence(bool is_online, std::uint64_t last_seen_s) const {
+    const auto was_seen_since = [is_online, last_seen_s](std::uint64_t ms) {
+        return is_online || (last_seen_s != 0 && last_seen_s >= ms / 1000);
+    };
+    return online.value_or(is_online) == is_online && (!seen || *seen == was_seen_since(0)) &&
+           (seen_since_ms == 0 || was_seen_since(seen_since_ms)) &&
+           (not_seen_since_ms == 0 || !was_seen_since(not_seen_since_ms));
+}
+
 tl::expected<DeviceFilter, Error> device_filter_of(const io::HttpRequest& request,
                                                    const access::Principal& who,
-                                                   const auth::Catalogue& catalogue) {
+                                                   const auth::Catalogue& catalogue,
+                                                   std::uint64_t now_ms) {
     DeviceFilter filter;
     const std::string product = request.query_value("product").value_or("");
-    if (std::string fault = read_device_query(request, product, filter); !fault.empty()) {
+    if (std::string fault = read_device_query(request, product, now_ms, filter); !fault.empty()) {
         return tl::unexpected(Error::invalid(std::move(fault)));
+    }
+    filter.has_last_seen = catalogue.level >= kLevelOfLastSeen;
+    if (filter.selects_by_last_seen() && !filter.has_last_seen) {
+        return tl::unexpected(
+            Error{409, "needs_level", needs_level("a search by last seen", kLevelOfLastSeen)});
     }
     const bool reads_shadows = !filter.state.empty();
     // Only apps have rights to single shadows, and no app may list devices.
@@ -153,7 +187,8 @@ tl::expected<DeviceFilter, Error> device_filter_of(const io::HttpRequest& reques
                          " lacks the right to read shadows, which a search by reported or desired "
                          "needs; use the token of an operator or admin with the area devices")});
     }
-    if (product.empty() || !(reads_shadows || filter.needs_records())) {
+    if (product.empty() ||
+        !(reads_shadows || filter.needs_records() || filter.selects_by_last_seen())) {
         return filter;
     }
     if (catalogue.product(product) == nullptr) {

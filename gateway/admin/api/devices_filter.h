@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -28,6 +29,11 @@ struct DeviceFilter {
     std::string shadow_name;
     std::optional<bool> enabled;
     std::optional<bool> online;
+    std::optional<bool> seen;  // ever
+    // Both are in ms since 1970, and 0 if they were not given.
+    std::uint64_t seen_since_ms = 0;
+    std::uint64_t not_seen_since_ms = 0;
+    bool has_last_seen = false;  // The cluster is at kLevelOfLastSeen.
     bool presence = false;
     bool count = false;
     std::size_t max = 0;
@@ -36,21 +42,33 @@ struct DeviceFilter {
     [[nodiscard]] bool needs_records() const {
         return count || enabled.has_value() || !tags.empty();
     }
+    [[nodiscard]] bool selects_by_last_seen() const {
+        return seen.has_value() || seen_since_ms != 0 || not_seen_since_ms != 0;
+    }
+    // Whether only the gateways' answers decide which devices are selected.
+    [[nodiscard]] bool selects_by_presence() const {
+        return online.has_value() || selects_by_last_seen();
+    }
     // Whether a request may examine more devices than it lists.
     [[nodiscard]] bool searches() const {
-        return needs_records() || online.has_value() || !words.empty() || !state.empty();
+        return needs_records() || selects_by_presence() || !words.empty() || !state.empty();
     }
     // Whether the device has the words, the tags and `enabled`. Of a record that cannot be decoded,
     // `device` is nullopt and only the key is searched for the words.
     [[nodiscard]] bool selects(const std::string& key,
                                const std::optional<auth::Device>& device) const;
+    // Whether the device meets `online` and the conditions on when it was last seen. `last_seen_s`
+    // is the stored time, or 0 for never. A device that is online is seen at any time.
+    [[nodiscard]] bool selects_presence(bool is_online, std::uint64_t last_seen_s) const;
 };
 
 // Errors: 400 for a malformed query, and 403 if `who` searches shadows and may not read them. A
 // count, or a search with conditions, gets 404 for an unknown product, and a search of shadows 409
-// for a product that has none, because an empty result would pass for an answer.
+// for a product that has none, because an empty result would pass for an answer. A search by
+// last seen gets 409 below its level. `now_ms` is the wall clock, for times such as "7d".
 [[nodiscard]] tl::expected<DeviceFilter, Error> device_filter_of(const io::HttpRequest& request,
                                                                  const access::Principal& who,
-                                                                 const auth::Catalogue& catalogue);
+                                                                 const auth::Catalogue& catalogue,
+                                                                 std::uint64_t now_ms);
 
 }  // namespace causeway::api

@@ -14,6 +14,7 @@
 
 #include "core/base/concat.h"
 #include "core/base/digits.h"
+#include "core/io/clock.h"
 #include "gateway/access/auth/device.h"
 #include "gateway/admin/api/devices_api.h"
 #include "gateway/admin/api/questions.h"
@@ -48,6 +49,64 @@ Called<shadow::SearchSlice> device_slice_of(RecordsFound* found) {
     return slice;
 }
 
+// What the gateways say about the connections of some devices.
+struct DevicePresence {
+    using ClientIds = std::map<std::string, std::set<std::string>>;  // by device
+
+    ClientIds connected;
+    std::set<std::string> missing_nodes;
+};
+
+DevicePresence device_presence_in(const std::vector<NodeSays>& all) {
+    DevicePresence presence;
+    for (const NodeSays& says : all) {
+        try {
+            for (auto& [key, ids] : parse_json(says.text.value_or("{}"))
+                                        .at("devices")
+                                        .get<DevicePresence::ClientIds>()) {
+                presence.connected[key].merge(ids);
+            }
+        } catch (const Json::exception&) {
+            presence.missing_nodes.insert(says.node);
+        }
+    }
+    return presence;
+}
+
+// `encoded_keys` are in base64. With null `questions` or no keys, `take` is called at once.
+void ask_device_presence(Questions* questions, Json::array_t encoded_keys,
+                         absl::AnyInvocable<void(const DevicePresence&)> take) {
+    if (questions == nullptr || encoded_keys.empty()) {
+        take(DevicePresence());
+        return;
+    }
+    questions->ask_all("device-find", Json{{"ids", std::move(encoded_keys)}}.dump(),
+                       [told = std::move(take)](const std::vector<NodeSays>& all) mutable {
+                           told(device_presence_in(all));
+                       });
+}
+
+// `presence` is null if the gateways were not asked.
+Json examined_device_json(const shadow::ExaminedDevice& device, bool has_last_seen,
+                          const DevicePresence* presence) {
+    Json json = device_json(device.record);
+    std::uint64_t last_seen_s = device.last_seen_s;
+    if (presence != nullptr) {
+        const auto ids = presence->connected.find(device.record.key);
+        json["online"] = ids != presence->connected.end();
+        if (ids != presence->connected.end()) {
+            Json::array_t some(ids->second.begin(), ids->second.end());
+            some.resize(std::min(some.size(), kDeviceClientIdsMax));
+            json["client_ids"] = std::move(some);
+            last_seen_s = std::max(last_seen_s, io::SystemClock().wall_ms() / 1000);
+        }
+    }
+    if (has_last_seen) {
+        json["last_seen_ms"] = last_seen_s == 0 ? Json() : Json(last_seen_s * 1000);
+    }
+    return json;
+}
+
 class DeviceListing : public std::enable_shared_from_this<DeviceListing> {
 public:
     DeviceListing(RecordClient& records, Questions* questions, DeviceFilter filter,
@@ -67,7 +126,6 @@ public:
     }
 
 private:
-    using ClientIds = std::map<std::string, std::set<std::string>>;  // by device
     struct Chosen {
         shadow::ExaminedDevice device;
         bool disabled = false;  // known only if the filter needs records
@@ -82,10 +140,8 @@ private:
     void take_slice(std::size_t index, GroupId set, Called<shadow::SearchSlice> slice);
     void choose();
     void ask_gateways();
-    [[nodiscard]] ClientIds hear(const std::vector<NodeSays>& all);
-    void end_round(const ClientIds& connected);
-    // `client_ids` is null for a device that is offline.
-    void add_to_page(const shadow::ExaminedDevice& device, const std::set<std::string>* client_ids);
+    void end_round(const DevicePresence& presence);
+    void add_to_page(const shadow::ExaminedDevice& device, const DevicePresence& presence);
     void respond();
 
     RecordClient& records_;
@@ -119,7 +175,7 @@ void DeviceListing::read_set(std::size_t index) {
     const auto max = static_cast<std::uint32_t>(
         filter_.searches() ? std::max(kDevicePageMax / sets.size(), kDevicesOfASetMin)
                            : filter_.max);
-    if (filter_.state.empty()) {
+    if (filter_.state.empty() && !filter_.has_last_seen) {
         records_.scan(set, {filter_.prefix, true, after_, max},
                       [self = shared_from_this(), index, set](RecordsFound* found) {
                           self->take_slice(index, set, device_slice_of(found));
@@ -151,8 +207,9 @@ void DeviceListing::take_slice(std::size_t index, GroupId set, Called<shadow::Se
 void DeviceListing::choose() {
     std::sort(round_.begin(), round_.end(),
               [](const auto& a, const auto& b) { return a.record.key < b.record.key; });
-    const std::size_t room =
-        filter_.count || filter_.online.has_value() ? kDevicePageMax : filter_.max - page_.size();
+    const std::size_t room = filter_.count || filter_.selects_by_presence()
+                                 ? kDevicePageMax
+                                 : filter_.max - page_.size();
     const bool decodes = filter_.needs_records() || !filter_.words.empty();
     for (shadow::ExaminedDevice& one : round_) {
         const Record& record = one.record;
@@ -178,7 +235,7 @@ void DeviceListing::choose() {
             chosen_.push_back({std::move(one), device && !device->enabled});
         }
     }
-    if (filter_.presence && questions_ != nullptr && !chosen_.empty()) {
+    if (filter_.presence) {
         ask_gateways();
     } else {
         end_round({});
@@ -186,41 +243,26 @@ void DeviceListing::choose() {
 }
 
 void DeviceListing::ask_gateways() {
-    Json keys = Json::array();
+    Json::array_t keys;
+    keys.reserve(chosen_.size());
     for (const Chosen& one : chosen_) {
-        keys.push_back(to_base64(one.device.record.key));
+        keys.emplace_back(to_base64(one.device.record.key));
     }
-    questions_->ask_all("device-find", Json{{"ids", std::move(keys)}}.dump(),
-                        [self = shared_from_this()](const std::vector<NodeSays>& all) {
-                            self->end_round(self->hear(all));
-                        });
+    ask_device_presence(
+        questions_, std::move(keys),
+        [self = shared_from_this()](const DevicePresence& presence) { self->end_round(presence); });
 }
 
-DeviceListing::ClientIds DeviceListing::hear(const std::vector<NodeSays>& all) {
-    ClientIds connected;
-    for (const NodeSays& says : all) {
-        try {
-            for (auto& [key, ids] :
-                 parse_json(says.text.value_or("{}")).at("devices").get<ClientIds>()) {
-                connected[key].merge(ids);
-            }
-        } catch (const Json::exception&) {
-            missing_nodes_.insert(says.node);
-        }
-    }
-    return connected;
-}
-
-void DeviceListing::end_round(const ClientIds& connected) {
+void DeviceListing::end_round(const DevicePresence& presence) {
+    missing_nodes_.insert(presence.missing_nodes.begin(), presence.missing_nodes.end());
     for (const Chosen& one : chosen_) {
         if (page_.size() == filter_.max) {
             round_end_ = page_.back().value("key", "");
             break;
         }
         const std::string& key = one.device.record.key;
-        const auto ids = connected.find(key);
-        const bool online = ids != connected.end();
-        if (filter_.online.value_or(online) != online) {
+        const bool online = presence.connected.contains(key);
+        if (!filter_.selects_presence(online, one.device.last_seen_s)) {
             continue;
         }
         if (filter_.count) {
@@ -229,7 +271,7 @@ void DeviceListing::end_round(const ClientIds& connected) {
             counts.online += online ? 1 : 0;
             counts.disabled += one.disabled ? 1 : 0;
         } else {
-            add_to_page(one.device, online ? &ids->second : nullptr);
+            add_to_page(one.device, presence);
         }
     }
     const bool has_done_enough =
@@ -244,16 +286,9 @@ void DeviceListing::end_round(const ClientIds& connected) {
 }
 
 void DeviceListing::add_to_page(const shadow::ExaminedDevice& device,
-                                const std::set<std::string>* client_ids) {
-    Json& json = page_.emplace_back(device_json(device.record));
-    if (filter_.presence) {
-        json["online"] = client_ids != nullptr;
-    }
-    if (client_ids != nullptr) {
-        Json::array_t some(client_ids->begin(), client_ids->end());
-        some.resize(std::min(some.size(), kDeviceClientIdsMax));
-        json["client_ids"] = std::move(some);
-    }
+                                const DevicePresence& presence) {
+    Json& json = page_.emplace_back(examined_device_json(device, filter_.has_last_seen,
+                                                         filter_.presence ? &presence : nullptr));
     for (std::size_t i = 0; i < std::min(device.values.size(), filter_.state.size()); ++i) {
         json["matched"][filter_.state[i].dotted_path()] = parse_json(device.values[i]);
     }
@@ -291,6 +326,32 @@ void list_devices(RecordClient& records, Questions* questions, DeviceFilter filt
     std::make_shared<DeviceListing>(records, questions, std::move(filter),
                                     std::move(call.responder))
         ->begin_round(call.request.query_value("after").value_or(""));
+}
+
+void show_seen_device(RecordClient& records, Questions* questions, const std::string& key,
+                      bool presence, io::HttpResponder responder) {
+    records.examine(key, [questions, presence,
+                          asker = std::move(responder)](Called<shadow::SearchSlice> slice) mutable {
+        if (!slice || slice->devices.empty()) {
+            asker.respond(slice ? error(404, "no such device") : unavailable());
+            return;
+        }
+        shadow::ExaminedDevice& found = slice->devices.front();
+        if (!presence) {
+            asker.respond(ok(examined_device_json(found, true, nullptr)));
+            return;
+        }
+        Json::array_t keys(1, to_base64(found.record.key));
+        auto answer = [device = std::move(found),
+                       to = std::move(asker)](const DevicePresence& heard) mutable {
+            Json json = examined_device_json(device, true, &heard);
+            if (!heard.missing_nodes.empty()) {
+                json["missing_nodes"] = heard.missing_nodes;
+            }
+            to.respond(ok(json));
+        };
+        ask_device_presence(questions, std::move(keys), std::move(answer));
+    });
 }
 
 }  // namespace causeway::api

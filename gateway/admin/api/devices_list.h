@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 
 #include "gateway/admin/api/devices_filter.h"
 #include "gateway/admin/api/record_client.h"
@@ -21,6 +22,11 @@ inline constexpr std::size_t kDeviceRoundsMax = 100;
 // Effect: answers later. With null `questions` no device is online. `records` and `questions` must
 // outlive the loop's run.
 void list_devices(RecordClient& records, Questions* questions, DeviceFilter filter, Call& call);
+
+// Effect: answers later with one device and when it was last seen. With `presence` it also asks the
+// gateways whether the device is online. Precondition: the cluster is at kLevelOfLastSeen.
+void show_seen_device(RecordClient& records, Questions* questions, const std::string& key,
+                      bool presence, io::HttpResponder responder);
 
 // A device as the API shows it, without its secrets. Defined in devices_api.cc.
 [[nodiscard]] Json device_json(const Record& record);

@@ -196,6 +196,9 @@ void add_gateway(const net::ShardStatus& gateway, Families& out) {
     out.counter("causeway_standby_sent_twice_total",
                 "Messages that went to a set without an answer, and then to its partner",
                 gateway.sent_twice);
+    out.counter("causeway_last_seen_dropped_total",
+                "Reports of when a device was last seen that were dropped because too many waited",
+                gateway.seen_dropped);
     out.counter("causeway_accept_pauses_total", "Times that newcomers had to wait outside",
                 gateway.accept_pauses);
     out.counter("causeway_tls_handshakes_total", "TLS handshakes begun", gateway.handshakes);

@@ -36,17 +36,40 @@ Records::Take RecordClient::opening(Records::Take take) const {
     };
 }
 
-void RecordClient::search(GroupId set, const shadow::Search& asked,
-                          SetClient::Tell<shadow::SearchSlice> tell) {
-    auto take = [keys = keys_, told = std::move(tell)](Called<shadow::SearchSlice> slice) mutable {
-        if (slice) {
-            for (shadow::ExaminedDevice& device : slice->devices) {
-                keys->open(keyring::place_of_record(device.record.key), device.record.value);
-            }
+Records::Take RecordClient::opening_slice(SetClient::Tell<shadow::SearchSlice> tell) const {
+    return [keys = keys_, told = std::move(tell)](const RecordsFound* found) mutable {
+        const Called<std::string_view> bytes = answer_in(found);
+        shadow::SearchSlice slice;
+        if (!bytes || !decode(*bytes, slice)) {
+            told(tl::unexpected(bytes ? CallError::kUnavailable : bytes.error()));
+            return;
+        }
+        for (shadow::ExaminedDevice& device : slice.devices) {
+            keys->open(keyring::place_of_record(device.record.key), device.record.value);
         }
         told(std::move(slice));
     };
-    sets_->read_view<shadow::SearchSlice>(set, shadow::record_key_of(asked), std::move(take));
+}
+
+// Like scan() and find(), these wait for a leader, which SetClient::read() does not.
+void RecordClient::search(GroupId set, const shadow::Search& asked,
+                          SetClient::Tell<shadow::SearchSlice> tell) {
+    sets_->submitter.records()->read(set, {shadow::record_key_of(asked), false, {}, 1},
+                                     opening_slice(std::move(tell)));
+}
+
+// A key sorts before all others that begin with it.
+void RecordClient::examine(const std::string& key, SetClient::Tell<shadow::SearchSlice> tell) {
+    auto only_it = [key, told = std::move(tell)](Called<shadow::SearchSlice> slice) mutable {
+        if (slice) {
+            std::erase_if(slice->devices, [&](const auto& one) { return one.record.key != key; });
+        }
+        told(std::move(slice));
+    };
+    const shadow::Search first{key, {}, 1, {}, {}};
+    sets_->submitter.records()->read_for(sets_->home(key), slot_of(key),
+                                         {shadow::record_key_of(first), false, {}, 1},
+                                         opening_slice(std::move(only_it)));
 }
 
 void RecordClient::erase(const RecordDelete& command, Done done) {

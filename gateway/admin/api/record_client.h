@@ -47,6 +47,8 @@ public:
     // CallError::kUpgrading: the set's leader runs a program that does not know this read.
     void search(GroupId set, const shadow::Search& asked,
                 SetClient::Tell<shadow::SearchSlice> tell);
+    // Like find(), with the time at which the device was last seen. The slice has it, or is empty.
+    void examine(const std::string& key, SetClient::Tell<shadow::SearchSlice> tell);
     [[nodiscard]] const std::vector<GroupId>& sets() const { return sets_->submitter.sets(); }
 
 private:
@@ -54,6 +56,7 @@ private:
     void submit(const Command& command, Done done);
     // A record that cannot be opened stays sealed, and so does not decode.
     [[nodiscard]] Records::Take opening(Records::Take take) const;
+    [[nodiscard]] Records::Take opening_slice(SetClient::Tell<shadow::SearchSlice> tell) const;
 
     SetClient* sets_ = nullptr;
     const keyring::Keyring* keys_ = nullptr;

@@ -158,6 +158,7 @@ void Connection::note_stage() {
                 shared_.history.add(note);
                 shared_.roster.add(*this);
                 listed_ = true;
+                shared_.seen.note(*this);
                 bound_connections_of(*this, shared_);
             }
         }
@@ -177,6 +178,9 @@ void Connection::note_end(history::Note note) {
     if (listed_) {
         listed_ = false;
         shared_.roster.remove(*this);
+        if (note.cause != Cause::kUnknownDevice) {  // Its key may soon belong to a new device.
+            shared_.seen.note(*this);
+        }
         note.kind = history::Kind::kDisconnected;
         shared_.history.add(note);
         log_if_slow(note, shared_.options.auth.refusals.get(), shared_.loop.now_ms());

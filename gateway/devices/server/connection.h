@@ -13,6 +13,7 @@
 #include "gateway/access/transport/lobby.h"
 #include "gateway/devices/server/options.h"
 #include "gateway/devices/server/roster.h"
+#include "gateway/devices/server/seen_feed.h"
 #include "gateway/devices/server/status.h"
 #include "gateway/devices/server/stopwatch.h"
 #include "gateway/devices/server/translators.h"
@@ -46,6 +47,7 @@ public:
         io::Loop& loop;
         const ShardOptions& options;
         ShardStatus& status;
+        SeenFeed& seen;
         history::History history{options.history_events_max, options.random};
         Roster roster{};
         Translators translators{loop,

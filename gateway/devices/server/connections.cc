@@ -44,8 +44,8 @@ bool submit(Connection& connection, Connection::Shared& shared, Submitter& submi
 }  // namespace
 
 Connections::Connections(io::Loop& loop, const ShardOptions& options, ShardStatus& status,
-                         QueueConsumers& queues, io::Task released)
-    : shared_{*this, loop, options, status},
+                         QueueConsumers& queues, SeenFeed& seen, io::Task released)
+    : shared_{*this, loop, options, status, seen},
       queues_(queues),
       released_(std::move(released)),
       timers_(loop, kTimers, [this](std::uint64_t nonce) { on_timer(nonce); }),

@@ -24,7 +24,7 @@ class Connections final : public FanOut::Host, Connection::Host {
 public:
     // The references must outlive this object. `released` is called whenever a connection is gone.
     Connections(io::Loop& loop, const ShardOptions& options, ShardStatus& status,
-                QueueConsumers& queues, io::Task released);
+                QueueConsumers& queues, SeenFeed& seen, io::Task released);
     // Call once, before the first connection.
     void attach(Submitter& submitter) {
         submitter_ = &submitter;

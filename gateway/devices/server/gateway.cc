@@ -35,7 +35,7 @@ void add(ShardStatus& sum, const ShardStatus& one) {
         &ShardStatus::unavailable,        &ShardStatus::paused,
         &ShardStatus::paused_unread,      &ShardStatus::sent_twice,
         &ShardStatus::tls_handed_over,    &ShardStatus::lobby,
-        &ShardStatus::left_lobby};
+        &ShardStatus::left_lobby,         &ShardStatus::seen_dropped};
     for (const auto counter : kCounters) {
         sum.*counter += one.*counter;
     }

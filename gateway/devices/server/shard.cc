@@ -30,15 +30,16 @@ Shard::Shard(const ShardOptions& options, identity::SlowWorkers& workers,
       lobby_(options.admission.lobby_max, MonoMs{options.limits.connect_timeout_s} * 1000, clock_,
              *this),
       queues_(loop_, options.output_bytes_max, queue_consumers),
-      connections_(loop_, options_, status_, queues_.consumers(), [this] { on_released(); }),
+      seen_(loop_, authenticator_.memberships(), [this] { on_released(); }),
+      connections_(loop_, options_, status_, queues_.consumers(), seen_, [this] { on_released(); }),
       fan_out_(options.output_bytes_max, clock_, connections_),
       checks_(connections_, authenticator_.memberships()),
       recheck_(clock_, checks_),
-      grace_(loop_, [this] {
+      shut_down_{io::Timer(loop_, [this] {
           if (shut_down_.done) {
               std::exchange(shut_down_.done, nullptr)();
           }
-      }) {
+      })} {
     options_.limits.features_of = [this](std::string_view product) {
         const auto catalogue = authenticator_.memberships().known_catalogue();
         if (catalogue == nullptr) {
@@ -60,6 +61,7 @@ void Shard::attach(const MakeSubmitter& make_submitter) {
     options_.limits.quotas = memberships().rate_quotas();
     connections_.attach(*submitter_);
     queues_.attach(*submitter_, connections_);
+    seen_.attach(*submitter_, connections_.slots());
     hook_ = loop_.at_turn_end([this] { end_turn(); });
     admission_.start(options_.core_wait_ms);
 }
@@ -77,7 +79,8 @@ void Shard::end_turn() {
             if (guest_.driver != nullptr) {
                 guest_.driver->shut_down([this] { on_released(); });
             }
-            grace_.start(connection_count() == 0 ? 0 : shut_down_.grace_ms);
+            const bool is_over = connection_count() == 0 && seen_.reports().idle();
+            shut_down_.grace.start(is_over ? 0 : shut_down_.grace_ms);
         }
     }
     queues_.end_turn();
@@ -164,14 +167,16 @@ void Shard::on_attempt(std::uint64_t nonce) {
 void Shard::on_released() {
     trimmer_.count();
     memberships().count_open(with_socket(connection_count(), *submitter_));
-    if (!connections_.reads() && connection_count() == 0) {
-        grace_.start(0);
+    if (!connections_.reads() && connection_count() == 0 && seen_.reports().idle()) {
+        shut_down_.grace.start(0);
     }
 }
 
 void Shard::on_result(const CommandTag& tag, ResultCode code, std::string_view detail) {
     if (tag.slot == QueueFeed::kSlot) {
         queues_.consumers().on_result(tag.token, code, detail, loop_.now_ms());
+    } else if (tag.slot == SeenReports::kSlot) {
+        seen_.on_result(tag, code);
     } else if (Guest::has(tag.slot)) {
         guest_.events->on_result(tag, code, detail);
     } else {
@@ -182,6 +187,8 @@ void Shard::on_result(const CommandTag& tag, ResultCode code, std::string_view d
 void Shard::on_result_lost(const CommandTag& tag, bool sent) {
     if (tag.slot == QueueFeed::kSlot) {
         queues_.consumers().on_result_lost(tag.token, loop_.now_ms());
+    } else if (tag.slot == SeenReports::kSlot) {
+        seen_.on_result(tag, std::nullopt);
     } else if (Guest::has(tag.slot)) {
         guest_.events->on_result_lost(tag, sent);
     } else {
@@ -232,6 +239,7 @@ void Shard::shut_down(std::uint64_t grace_ms, io::Task done) {
     lobby_.clear();
     submitter_->end_pacing();
     queues_.stop();
+    seen_.stop();
     // The rest of this turn may be behind some of the sockets; the next one sees them all.
     shut_down_.last_reads = 2;
     loop_.again();
@@ -258,6 +266,7 @@ ShardStatus Shard::status() const {
     status.left_lobby = lobby_.gave_up();
     status.pacing = submitter_->pacing();
     status.sent_twice = submitter_->sent_twice();
+    status.seen_dropped = seen_.reports().dropped();
     status.unavailable = submitter_->all_available() ? 0 : 1;
     status.connection_bytes = status.connections * (sizeof(Connection) + sizeof(io::TcpStream));
     status.table_bytes = connections_.table_bytes();

@@ -27,6 +27,7 @@
 #include "gateway/devices/server/fan_out.h"
 #include "gateway/devices/server/options.h"
 #include "gateway/devices/server/queue_feed.h"
+#include "gateway/devices/server/seen_feed.h"
 #include "gateway/devices/server/session_checks.h"
 #include "gateway/devices/server/status.h"
 #include "gateway/devices/server/sys_topics.h"
@@ -79,7 +80,7 @@ public:
     void set_tls(std::size_t listener, const ListenerTls& tls, bool recheck);
     // Effect: stops accepting and, when what has come is read, reading; each connection is closed
     // with kServerShuttingDown when all of that was taken and its publishes are answered; `done` is
-    // called when all are gone or after `grace_ms`.
+    // called when all are gone and the sets know when they were last seen, or after `grace_ms`.
     void shut_down(std::uint64_t grace_ms, io::Task done);
     [[nodiscard]] ShardStatus status() const;
     // Effect: publishes at QoS 0, as nobody's, where the core has room.
@@ -105,10 +106,11 @@ public:
 
 private:
     struct ShutDown {
+        io::Timer grace;
         bool begun = false;
         unsigned last_reads = 0;  // turns of the loop that still read
         std::uint64_t grace_ms = 0;
-        io::Task done;
+        io::Task done{};
     };
 
     void accept(io::AnyStreamPtr stream, const transport::Listener& listener, bool has_room);
@@ -157,13 +159,13 @@ private:
     transport::Listeners listeners_;
     transport::Lobby lobby_;
     QueueFeed queues_;
+    SeenFeed seen_;
     Connections connections_;
     FanOut fan_out_;
     SessionChecks checks_;
     transport::Recheck recheck_;
     std::uint32_t room_rounds_ = 0;
     ShutDown shut_down_;
-    io::Timer grace_;
     io::TurnHook hook_;
 };
 

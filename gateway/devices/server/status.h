@@ -22,6 +22,7 @@ struct ShardStatus : transport::AdmissionStatus, transport::ChannelStatus {
     std::uint64_t paused = 0;         // how often reading stopped because the core did not keep up
     std::uint64_t paused_unread = 0;  // how often it stopped because a client did not read
     std::uint64_t sent_twice = 0;     // Submitter::sent_twice()
+    std::uint64_t seen_dropped = 0;   // SeenReports::dropped()
     LatencyCounts publish_latency;
     LatencyCounts login_latency;
     // Gauges: the current values.

@@ -27,6 +27,7 @@ causeway_test(core_state_owners_test SECONDS 5 SOURCES owners_test.cc usage_view
 causeway_test(core_state_fair_subscribes_test SECONDS 5 SOURCES session/fair_subscribes_test.cc DEPS core_state state_rig)
 causeway_test(core_state_shared_waits_test SECONDS 5 SOURCES shared_waits_test.cc DEPS core_state state_rig)
 causeway_test(core_state_births_test SECONDS 5 SOURCES births_test.cc DEPS core_state state_rig)
+causeway_test(core_state_last_seen_test SOURCES last_seen_test.cc DEPS core_state state_rig)
 causeway_test(core_state_covers_test SOURCES covers_test.cc DEPS core_state state_rig)
 causeway_test(core_state_users_test SOURCES session/narrowed_index_test.cc session/users_test.cc DEPS core_state state_rig)
 causeway_test(core_state_queue_test

@@ -89,6 +89,15 @@ Found read_tables(Kv& kv, const std::set<std::uint64_t>& trash) {
         }
         return true;
     });
+    std::set<std::string> devices;
+    scan_table(kv, Table::kLastSeen, [&](std::string_view key, std::string_view) {
+        devices.emplace(key.substr(1));
+        return true;
+    });
+    for (const std::string& device : devices) {
+        std::string record;
+        found.damaged += kv.get(key_of(Table::kRecord, device), record) ? 0 : 1;
+    }
     std::size_t listed = 0;
     scan_table(kv, Table::kRetainedDue, [&](std::string_view key, std::string_view) {
         if (key.size() > 1) {  // else the time of the next look

@@ -6,6 +6,7 @@
 #include "core/message/body.h"
 #include "core/message/peer.h"
 #include "core/message/run.h"
+#include "core/message/seen.h"
 #include "core/message/spread.h"
 #include "core/message/steer.h"
 #include "test/core/trace/traced.h"
@@ -328,6 +329,9 @@ void Workload::record(std::string& out) {
     const StreamId stream = random_.chance(1, 2) ? any_stream() : 0;
     if (random_.chance(1, 4)) {
         encode(header(stream), RecordDelete{key, expected}, out);
+    } else if (now_ % 3 == 0) {
+        const std::vector<SeenDevice> devices{{key, now_ % 5'000}, {"p/0", 0}};
+        encode(header(stream), DevicesSeen{devices}, out);
     } else {
         encode(header(stream), RecordPut{key, expected, std::string(random_.below(40), 'v')}, out);
     }

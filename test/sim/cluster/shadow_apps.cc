@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/concat.h"
+#include "core/message/seen.h"
 #include "core/shadow/reading.h"
 #include "core/shadow/topics.h"
 #include "test/sim/cluster/coap_device.h"
@@ -123,6 +124,12 @@ void ShadowApps::act_on_devices() {
     const std::string device = world_.any_of(ready_);
     ask(device, notes_.draw(device, true), false);
     const std::uint64_t dice = random.below(10);
+    if (dice == 0) {  // The replicas, and the halves of a split, must agree on these rows too.
+        const std::vector<SeenDevice> seen{{device, 0}, {absent_.front(), 500}};
+        std::string command;
+        encode(CommandHeader{}, DevicesSeen{seen}, command);
+        submit(device, std::move(command), false, [](const CallResult& /*result*/) {});
+    }
     if (dice < 4 || calls_.empty()) {
         const auto expiry_s = random.chance(1, 4) ? kOutlastsTheRunS : random.between(1, 4);
         call(calls_.emplace_back(Called{{device, concat("c", calls_.size())},

@@ -16,6 +16,7 @@
 #include "gateway/program/cli/devices/rotate.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
+#include "gateway/program/cli/shared/display.h"
 #include "gateway/program/cli/shared/password.h"
 #include "gateway/program/cli/shared/standard_output.h"
 
@@ -250,6 +251,21 @@ void add_listing(CLI::App* device, const std::shared_ptr<DeviceArguments>& argum
     listing->add_flag("--offline", asked.offline, "Only the others")->excludes(online);
     CLI::Option* enabled = listing->add_flag("--enabled", asked.enabled, "Only enabled devices");
     listing->add_flag("--disabled", asked.disabled, "Only the others")->excludes(enabled);
+    const CLI::Validator when(display::to_past_ms, "");
+    listing
+        ->add_option("--seen-since", asked.seen_since_ms,
+                     "Only those connected since then: 2h, or 2026-03-01T12:00:00Z")
+        ->type_name("TIME")
+        ->transform(when);
+    listing
+        ->add_option("--not-seen-since", asked.not_seen_since_ms,
+                     "Only those not connected since then, or never")
+        ->type_name("TIME")
+        ->transform(when);
+    CLI::Option* seen = listing->add_flag("--seen", asked.seen, "Only those that ever connected");
+    listing->add_flag("--never-seen", asked.never_seen, "Only the others")->excludes(seen);
+    listing->add_flag("--last-seen", asked.last_seen,
+                      "Show who is online, and when the others last were, also in a pipe");
     listing->add_flag("--count", asked.count, "Count them by product: all, online and disabled");
     listing->add_option("--max", asked.max, "So many a page")->check(CLI::Range(1, 1'000));
     listing->add_option("--after", asked.after, "Behind this PRODUCT/DEVICE");
@@ -257,6 +273,7 @@ void add_listing(CLI::App* device, const std::shared_ptr<DeviceArguments>& argum
     listing->footer(
         "Examples:\n"
         "  causeway device list --count\n"
+        "  causeway device list --not-seen-since 7d\n"
         "  causeway device list thermo --reported firmware=2.0 --tag site=north\n"
         "  causeway device list thermo --reported 'firmware<2.10' --reported 'net.kind!=lte'\n"
         "A condition is NAME=VALUE, or has !=, <, <=, > or >=. NAME alone asks for any value, and\n"
@@ -331,8 +348,9 @@ void add_device_commands(CLI::App& app, int& exit_code) {
     add_importing(device, arguments, exit_code);
     add_listing(device, arguments, exit_code);
     CLI::App* showing = command(device, "show", "One device, without secrets", *arguments, true);
-    showing->callback(
-        [arguments, &exit_code] { exit_code = print_answer(ask_api("GET", arguments->url())); });
+    showing->callback([arguments, &exit_code] {
+        exit_code = print_answer(ask_api("GET", arguments->url("?presence=true")));
+    });
     for (const auto& [name, help] :
          {std::pair("enable", "Let it in again"), std::pair("disable", "Let it in no more")}) {
         CLI::App* switching = command(device, name, help, *arguments, true);

@@ -12,12 +12,27 @@
 #include <utility>
 
 #include "gateway/program/cli/shared/api_json.h"
+#include "gateway/program/cli/shared/display.h"
 #include "gateway/program/cli/shared/table.h"
 
 namespace causeway::root {
 namespace {
 
 using Json = nlohmann::json;
+
+std::string last_seen_query(const DeviceListArguments& arguments) {
+    std::string query = arguments.seen ? "&seen=true" : arguments.never_seen ? "&seen=false" : "";
+    query += arguments.seen_since_ms.empty() ? "" : "&seen_since=" + arguments.seen_since_ms;
+    query +=
+        arguments.not_seen_since_ms.empty() ? "" : "&not_seen_since=" + arguments.not_seen_since_ms;
+    return query;
+}
+
+// Scripts count on the columns in a pipe, so there the column comes only on request.
+bool shows_last_seen(const DeviceListArguments& arguments) {
+    return arguments.last_seen || !last_seen_query(arguments).empty() ||
+           (!arguments.json && terminal_columns() != 0);
+}
 
 // The parameters that a hub before version 1.19 may ignore, each after an ampersand.
 std::string device_search_query(const DeviceListArguments& arguments) {
@@ -34,14 +49,15 @@ std::string device_search_query(const DeviceListArguments& arguments) {
     query += arguments.online ? "&online=true" : arguments.offline ? "&online=false" : "";
     query += arguments.enabled ? "&enabled=true" : arguments.disabled ? "&enabled=false" : "";
     query += arguments.count ? "&count=true" : "";
-    return query;
+    return query + last_seen_query(arguments);
 }
 
 // The answers to one listing, in order.
 class DevicePages {
 public:
     explicit DevicePages(const DeviceListArguments& arguments)
-        : url_(arguments.api + "/v1/devices?product=" + escape_url(arguments.product)),
+        : url_(arguments.api + "/v1/devices?product=" + escape_url(arguments.product) +
+               (shows_last_seen(arguments) ? "&presence=true" : "")),
           search_(device_search_query(arguments)),
           after_(arguments.after) {}
 
@@ -92,7 +108,16 @@ private:
     std::set<std::string> missing_nodes_;
 };
 
-TableRow device_row(const Json& device) {
+std::string last_seen_cell(const Json& device) {
+    if (device.value("online", false)) {
+        return "online";
+    }
+    const auto time = device.find("last_seen_ms");
+    return time != device.end() && time->is_null() ? "never"
+                                                   : display::cell(device, "last_seen_ms");
+}
+
+TableRow device_row(const Json& device, bool with_last_seen) {
     std::string proofs;
     for (const char* kind : {"secrets", "passwords", "certificates"}) {
         if (device.contains(kind)) {
@@ -105,6 +130,9 @@ TableRow device_row(const Json& device) {
         tags += (tags.empty() ? "" : ",") + name + "=" + value.get<std::string>();
     }
     TableRow row{device.value("key", ""), device.value("enabled", true) ? "enabled" : "disabled"};
+    if (with_last_seen) {
+        row.push_back(last_seen_cell(device));
+    }
     for (const Json& value : device.value("matched", Json::object())) {
         row.push_back(value.is_null() ? "-" : value.dump());
     }
@@ -114,9 +142,13 @@ TableRow device_row(const Json& device) {
 }
 
 // Each value that a condition on the shadow has looked at gets a column.
-void print_device_rows(const Json::array_t& devices, bool with_titles) {
+void print_device_rows(const Json::array_t& devices, bool with_titles, bool with_last_seen) {
     std::vector<TableRow> rows(1, TableRow{"DEVICE", "STATE"});
     std::string line = "%-48 %-9 ";
+    if (with_last_seen) {
+        rows.front().emplace_back("LAST SEEN");
+        line += "%-20 ";
+    }
     const Json matched = devices.empty() ? Json() : devices.front().value("matched", Json());
     for (const auto& column : matched.items()) {
         std::string& title = rows.front().emplace_back(column.key());
@@ -129,7 +161,7 @@ void print_device_rows(const Json::array_t& devices, bool with_titles) {
     rows.front().emplace_back("TAGS");
     line += "%-24 %";
     for (const Json& device : devices) {
-        rows.push_back(device_row(device));
+        rows.push_back(device_row(device, with_last_seen));
     }
     print_list(rows, {line, with_titles});
 }
@@ -158,7 +190,7 @@ int print_device_list(const DeviceListArguments& arguments) {
                 std::cout << device.dump() << "\n";
             }
         } else {
-            print_device_rows(devices, first);
+            print_device_rows(devices, first, shows_last_seen(arguments));
         }
         if (pages.after().empty() || std::cout.fail()) {
             return 0;

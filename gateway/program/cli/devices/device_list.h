@@ -15,11 +15,16 @@ struct DeviceListArguments {
     std::vector<std::string> reported;
     std::vector<std::string> desired;
     std::string shadow_name;
+    std::string seen_since_ms;  // digits, as is the next; empty: not given
+    std::string not_seen_since_ms;
     std::uint32_t max = 100;
     bool online = false;
     bool offline = false;
     bool enabled = false;
     bool disabled = false;
+    bool seen = false;
+    bool never_seen = false;
+    bool last_seen = false;
     bool count = false;
     bool all = false;
     bool json = false;

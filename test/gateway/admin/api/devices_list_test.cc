@@ -17,6 +17,8 @@
 namespace causeway::api::devices_list_test {
 namespace {
 
+constexpr std::uint64_t kSearchedAtS = 1'800'000'000;
+
 // The sets take turns in owning the records. Every shadow meets every condition.
 class SearchedSets final : public Submitter, public Records {
 public:
@@ -61,6 +63,7 @@ public:
     std::size_t splits_at = 0;  // a third set appears before this answer
     GroupId silent;
     GroupId older;
+    std::map<std::string, std::uint64_t> last_seen_s;
 
 private:
     struct Waiting {
@@ -69,6 +72,9 @@ private:
         Take take;
     };
 
+    [[nodiscard]] std::uint64_t seen_s(const std::string& key) const {
+        return last_seen_s.contains(key) ? last_seen_s.at(key) : 0;
+    }
     [[nodiscard]] RecordsFound scan(GroupId set, const RecordQuery& query) const {
         RecordsFound found;
         for (std::size_t i = 0; i < held.size() && !found.more; ++i) {
@@ -90,7 +96,7 @@ private:
         const RecordsFound devices = scan(set, {search->prefix, true, search->after, search->max});
         shadow::SearchSlice slice{{}, devices.more};
         for (const Record& record : devices.records) {
-            slice.devices.push_back({record, true, {R"("2.0")"}});
+            slice.devices.push_back({record, true, {R"("2.0")"}, seen_s(record.key)});
         }
         RecordsFound found;
         encode(slice, found.records.emplace_back().value);
@@ -128,7 +134,7 @@ protected:
         };
         Call call{loop_, {}, io::HttpResponder::local(take)};
         call.request.query = query;
-        if (auto filter = device_filter_of(call.request, who_, catalogue_)) {
+        if (auto filter = device_filter_of(call.request, who_, catalogue_, kSearchedAtS * 1000)) {
             list_devices(records_, nullptr, std::move(*filter), call);
         } else {
             call.responder.respond(filter.error().response());
@@ -200,6 +206,7 @@ TEST_F(DeviceSearches, ASplitLosesAndDoublesNoDevice) {
 }
 
 TEST_F(DeviceSearches, NoAnswerLacksASet) {
+    catalogue_.level = kLevelOfLastSeen - 1;
     sets_.older = GroupId(2);
     const Json refused = ask("reported=a");
     EXPECT_EQ(refused.at("status"), 503);
@@ -209,6 +216,44 @@ TEST_F(DeviceSearches, NoAnswerLacksASet) {
     for (const char* query : {"reported=a", "count=true"}) {
         EXPECT_EQ(ask(query).at("error"), "set 1 does not answer: try again");
     }
+}
+
+TEST_F(DeviceSearches, ByLastSeen) {
+    constexpr std::uint64_t kWeekS = 604'800;
+    sets_.last_seen_s = {{"p/1001", kSearchedAtS - kWeekS - 1},
+                         {"p/1002", kSearchedAtS - kWeekS},
+                         {"p/3999", kSearchedAtS}};
+    EXPECT_EQ(count("seen=false"), 2'998);
+    EXPECT_EQ(count("seen_since=7d"), 2);
+    EXPECT_EQ(count("not_seen_since=7d"), 2'999);
+    EXPECT_EQ(count("seen_since=30d&not_seen_since=1h&tag=site.name=south"), 2);
+    EXPECT_EQ(count("seen_since=2027-01-15T08:00:00Z"), 1);
+    const Json lapsed = ask("not_seen_since=7d&seen=true").at("devices");
+    ASSERT_EQ(lapsed.size(), 1U);
+    EXPECT_EQ(lapsed[0].at("last_seen_ms"), (kSearchedAtS - kWeekS - 1) * 1000);
+    EXPECT_EQ(lapsed[0].at("online"), false);
+    EXPECT_TRUE(ask("max=1").at("devices").at(0).at("last_seen_ms").is_null());
+}
+
+TEST_F(DeviceSearches, ADeviceThatIsOnlineIsSeenWhateverIsStored) {
+    DeviceFilter filter;
+    filter.not_seen_since_ms = 5'000;
+    EXPECT_TRUE(filter.selects_presence(false, 4));
+    EXPECT_FALSE(filter.selects_presence(true, 4));
+    filter = {};
+    filter.seen = false;
+    EXPECT_TRUE(filter.selects_presence(false, 0));
+    EXPECT_FALSE(filter.selects_presence(true, 0));
+}
+
+TEST_F(DeviceSearches, LastSeenNeedsItsLevel) {
+    catalogue_.level = kLevelOfLastSeen - 1;
+    for (const char* query : {"seen=false", "seen_since=1h", "not_seen_since=7d&count=true"}) {
+        const Json refused = ask(query);
+        EXPECT_EQ(refused.at("status"), 409) << query;
+        EXPECT_EQ(refused.at("error"), needs_level("a search by last seen", kLevelOfLastSeen));
+    }
+    EXPECT_FALSE(ask("presence=true").at("devices").at(0).contains("last_seen_ms"));
 }
 
 TEST_F(DeviceSearches, AnUnreadableRecordIsNotPassedOver) {
@@ -239,6 +284,10 @@ TEST_F(DeviceSearches, AMistakeGivesNoEmptyList) {
                                               {"reported=a%3D%", 400},
                                               {"shadow=x", 400},
                                               {"count=yes", 400},
+                                              {"seen=never", 400},
+                                              {"seen_since=", 400},
+                                              {"not_seen_since=7", 400},
+                                              {"product=r&seen=false", 404},
                                               {"reported=a&shadow=x/y", 400},
                                               {most, 200},
                                               {most + "&tag=a", 400},

@@ -38,7 +38,18 @@ public:
     void find(std::string_view key, Take take) override {
         questions_.emplace_back(std::string(key), std::move(take));
     }
-    void read(GroupId, const RecordQuery&, Take) override {}
+    // Only the search for one device, which was last seen at 7 s.
+    void read(GroupId /*set*/, const RecordQuery& query, Take take) override {
+        shadow::SearchSlice slice;
+        const auto first =
+            held.lower_bound(shadow::search_of(query.key).value_or(shadow::Search()).prefix);
+        if (first != held.end()) {
+            slice.devices.push_back({first->second, true, {}, 7});
+        }
+        RecordsFound found;
+        encode(slice, found.records.emplace_back().value);
+        take(&found);
+    }
     void watch(Changed) override {}
 
     // Until nobody wants anything any more.
@@ -220,6 +231,21 @@ TEST_F(DevicesTest, OlderNodesGetOnlyScrypt) {
     EXPECT_EQ(ask("POST", "gate/g/rotate", "", Json{{"password", bcrypt}}.dump())["status"], 409);
     directory_.set_level(kLevelOfForeignHashes);
     EXPECT_EQ(ask("PUT", "gate/g", "", line.dump())["status"], 200);
+}
+
+TEST_F(DevicesTest, LastSeenIsShownFromItsLevelOnAndIgnoredInAPut) {
+    ASSERT_EQ(ask("PUT", "pump/p1", "", "{}")["status"], 200);
+    EXPECT_EQ(ask("GET", "pump/p", "", "")["status"], 404) << "another key begins with it";
+    EXPECT_EQ(ask("GET", "pump/p1", "presence=yes", "")["status"], 400);
+    Json shown = ask("GET", "pump/p1", "presence=true", "");
+    EXPECT_EQ(shown.at("last_seen_ms"), 7'000);
+    EXPECT_EQ(shown.at("online"), false);
+    shown.erase("status");
+    EXPECT_EQ(ask("PUT", "pump/p1", "", shown.dump())["revision"], shown.at("revision"));
+    directory_.set_level(kLevelOfLastSeen - 1);
+    const Json older = ask("GET", "pump/p1", "presence=true", "");
+    EXPECT_EQ(older.at("status"), 200);
+    EXPECT_FALSE(older.contains("last_seen_ms"));
 }
 
 TEST_F(DevicesTest, WhatWasReadIsNotPutOverWhatOthersDid) {

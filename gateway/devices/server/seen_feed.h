@@ -1,0 +1,56 @@
+// Runs SeenReports on a loop. A registered device is noted when its connection begins and ends, and
+// once an hour in between, which bounds the error that a crash of this node leaves. Loop thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "core/io/loop.h"
+#include "core/io/timer.h"
+#include "core/message/submitter.h"
+#include "gateway/access/identity/memberships.h"
+#include "gateway/access/transport/slots.h"
+#include "gateway/devices/server/seen_reports.h"
+
+namespace causeway::net {
+
+class Connection;
+
+class SeenFeed {
+public:
+    // The references must outlive this object. After stop(), `finished` is called whenever the last
+    // report has been answered or dropped.
+    SeenFeed(io::Loop& loop, const identity::Memberships& memberships, io::Task finished);
+    // Call once, before the loop runs.
+    void attach(Submitter& submitter, const transport::Slots<Connection>& connections);
+
+    // Effect: notes that the connection's device is connected now. Does nothing for a client
+    // without a record, or below kLevelOfLastSeen.
+    void note(Connection& connection);
+    // For results with SeenReports::kSlot. `code` is nullopt if the result was lost.
+    void on_result(const CommandTag& tag, std::optional<ResultCode> code);
+    // Effect: reports leave without pauses from now on, because the loop is about to end.
+    void stop();
+
+    [[nodiscard]] const SeenReports& reports() const { return reports_; }
+
+private:
+    // Notes the connections in one of kSweepParts parts of the slots.
+    void sweep();
+    void schedule();
+
+    static constexpr std::size_t kSweepParts = 720;
+    static constexpr std::uint64_t kSweepEveryMs = 3'600'000 / kSweepParts;
+
+    io::Loop& loop_;
+    const identity::Memberships& memberships_;
+    io::Task finished_;
+    const transport::Slots<Connection>* connections_ = nullptr;
+    SeenReports reports_;
+    std::size_t sweep_part_ = 0;
+    io::Timer send_timer_;
+    io::Timer sweep_timer_;
+};
+
+}  // namespace causeway::net
