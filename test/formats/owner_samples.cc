@@ -90,6 +90,8 @@ void add_owner_samples(std::vector<Sample>& all) {
     all.push_back(flat_sample("owners/reserve", state::ReserveRow{300, {{7, 200}}}));
     all.push_back(
         record_sample("owners/waiting", state::WaitingSubscribe{0, 1, 2, 3, 4, 300, "a", {}, 7}));
+    all.push_back(record_sample("owners/waiting_holder",
+                                state::WaitingSubscribe{0, 1, 2, 3, 4, 300, "a", {}, 7, "red/d1"}));
     state::Shortage shortage;
     shortage.shares = {{Budget::kStreamBytes, "@token:a/s"}};
     all.push_back(flat_sample("owners/shortage", shortage));

@@ -8,6 +8,7 @@
 #include "core/message/session_queues.h"
 #include "core/message/topic.h"
 #include "core/queue/name.h"
+#include "core/state/session/holders.h"
 #include "core/state/table/tables.h"
 
 namespace causeway::state {
@@ -34,6 +35,12 @@ SessionQueues queues_of(Session& session) {
         all.last = inbox->pushed;
     }
     return all;
+}
+
+// Sessions without an owner count as one more owner, whose members are their client ids.
+std::string waiter_of(const Session& session) {
+    return session.holder != nullptr ? device_of(session)
+                                     : "/" + session.client_id.substr(0, kRecordKeyBytesMax);
 }
 
 }  // namespace
@@ -107,8 +114,10 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
     const bool across =
         !queue && context_.layout.shared() && !context_.reached(request.filter).empty();
     const bool hinted = context_.layout.shared() && hints_.needs_one(request.filter);
-    const std::string_view told = hinted ? std::string_view(&kHintMark, 1) : request.filter;
-    if (full || ((across || hinted) && !(interests_.has_room(told) && interests_.may_wait(true)))) {
+    if ((across || hinted) && waiting.holder.empty() && context_.since(kLevelOfFairWaits)) {
+        waiting.holder = waiter_of(session);
+    }
+    if (full || ((across || hinted) && !interests_.admit(request.filter, hinted, waiting.holder))) {
         return kQuotaExceededCode;
     }
     if (!is_new) {  // [MQTT-3.8.4-3]

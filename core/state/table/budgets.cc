@@ -140,6 +140,49 @@ std::int64_t slack_of_quota(const Claim& claim) {
                     slack_between(claim.is_whole ? kNoLimit : line.member_max, claim.member_held));
 }
 
+std::uint64_t PlaceShares::of_member(std::string_view holder) const {
+    const auto found = members_.find(holder);
+    return found == members_.end() ? 0 : found->second;
+}
+
+void PlaceShares::take(std::string_view holder) {
+    const std::uint64_t held = of_member(holder);
+    enter(holder, {held, held + 1});
+}
+
+void PlaceShares::give_back(std::string_view holder) {
+    const std::uint64_t held = of_member(holder);
+    enter(holder, {held, held - 1});
+}
+
+void PlaceShares::enter(std::string_view holder, Change change) {
+    const auto owner = owners_.try_emplace(std::string(owner_in(holder))).first;
+    LedgerLine& line = owner->second;
+    const auto from = static_cast<std::size_t>(std::bit_width(change.before));
+    const auto to = static_cast<std::size_t>(std::bit_width(change.after));
+    line.by_digits.resize(std::max(line.by_digits.size(), to + 1));
+    line.by_digits[from] -= change.before;
+    line.by_digits[to] += change.after;
+    line.held += change.after - change.before;
+    total_ += change.after - change.before;
+    if (line.held == 0) {
+        owners_.erase(owner);
+    }
+    if (change.after == 0) {
+        members_.erase(members_.find(holder));
+    } else {
+        members_.insert_or_assign(std::string(holder), change.after);
+    }
+}
+
+bool PlaceShares::has_room(std::string_view holder, std::uint64_t limit) const {
+    const auto owner = owners_.find(owner_in(holder));
+    const std::size_t alike = std::bit_width(of_member(holder) + 1) + kDigitsAlike;
+    const std::uint64_t own =
+        owner == owners_.end() ? 0 : owner->second.held - held_above(owner->second, alike);
+    return fair_room({total_, limit}, own) != 0;
+}
+
 ResultCode set_quota(Context& context, const SetQuota& command) {
     if (!context.since(kLevelOfOwners) || command.owner.empty() ||
         command.owner != owner_in(command.owner)) {

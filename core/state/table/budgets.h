@@ -6,6 +6,10 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
 
 #include "core/state/table/context.h"
 
@@ -41,6 +45,26 @@ struct Claim {
                                     std::string_view holder) {
     return {budget, context.ledger.entered(budget), context.ledger.find(holder)};
 }
+
+// The shares of a budget whose places are held only for seconds. It has no quotas, and so no line
+// in the ledger. Whoever holds the places enters them again when it loads.
+class PlaceShares {
+public:
+    void take(std::string_view holder);
+    // Precondition: the holder has taken one.
+    void give_back(std::string_view holder);
+    // Whether the holder may take one more, by the rule of fair_room().
+    [[nodiscard]] bool has_room(std::string_view holder, std::uint64_t limit) const;
+    [[nodiscard]] std::uint64_t total() const { return total_; }
+
+private:
+    [[nodiscard]] std::uint64_t of_member(std::string_view holder) const;
+    void enter(std::string_view holder, Change change);
+
+    std::map<std::string, LedgerLine, std::less<>> owners_;
+    std::map<std::string, std::uint64_t, std::less<>> members_;
+    std::uint64_t total_ = 0;
+};
 
 // Applies kQuota.
 ResultCode set_quota(Context& context, const SetQuota& command);

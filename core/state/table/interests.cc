@@ -10,6 +10,10 @@
 namespace causeway::state {
 namespace {
 
+// A subscription costs a stream its interest, the question for retained messages, and its end.
+constexpr std::uint64_t kItemsOfFilter = 3;
+constexpr std::uint64_t kItemOverhead = 64;
+
 AskedSets::const_iterator at_set(const AskedSets& asked, GroupId set) {
     return std::find_if(asked.begin(), asked.end(),
                         [&](const Asked& one) { return one.set == set; });
@@ -42,10 +46,23 @@ bool Interests::load() {
     return ok;
 }
 
-bool Interests::has_room(std::string_view filter) const {
-    const std::vector<GroupId> reached = context_.reached(filter);
-    return std::all_of(reached.begin(), reached.end(),
-                       [&](GroupId set) { return peers_.has_room_for_control(set); });
+bool Interests::admit(std::string_view filter, bool hinted, std::string_view holder) {
+    const bool fair = context_.since(kLevelOfFairWaits);
+    if (!may_wait(true) &&
+        !(fair && subscribes_.has_room(holder, context_.meta.limits.waiting_subscribes_max))) {
+        return false;
+    }
+    const std::vector<GroupId> reached =
+        hinted ? context_.layout.others() : context_.reached(filter);
+    const auto fits = [&] {
+        return std::ranges::all_of(reached, [this](GroupId set) {
+            return peers_.has_room_for_control(set) ||
+                   (peers_.reserves().is_open() && peers_.has_room(set, 1, 0));
+        });
+    };
+    const std::uint64_t bytes = reached.size() * kItemsOfFilter * (filter.size() + kItemOverhead);
+    return fits() || (fair && peers_.reserves().lend(
+                                  {WayReserves::kWays, owner_in(holder), holder, bytes}, fits));
 }
 
 bool Interests::is_qos0_only(std::string_view filter) const {
@@ -186,7 +203,7 @@ AskedSets Interests::outstanding(std::string_view filter) const {
 
 bool Interests::may_wait(bool subscribe) const {
     const std::size_t alike =
-        subscribe ? waiting_subscribes_ : waiting_.size() - waiting_subscribes_;
+        subscribe ? subscribes_.total() : waiting_.size() - subscribes_.total();
     return (context_.since(kLevelOfOneBroker) ? alike : waiting_.size()) <
            context_.meta.limits.waiting_subscribes_max;
 }
@@ -209,7 +226,9 @@ void Interests::remember(WaitingSubscribe waiting) {
             }
         }
     }
-    waiting_subscribes_ += is_subscribe(waiting) ? 1 : 0;
+    if (is_subscribe(waiting)) {
+        subscribes_.take(waiting.holder);
+    }
     kept.subscribe = std::move(waiting);
 }
 
@@ -222,7 +241,9 @@ WaitingSubscribe Interests::take(std::uint64_t id) {
             waiting_on_.erase(std::tuple(on.set, on.n, id));
         }
     }
-    waiting_subscribes_ -= is_subscribe(subscribe) ? 1 : 0;
+    if (is_subscribe(subscribe)) {
+        subscribes_.give_back(subscribe.holder);
+    }
     context_.timers.erase(Timer{subscribe.deadline, Timer::Kind::kSubscribe, id});
     context_.kv.erase(key_of(Table::kWaiting, id));
     return subscribe;

@@ -16,6 +16,7 @@
 #include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
 
+#include "core/state/table/budgets.h"
 #include "core/state/table/peers.h"
 
 namespace causeway::state {
@@ -45,6 +46,8 @@ struct WaitingSubscribe {
     std::vector<WaitingFilter> filters;
     // Of a SUBSCRIBE, from level 17 on: Interests::items_before() when `deadline` was set.
     std::uint64_t items_before = 0;
+    // Of a SUBSCRIBE, from level 18 on: whose share it takes, even after its session has ended.
+    std::string holder{};
 };
 
 class Interests {
@@ -53,8 +56,11 @@ public:
     // After peers.
     bool load();
 
-    // Whether the streams take what fit() and a question for retained messages may append.
-    [[nodiscard]] bool has_room(std::string_view filter) const;
+    // Whether a SUBSCRIBE of the holder may wait, and the streams take what fit() and a question
+    // for retained messages may append. A `hinted` filter needs the streams to all sets. From level
+    // 18 on both have a reserve (INV-fair-share). Effect: what it borrows of the streams' is
+    // counted.
+    [[nodiscard]] bool admit(std::string_view filter, bool hinted, std::string_view holder);
     // Effect: tells every set the filter reaches that was not told yet, and those it does not reach
     // any more (another layout) that it is over.
     void fit(std::string_view filter);
@@ -75,7 +81,8 @@ public:
     [[nodiscard]] bool may_wait(bool subscribe) const;
     // Publishes get only half of the second room, so that they crowd out no OPEN and no barrier.
     [[nodiscard]] bool publish_may_wait() const {
-        return waiting_.size() - waiting_subscribes_ < context_.meta.limits.waiting_subscribes_max / 2;
+        return waiting_.size() - subscribes_.total() <
+               context_.meta.limits.waiting_subscribes_max / 2;
     }
     // Effect: keeps it, sets its timer. `waiting.id` must come from next_id().
     void wait(WaitingSubscribe waiting);
@@ -110,7 +117,7 @@ private:
     absl::btree_map<std::string, AskedSets, std::less<>> asked_;
     absl::btree_map<std::uint64_t, Waiting> waiting_;
     absl::btree_set<std::tuple<GroupId, std::uint64_t, std::uint64_t>> waiting_on_;  // set, n, id
-    std::size_t waiting_subscribes_ = 0;
+    PlaceShares subscribes_;  // of `waiting_`
 };
 
 }  // namespace causeway::state
