@@ -377,8 +377,11 @@ void fields(auto& a, flat::Is<WaitingSubscribe> auto& v) {
         a.string("filter", one.filter);
         fields(a, one.on);
     });
-    a.trailing("it is a SUBSCRIBE, from level 17", v.items_before != 0,
-               [&] { a.varint("items that were still to be applied", v.items_before); });
+    a.trailing("it is a SUBSCRIBE, from level 17", v.items_before != 0 || !v.holder.empty(), [&] {
+        a.varint("items that were still to be applied", v.items_before);
+        a.trailing("it began to wait from level 18 on", !v.holder.empty(),
+                   [&] { a.string("holder", v.holder); });
+    });
 }
 
 // --- records ------------------------------------------------------------------------------------
@@ -387,6 +390,8 @@ void fields(auto& a, flat::Is<RecordRow> auto& v) {
     a.varint("revision", v.revision);
     a.rest("value", v.value);
 }
+
+void fields(auto& a, flat::Is<LastSeenRow> auto& v) { a.varint("set time in s", v.at_s); }
 
 void fields(auto& a, flat::Is<RecordTotalsRow> auto& v) {
     a.varint("next revision", v.next_revision);
