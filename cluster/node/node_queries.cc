@@ -16,6 +16,7 @@ void add_statistics(state::Statistics& sum, state::Statistics one) {
     sum.sessions += one.sessions;
     sum.attached += one.attached;
     sum.subscriptions += one.subscriptions;
+    sum.exchange.held_interests += one.exchange.held_interests;
     sum.inbox_messages += one.inbox_messages;
     sum.inbox_bytes += one.inbox_bytes;
     sum.retained_messages += one.retained_messages;

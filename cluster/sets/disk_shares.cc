@@ -140,6 +140,9 @@ void reset_later_limits(StateLimits& wanted) {
     if (wanted.level < kLevelOfCovers) {
         wanted.cover_bytes_max = StateLimits{}.cover_bytes_max;
     }
+    if (wanted.level < kLevelOfFoldedInterests) {
+        wanted.peer.unfolded_filters_max = StateLimits{}.peer.unfolded_filters_max;
+    }
 }
 
 StateLimits highest_limits(StateLimits configured, const DiskPlan& plan) {

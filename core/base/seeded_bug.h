@@ -135,15 +135,18 @@ enum class SeededBug : std::uint8_t {
     kQos0PassesLostFrame,     // cluster/sets: QoS 0 overtakes the items of a lost frame.
     kReceiveMaximumExceeded,  // gateway: all that the core has pushed ahead is sent at once.
     // In spread prefixes, for their simulation.
-    kSubackBeforeHint,        // core/state: a SUBACK does not wait for its hint.
-    kHintEndsWithFirstFilter, // core/state: a hint of several filters is dropped with one of them.
-    kChildLacksHint,          // core/state: the child of a split does not tell its hints.
-    kOwnerServesGroupsAgain,  // core/state: both home and owner serve a shared subscription.
+    kSubackBeforeHint,         // core/state: a SUBACK does not wait for its hint.
+    kHintEndsWithFirstFilter,  // core/state: a hint of several filters is dropped with one of them.
+    kChildLacksHint,           // core/state: the child of a split does not tell its hints.
+    kOwnerServesGroupsAgain,   // core/state: both home and owner serve a shared subscription.
     kRetainedAnsweredAtHome,  // core/state: a retained publish is answered before the owner has it.
     kSpreadUndrained,         // core/state: the owner spreads before its ways have drained.
     kDirectBehindSpread,      // cluster/client: what was unanswered goes to the owner again.
     kSplitDividesByTopic,     // cluster/client: a split routes a spread publish by its topic.
     kHomeCallsSinkEarly,      // core/state: a home calls a sink before the owner's backlog is gone.
+    // In folded interests, for the simulation of a whole cluster.
+    kFoldEndsWithFirstFilter,  // core/state: a fold of several filters is dropped with one of them.
+    kFoldForgetsChild,         // core/state: a parent's fold does not stand for its child's slots.
 };
 
 #if defined(CAUSEWAY_SEEDED_BUGS)

@@ -436,6 +436,8 @@ struct StateLimits {
     struct Peer {
         std::uint64_t messages_max = 100'000;  // of the stream to one other set
         std::uint64_t bytes_max = 256U << 20;  // from kLevelOfBackpressure on, of all together
+        // From kLevelOfFoldedInterests on, a set folds beyond so many filters with one fold.
+        std::uint64_t unfolded_filters_max = 1'024;
         bool operator==(const Peer&) const = default;
     } peer{};
     std::uint64_t fences_max = 65'536;          // clients of other sets whose epoch is remembered

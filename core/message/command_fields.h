@@ -97,6 +97,7 @@ void fields(auto& a, flat::Is<StateLimits> auto& v) {
     a.since(13, [&] { a.boolean("the leader's disk is nearly full", v.disk_low); });
     a.since(14, [&] { a.varint("parked bytes max (1: nothing is parked)", v.parked_bytes_max); });
     a.since(17, [&] { a.varint("queues bytes max", v.queues_bytes_max); });
+    a.since(18, [&] { a.varint("unfolded filters max", v.peer.unfolded_filters_max); });
 }
 
 // --- sessions -----------------------------------------------------------------------------------

@@ -4,6 +4,7 @@
 
 #include "core/base/flat.h"
 #include "core/message/event.h"
+#include "core/message/fold.h"
 #include "core/message/output.h"
 #include "core/message/peer.h"
 #include "core/message/session_queues.h"
@@ -177,9 +178,10 @@ void fields(auto& a, flat::Is<PeerItem> auto& v) {
            [&] { a.varint("session", v.session); });
     a.when("kind 3 to 7", !plain && v.kind < Kind::kQueue, [&] {
         a.string("filter", v.filter);
-        a.check("a valid filter; in kind 3 or 4 from level 16 a NUL may come before it", [&] {
-            const bool hint = v.kind <= Kind::kInterestDrop && is_hint(v.filter);
-            return valid_topic_filter(v.filter.substr(hint ? 1 : 0));
+        a.check("a valid filter; in kind 3 or 4 also a hint, or from level 18 a fold", [&] {
+            const bool interest = v.kind <= Kind::kInterestDrop;
+            return valid_topic_filter(v.filter.substr(interest && is_hint(v.filter) ? 1 : 0)) ||
+                   (interest && parse_fold(v.filter).has_value());
         });
     });
     a.when("kind 1, 2, 6 or 7", plain || v.kind == Kind::kRetained || v.kind == Kind::kGroup, [&] {

@@ -289,6 +289,7 @@ causeway_e2e(migrate moving 240 4)
 causeway_e2e(migrate_threads threads 20 4 SCRIPT migrate test_retained_messages_pass_a_small_queue_over_tls)
 causeway_e2e(sealing moving 120 3)
 
+causeway_e2e(folds growth 60 4)
 causeway_e2e(grow_bench growth 150 8)
 causeway_e2e(grow_commands growth 180 4)
 causeway_e2e(queue_growth growth 50 4)

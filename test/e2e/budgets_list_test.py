@@ -1,8 +1,8 @@
 """Each limit of the manual has a case that uses it up, a test of the bound that keeps clients below it, or a reason
 why one client harms no other through it. The exceptions are in LESS_EXACT.
 
-A name below is the beginning of one row of docs/reference/limits.md or of a CoAP limit, or a key of
-docs/reference/configuration.md.
+A name below is the beginning of one row of docs/reference/limits.md, of docs/internals/bounds.md or of a CoAP limit,
+or a key of docs/reference/configuration.md.
 """
 import pathlib
 import re
@@ -84,7 +84,7 @@ KEPT_BELOW = {
     "../gateway/devices/server/lookups_test.cc": {"AnAbandonedLoginKeepsItsHalfOpenPlace": "lookups of devices"},
 }
 
-# One client can fill these, and no case does. Nobody is refused, but docs/concepts/owners.md says what others lose.
+# One client can fill these, and no case does. Nobody is refused, but docs/internals/fair-shares.md says what is lost.
 LESS_EXACT = {
     "A connection waits once at a time, so it takes thousands of them while the other set is seconds behind.":
         "clients that wait for another set",
@@ -119,7 +119,7 @@ HARMLESS = {
         "backfills that run | backfills that a set | spread prefixes | a page of clients | what is shown of one | "
         "long names that | a device's record | the tags of a device | a version of rules | the versions of rules | "
         "the configuration file | a row or line | devices in one import | import requests | devices that an import | "
-        "clear passwords | quotas; the name | the pause of the sets | backups under way | the pause of apply | "
+        "clear passwords | quotas; the name | the pause of the sets | backups in progress | the pause of apply | "
         "a table that is being | the silence of a set | the wait of a returning | running traces | a trace | "
         "traces that have ended | requests for stories | reads of backups | certificates in a backup | "
         "free space during | nodes of a cluster | nodes with the role | sets | the number of a set | calls that wait | "
@@ -149,6 +149,7 @@ HARMLESS = {
         "answers and deliveries that each | deliveries that wait for a slow loop on the | the same | "
         "deliveries that wait for a slow loop on any | deliveries that wait for a loop",
     "test_large_messages_for_many_clean_sessions tries with 600 MB, and closes no neighbour.": "what one entry sends",
+    "Further filters are folded, and nobody is refused.": "limits.unfolded_filters_max",
     "The kernel makes a client repeat its SYN.": "limits.listen_backlog",
 }
 
@@ -166,7 +167,8 @@ def rows_of(text):
 def limits():
     def page(name):
         return rows_of((ROOT / "docs" / name).read_text())
-    fixed = [*page("reference/limits.md"), *(row for row in page("devices/coap.md") if row[0] == "Limits")]
+    fixed = [*page("reference/limits.md"), *page("internals/bounds.md"),
+             *(row for row in page("devices/coap.md") if row[0] == "Limits")]
     return [what for heading, what, limit in fixed
             if heading not in NOT_SHARED or re.search(r"\b(a|each) (set|loop|node)\b", f"{what} {limit}", re.I)] + [
         key for _, key, _ in page("reference/configuration.md")

@@ -1,10 +1,12 @@
-// What sets log, store and send for spread prefixes.
+// What sets log, store and send for spread prefixes and folded interests.
 #include <string>
 #include <vector>
 
+#include "core/message/fold.h"
 #include "core/message/peer.h"
 #include "core/message/run.h"
 #include "core/message/spread.h"
+#include "core/state/table/session.h"
 #include "core/state/table/spread_row.h"
 #include "test/core/message/runs.h"
 #include "test/formats/samples.h"
@@ -50,6 +52,15 @@ void add_spread_samples(std::vector<Sample>& all) {
     row.awaited = {{GroupId(4), 301}};
     row.ready = {{GroupId(5), 2}};
     all.push_back(flat_sample("spread/row", row));
+
+    static const std::string fold = fold_of("a/b/d7/#", "b/d7");
+    item.kind = PeerItemKind::kInterestAdd;
+    item.filter = fold;
+    all.push_back(record_sample("fold/item", item));
+    all.push_back(record_sample("fold/subscription",
+                                state::Subscription{"", 300, 1, false, false, 0, 0, true}));
+    all.push_back(command_sample("fold/limits",
+                                 StateLimits{.peer = {.unfolded_filters_max = 300}, .level = 18}));
 }
 
 }  // namespace causeway::formats

@@ -114,6 +114,20 @@ bool NarrowedIndex::remove(std::string_view filter, const Session& session) {
     return true;
 }
 
+const Session* NarrowedIndex::other_subscriber(std::string_view filter,
+                                               const Session& session) const {
+    const auto subscribers = filters_.find(filter);
+    if (subscribers == filters_.end()) {
+        return nullptr;
+    }
+    for (const auto& [id, one] : subscribers->second.by_session) {
+        if (id != session.id) {
+            return one.target.session;
+        }
+    }
+    return nullptr;
+}
+
 void NarrowedIndex::match(std::string_view topic, bool all, std::vector<Target>& out) {
     if (filters_.empty()) {
         return;

@@ -44,6 +44,9 @@ public:
     // Returns false if the subscription is not held here.
     bool remove(std::string_view filter, const Session& session);
     [[nodiscard]] bool contains(std::string_view filter) const { return filters_.contains(filter); }
+    // Null: no session but that one has the filter here.
+    [[nodiscard]] const Session* other_subscriber(std::string_view filter,
+                                                  const Session& session) const;
 
     // Effect: appends each matching subscription once if its session may be allowed to read the
     // topic. Of the others it appends enough to tell whether the topic has subscribers, or `all`.

@@ -66,6 +66,7 @@ bool Subscriptions::load() {
                          ok = session != nullptr && decode(value, subscription);
                          if (ok) {
                              index_.link(*session, subscription);
+                             folds_.enter(*session, subscription);
                              session->subscriptions.insert(std::move(subscription));
                          }
                          return ok;
@@ -130,6 +131,10 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
                               request.no_local,
                               request.retain_as_published,
                               0};
+    subscription.folded = !is_new && same->folded;
+    if (is_new) {
+        folds_.enter(session, subscription);
+    }
     const bool shared = is_shared_filter(request.filter);
     // Others get what a member leaves behind, and a wildcard may match more than memory holds.
     const bool needs_inbox = context_.since(kLevelOfBackpressure)
@@ -141,7 +146,18 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
     const bool alone = across && !index_.has_own_subscription(request.filter);
     // In one step with index_.unlink(), so that no message falls between [MQTT-3.8.4-4].
     index_.link(session, subscription);
-    if (AskedSets on = tell(request, across, alone); !on.empty()) {
+    AskedSets on = tell(session, subscription, across, alone);
+    // Retain handling: 0 always, 1 only for a new subscription, 2 never («MQTT 5.0 §3.8.3.1»).
+    // [MQTT-3.3.1-9] [MQTT-3.3.1-10] [MQTT-3.3.1-11]
+    const bool wanted = request.retain_handling == 0 || (request.retain_handling == 1 && is_new);
+    if (wanted && !shared && !queue) {
+        const AskedSets asks = ask_retained(session, request);
+        // Otherwise a message that is retained just after the SUBACK would come twice.
+        if (is_new && subscription.folded) {
+            on.insert(on.end(), asks.begin(), asks.end());
+        }
+    }
+    if (!on.empty()) {
         waiting.id = waiting.id == 0 ? interests_.next_id() : waiting.id;
         subscription.waiting = waiting.id;
         waiting.filters.push_back(WaitingFilter{static_cast<std::uint32_t>(waiting.detail.size()),
@@ -149,12 +165,6 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
     }
     write(session, subscription);
     held.insert(is_new ? same : held.erase(same), std::move(subscription));
-    // Retain handling: 0 always, 1 only for a new subscription, 2 never («MQTT 5.0 §3.8.3.1»).
-    // [MQTT-3.3.1-9] [MQTT-3.3.1-10] [MQTT-3.3.1-11]
-    const bool wanted = request.retain_handling == 0 || (request.retain_handling == 1 && is_new);
-    if (wanted && !shared && !queue) {
-        ask_retained(session, request);
-    }
     if (shared) {
         sharing_.wake_group(request.filter, &session);
     }
@@ -163,18 +173,25 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
     return static_cast<char>(request.qos);
 }
 
-AskedSets Subscriptions::tell(const SubscriptionRequest& request, bool across, bool alone) {
+AskedSets Subscriptions::tell(const Session& session, const Subscription& held, bool across,
+                              bool alone) {
     AskedSets on;
     const auto await = [&on](const AskedSets& more) { on.insert(on.end(), more.begin(), more.end()); };
+    if (const Session* other = alone ? nullptr : folds_.unfold(held.filter, session)) {
+        write(*other, *subscription_of(*other, held.filter));
+    }
     if (across) {
-        interests_.add(request.filter, request.qos, alone);
-        on = interests_.outstanding(request.filter);
+        const std::string fold = folds_.tell(session, held);
+        if (fold.empty()) {
+            interests_.add(held.filter, held.qos, alone);
+        }
+        on = interests_.outstanding(fold.empty() ? held.filter : fold);
     }
-    if (across && is_shared_filter(request.filter)) {
-        await(sharing_.joined(request.filter));
+    if (across && is_shared_filter(held.filter)) {
+        await(sharing_.joined(held.filter));
     }
-    if (hints_.needs_one(request.filter)) {
-        const std::string hint = hints_.add(request.filter, request.qos);
+    if (hints_.needs_one(held.filter)) {
+        const std::string hint = hints_.add(held.filter, held.qos);
         await(CAUSEWAY_BUG(kSubackBeforeHint) ? AskedSets{} : interests_.outstanding(hint));
     }
     return on;
@@ -188,7 +205,7 @@ void Subscriptions::write(const Session& session, const Subscription& subscripti
 
 // From this set by the work list; from others by a question behind the interest in their stream, so
 // that no message falls between the two.
-void Subscriptions::ask_retained(const Session& session, const SubscriptionRequest& request) {
+AskedSets Subscriptions::ask_retained(const Session& session, const SubscriptionRequest& request) {
     work_.forget_replay(session.id, request.filter);  // this one begins anew
     WorkItem replay;
     replay.kind = WorkItem::Kind::kReplay;
@@ -203,15 +220,17 @@ void Subscriptions::ask_retained(const Session& session, const SubscriptionReque
         work_.add(std::move(replay));
     }
     if (!context_.layout.shared()) {
-        return;
+        return {};
     }
     PeerItem ask;
     ask.kind = in_pages ? PeerItemKind::kPageAsk : PeerItemKind::kRetainedAsk;
     ask.session = session.id;
     ask.filter = request.filter;
+    AskedSets asks;
     for (const GroupId set : context_.layout.reached(request.filter)) {
-        peers_.append(set, ask);
+        asks.push_back({set, peers_.append(set, ask)});
     }
+    return asks;
 }
 
 void Subscriptions::unsubscribe_one(Session& session, SubscriptionSet::iterator at) {
@@ -223,6 +242,7 @@ void Subscriptions::unsubscribe_one(Session& session, SubscriptionSet::iterator 
     if (is_shared_filter(filter) && !context_.is_ghost(session.client_id)) {
         sharing_.left(session, filter);
     }
+    folds_.remove(session, ended.value());
     if (interests_.asked() != 0 && !index_.has_own_subscription(filter)) {
         interests_.drop(filter);
     }
@@ -276,8 +296,12 @@ void Subscriptions::take_back(Session& session, std::string_view filter, std::ui
 
 void Subscriptions::fit(const Session& session) {
     for (const Subscription& held : session.subscriptions) {
-        if (!names_queue(held.filter)) {
+        const bool was_folded = held.folded;
+        if (!names_queue(held.filter) && folds_.tell(session, held).empty()) {
             interests_.fit(held.filter);
+        }
+        if (held.folded != was_folded) {
+            write(session, held);
         }
         if (is_shared_filter(held.filter)) {
             sharing_.fit(held.filter);

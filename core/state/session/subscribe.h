@@ -7,7 +7,7 @@
 // - A subscription that is replaced misses no message, and one that is refused for a quota changes
 //   nothing.
 // - Other sets that a filter reaches are told of it with its first subscription here, and are told
-//   that it is over with the last.
+//   that it is over with the last. For a folded subscription they are told its fold instead.
 // - Unsubscribing drops nothing from an inbox.
 // - A subscription to a queue is only kept here. The gateway fetches its messages, so no other set
 //   is told of it.
@@ -21,6 +21,7 @@
 
 #include "core/state/session/drop_notices.h"
 #include "core/state/session/events.h"
+#include "core/state/session/folds.h"
 #include "core/state/session/hints.h"
 #include "core/state/session/inbox_store.h"
 #include "core/state/session/session_table.h"
@@ -95,8 +96,9 @@ private:
     char subscribe_one(Session& session, const SubscriptionRequest& request,
                        WaitingSubscribe& waiting);
     // Effect: tells other sets of a new subscription. Returns the items that its SUBACK waits for.
-    AskedSets tell(const SubscriptionRequest& request, bool across, bool alone);
-    void ask_retained(const Session& session, const SubscriptionRequest& request);
+    AskedSets tell(const Session& session, const Subscription& held, bool across, bool alone);
+    // Returns the items that ask other sets.
+    AskedSets ask_retained(const Session& session, const SubscriptionRequest& request);
     void write(const Session& session, const Subscription& subscription);
     void unsubscribe_one(Session& session, SubscriptionSet::iterator at);
 
@@ -111,6 +113,7 @@ private:
     SubscriptionIndex& index_;
     Sharing& sharing_;
     Hints& hints_;
+    Folds folds_{context_, interests_, index_};
     std::vector<WorkItem> replays_;
 };
 

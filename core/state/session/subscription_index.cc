@@ -46,6 +46,9 @@ void SubscriptionIndex::look_up(std::string_view topic, bool also_denied) {
     matched_.clear();
     trie_.match(topic, [this](const Target& target) { matched_.push_back(target); });
     narrowed_.match(topic, also_denied, matched_);
+    if (folds_.size() != 0 && folds_.match(topic, matched_)) {
+        matched_topic_.clear();  // A split may change the result before the next call.
+    }
 }
 
 void SubscriptionIndex::link(Session& session, Subscription& subscription) {
@@ -151,6 +154,14 @@ bool SubscriptionIndex::has_own_subscription(std::string_view filter) {
     return group != nullptr && group->members.front().session != nullptr;  // sessions come first
 }
 
+const Session* SubscriptionIndex::other_subscriber(std::string_view filter,
+                                                   const Session& session) {
+    const Target* found = trie_.find(filter, [&session](const Target& target) {
+        return target.session != nullptr && target.session != &session;
+    });
+    return found != nullptr ? found->session : narrowed_.other_subscriber(filter, session);
+}
+
 std::optional<std::uint8_t> SubscriptionIndex::plain_qos(std::string_view topic) {
     std::optional<std::uint8_t> highest;
     const auto add = [&highest](const Target& target) {
@@ -172,6 +183,10 @@ TopicTrie<Target>& SubscriptionIndex::changing(std::string_view& interest) {
 }
 
 bool SubscriptionIndex::link_set(GroupId set, std::string_view filter, bool qos0_only) {
+    if (const std::optional<Fold> fold = parse_fold(filter)) {
+        matched_topic_.clear();
+        return folds_.add(set, *fold, qos0_only);
+    }
     if (parse_shared_filter(filter)) {
         Member member;
         member.set = set;
@@ -220,7 +235,9 @@ bool SubscriptionIndex::set_presence(GroupId set, std::string_view filter,
 }
 
 void SubscriptionIndex::drop_interest(GroupId set, std::string_view filter) {
-    if (parse_shared_filter(filter)) {
+    if (const std::optional<Fold> fold = parse_fold(filter)) {
+        folds_.drop(set, *fold);
+    } else if (parse_shared_filter(filter)) {
         Member member;
         member.set = set;
         held_interests_ -= leave(filter, member.order()) ? 1 : 0;
@@ -252,11 +269,11 @@ bool SubscriptionIndex::erase_ghosts(std::string& cursor, std::size_t count) {
                          return keys.size() < count;
                      });
     for (const std::string_view key : keys) {
-        const std::string_view filter = key.substr(9);
+        const std::string_view filter = without_fold_head(key.substr(9));
         if (!is_shared_filter(filter) && !is_hint(filter) && !has_wildcard(device_key(filter)) &&
             context_.is_ghost(filter)) {
             const auto set = static_cast<std::uint32_t>(ByteReader(key.substr(1)).key_u64());
-            drop_interest(GroupId(set), filter);
+            drop_interest(GroupId(set), key.substr(9));
         }
         cursor = key;
     }

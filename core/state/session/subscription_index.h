@@ -6,6 +6,7 @@
 //   group, and the group is one target for as long as it has members.
 // - A plain subscription that matches more than its session may read is in the NarrowedIndex
 //   instead, by the read filter that the session has now.
+// - A fold of another set is in the FoldIndex, and matches as an interest of that set does.
 // - Only this part lets members join and leave groups.
 // - An interest of another set is held once, however often it is added, and has one row.
 // - The order of matches may differ between replicas, because it depends on when each was loaded.
@@ -19,6 +20,7 @@
 #include <vector>
 
 #include "core/message/trie.h"
+#include "core/state/session/fold_index.h"
 #include "core/state/session/groups.h"
 #include "core/state/session/narrowed_index.h"
 #include "core/state/session/users.h"
@@ -76,12 +78,14 @@ public:
     [[nodiscard]] std::optional<std::uint8_t> plain_qos(std::string_view topic);
     // Whether a session of this set subscribes to exactly this filter.
     [[nodiscard]] bool has_own_subscription(std::string_view filter);
+    // Any session but that one with exactly this plain filter; null: there is none.
+    [[nodiscard]] const Session* other_subscriber(std::string_view filter, const Session& session);
 
     // See Machine::take_width_changes().
     [[nodiscard]] WidthChanges take_width_changes(bool all);
 
     [[nodiscard]] std::size_t subscriptions() const { return subscription_count_; }
-    [[nodiscard]] std::size_t held_interests() const { return held_interests_; }
+    [[nodiscard]] std::size_t held_interests() const { return held_interests_ + folds_.size(); }
     // Estimates of heap memory.
     [[nodiscard]] std::size_t subscriptions_bytes() const {
         return subscription_count_ * sizeof(Subscription) + filter_bytes_;
@@ -115,13 +119,14 @@ private:
     const Users& users_;
     TopicTrie<Target> trie_;
     TopicTrie<Target> hints_;  // of other sets
+    FoldIndex folds_{context_};
     NarrowedIndex narrowed_;
     WideFilters wide_;
     bool matched_denied_ = false;
     std::string matched_topic_;  // the last topic looked up; empty: the trie has changed since
     std::vector<Target> matched_;
     std::vector<std::uint32_t> group_places_;  // in the trie, by slot
-    std::size_t held_interests_ = 0;
+    std::size_t held_interests_ = 0;           // without folds
     std::size_t subscription_count_ = 0;
     std::size_t filter_bytes_ = 0;  // of subscriptions, on the heap
 };

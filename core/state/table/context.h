@@ -13,6 +13,7 @@
 
 #include "core/base/bytes.h"
 #include "core/message/command.h"
+#include "core/message/fold.h"
 #include "core/message/losses.h"
 #include "core/message/output.h"
 #include "core/message/topic.h"
@@ -285,7 +286,7 @@ struct Context {
     // each can pass a message straight to a set with a connected member. All know of a hint.
     [[nodiscard]] std::vector<GroupId> reached(std::string_view filter) const {
         const bool to_all = is_hint(filter) || (since(kLevelOfOneBroker) && is_shared_filter(filter));
-        return to_all ? layout.others() : layout.reached(filter);
+        return to_all ? layout.others() : layout.reached(without_fold_head(filter));
     }
     // Whether the rules ask for this event, and it can be made now.
     [[nodiscard]] bool wants(EventKind kind) const {

@@ -74,6 +74,7 @@ public:
     // Effect: who waits for the parent to answer a mark waits for the child too, and an answer that
     // is owed to the parent goes to both.
     void repeat_marks(GroupId parent, GroupId child);
+    [[nodiscard]] bool is_told(std::string_view filter) const { return asked_.contains(filter); }
     // Those that have not applied it yet.
     [[nodiscard]] AskedSets outstanding(std::string_view filter) const;
 

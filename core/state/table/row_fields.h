@@ -172,7 +172,8 @@ void fields(auto& a, flat::Is<Session> auto& v) {
 
 void fields(auto& a, flat::Is<Subscription> auto& v) {
     a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("no local", v.no_local),
-             flat::bits<0x08>("retain as published", v.retain_as_published));
+             flat::bits<0x08>("retain as published", v.retain_as_published),
+             flat::bits<0x10>("folded, from level 18", v.folded));
     a.varint("identifier (0: none)", v.identifier);
     a.trailing("not 0", v.waiting != 0,
                [&] { a.varint("newest SUBSCRIBE for it that waits", v.waiting); });

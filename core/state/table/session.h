@@ -41,6 +41,7 @@ struct Subscription {
     // The last SUBSCRIBE for it that waits for other sets; 0: none. It has no part in the order.
     mutable std::uint64_t waiting = 0;
     mutable std::uint32_t place = 0;  // in the trie of SubscriptionIndex; in memory only
+    mutable bool folded = false;      // its fold stands for it in another set (session/folds.h)
 };
 
 struct ByFilter {

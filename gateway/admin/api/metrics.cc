@@ -357,6 +357,8 @@ void add_core(const node::NodeStatus& node, Families& out) {
     out.gauge("causeway_sessions", "Sessions", state.sessions);
     out.gauge("causeway_sessions_attached", "Sessions with a connection", state.attached);
     out.gauge("causeway_subscriptions", "Subscriptions", state.subscriptions);
+    out.gauge("causeway_interests", "Filters that sets hold for subscribers in other sets",
+              state.exchange.held_interests);
     out.gauge("causeway_retained_messages", "Retained messages", state.retained_messages);
     out.gauge("causeway_inbox_messages", "Messages in inboxes", state.inbox_messages);
     out.gauge("causeway_inbox_bytes", "Their bytes, one that several share counted in each",

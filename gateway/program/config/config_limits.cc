@@ -140,6 +140,10 @@ void read_session_limits(Section& section, Config& out) {
     section.number("subscriptions_per_session_max", state.subscriptions_per_session_max, 1,
                    1'000'000,
                    "The subscriptions of one session. A further filter is refused with 0x97.");
+    section.number("unfolded_filters_max", state.peer.unfolded_filters_max, 0, 1'000'000'000,
+                   "The filters in a set that differ only in their subscriber's client id, and "
+                   "that another set holds one by one. Further ones are "
+                   "[folded](../operate/spreading.md#downlinks), and nothing is refused.");
     section.number("session_expiry_max_s", state.session_expiry_max_s, 0,
                    std::numeric_limits<std::uint32_t>::max(),
                    "A longer Session Expiry Interval is shortened to this, and a persistent "

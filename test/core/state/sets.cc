@@ -3,10 +3,27 @@
 #include <algorithm>
 #include <set>
 
+#include "core/message/fold.h"
 #include "core/message/topic.h"
+#include "core/state/table/session.h"
 #include "core/state/table/tables.h"
 
 namespace causeway::state {
+namespace {
+
+// What other sets are told for the subscription with this key.
+std::string interest_of_row(const sim::MemoryKv::Table& table, const std::string& key) {
+    Subscription held;
+    EXPECT_TRUE(decode(table.at(key), held));
+    if (!held.folded) {
+        return key.substr(9);
+    }
+    Session session;
+    EXPECT_TRUE(decode(table.at(key_of(Table::kSession) + key.substr(1, 8)), session));
+    return fold_of(key.substr(9), session.client_id);
+}
+
+}  // namespace
 
 Sets::Sets(std::uint32_t count, Rig::Mode mode)
     : slots_(SlotMap::even(GroupId(1), count)), mode_(mode) {
@@ -278,7 +295,7 @@ std::string Sets::interests_differ() {
                                          has_wildcard(device_key(filter)) ||
                                          home(device_key(filter)) == other;
                     if (other != id && reaches) {
-                        wanted[other].emplace(id, filter);
+                        wanted[other].emplace(id, interest_of_row(set->rig->kv().committed(), key));
                     }
                 }
             }

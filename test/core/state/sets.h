@@ -81,7 +81,7 @@ public:
     // Until no stream and no set has anything to do.
     void pump();
     // What `to` wants and has from the streams of `from`, as one text a line; empty: they agree
-    // with the subscriptions and hints of `to`.
+    // with the subscriptions, folds and hints of `to`.
     std::string interests_differ();
     [[nodiscard]] std::size_t network() const { return network_.size(); }
     std::uint64_t batch_bytes = 120;  // a few items

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "core/message/body.h"
+#include "core/message/fold.h"
 #include "core/message/peer.h"
 #include "core/message/run.h"
 #include "core/message/seen.h"
@@ -16,7 +17,8 @@ namespace {
 
 const std::vector<std::string> kClients = {"a", "b", "c", "d", "e", "f"};
 const std::vector<std::string> kTopics = {"t", "t/1", "t/2", "u/1/x", "$x/y"};
-const std::vector<std::string> kFilters = {"t", "t/+", "t/#", "#", "+/1/x", "$x/#", "u/1/x"};
+const std::vector<std::string> kFilters = {"t",    "t/+",   "t/#",   "#",    "+/1/x",
+                                           "$x/#", "u/1/x", "u/1/a", "u/1/b"};
 const std::vector<std::string> kQueues = {"q", "r"};
 constexpr std::size_t kKeptMax = 64;
 // Its commands of core/queue/command.h have this number, plus the index of their queue.
@@ -360,6 +362,7 @@ void Workload::limits(std::string& out) {
     StateLimits command;
     command.level = random_.chance(1, 4) ? 0 : random_.chance(1, 3) ? 2 : kLevel;
     command.wills_skip_rules = now_ % 2 == 0;
+    command.peer.unfolded_filters_max = 0;
     if (!large_) {
         command.sessions_max = 4 + random_.below(4);
         command.subscriptions_per_session_max = 2 + random_.below(4);
@@ -400,6 +403,10 @@ void Workload::peer_items(std::string& out) {
         item.retain = random_.chance(1, 3);
         item.served.all = random_.chance(1, 6);
         item.filter = any(kFilters);
+        const std::string fold = fold_of(item.filter, item.client_id);
+        const bool interest =
+            item.kind == PeerItemKind::kInterestAdd || item.kind == PeerItemKind::kInterestDrop;
+        item.filter = interest && !fold.empty() ? std::string_view{fold} : item.filter;
         item.session = 1 + random_.below(30);
         std::string of_queue;
         if (random_.chance(1, machine_->limits().level < kLevelOfQueues ? 200 : 4)) {

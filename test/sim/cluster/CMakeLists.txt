@@ -174,3 +174,7 @@ foreach(bug child_lacks_hint split_divides_by_topic)
   causeway_add_test(cluster_sim_${bug} LONG planted
                     COMMAND cluster_sim --spread --splits --full --bug ${bug} --seeds 300)
 endforeach()
+causeway_add_test(cluster_sim_fold_ends_with_first_filter LONG planted
+                  COMMAND cluster_sim --full --bug fold_ends_with_first_filter --seeds 300)
+causeway_add_test(cluster_sim_fold_forgets_child LONG planted SECONDS 60
+                  COMMAND cluster_sim --splits --full --bug fold_forgets_child --seeds 1000)

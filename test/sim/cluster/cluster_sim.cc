@@ -212,6 +212,8 @@ constexpr struct {
     {"direct_behind_spread", SeededBug::kDirectBehindSpread, {"INV-spread-switch"}},
     {"split_divides_by_topic", SeededBug::kSplitDividesByTopic, {"INV-one-set-acts"}},
     {"home_calls_sink_early", SeededBug::kHomeCallsSinkEarly, {"order"}},
+    {"fold_ends_with_first_filter", SeededBug::kFoldEndsWithFirstFilter, {"acknowledged"}},
+    {"fold_forgets_child", SeededBug::kFoldForgetsChild, {"acknowledged"}},
 };
 
 bool plant(const std::string& name) {

@@ -56,6 +56,7 @@ struct NodeSettings {
     std::size_t run_growth_max = 3;  // The outputs of rules make a run so many times as large.
     std::uint64_t streams_bytes_max = StateLimits{}.streams_bytes_max;
     std::uint64_t cover_bytes_max = StateLimits{}.cover_bytes_max;
+    std::uint64_t unfolded_filters_max = 0;
     // Only in a run with streams, where each lane has rules of its own.
     std::function<std::unique_ptr<Router>()> stream_rules;
     MonoMs round_ms = 500;  // as in ControlOptions, and the next two

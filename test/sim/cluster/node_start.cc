@@ -142,6 +142,7 @@ bool SimNode::open_groups() {
         view.limits.inbox.messages_max = 100'000;
         view.limits.queue.messages_max = settings_.queue_messages_max;
         view.limits.streams_bytes_max = settings_.streams_bytes_max;
+        view.limits.peer.unfolded_filters_max = settings_.unfolded_filters_max;
         view.limits.cover_bytes_max = settings_.cover_bytes_max;
         view.exchange = settings_.bounds.exchange;
         one.lane = std::make_unique<node::Lane>(options, index, std::move(view), *this);

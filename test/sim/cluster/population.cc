@@ -214,6 +214,31 @@ std::vector<std::string> vary_for_spreading(Random& random, std::vector<DeviceOp
     return prefixes;
 }
 
+void add_downlinks(Random& random, const std::string& prefix, std::vector<DeviceOptions>& devices) {
+    DeviceOptions receiver = *std::ranges::find_if(devices, [](const DeviceOptions& one) {
+        return one.topics.empty() && !one.reader && !one.of_crew;
+    });
+    const std::string tail = random.chance(1, 4) ? "/#" : "/down";
+    std::vector<std::string> downlinks;
+    for (std::size_t i = random.between(4, 7); i > 0; --i) {
+        receiver.name = "n" + std::to_string(i) + "/d" + std::to_string(random.below(1000));
+        receiver.persistent = random.chance(3, 4);
+        const std::string stem = prefix + "/" + receiver.name;
+        receiver.filters = {{stem + tail, static_cast<std::uint8_t>(1 + random.below(2))}};
+        if (!downlinks.empty() && random.chance(1, 4)) {
+            receiver.filters.push_back(devices.back().filters.front());
+        }
+        downlinks.push_back(stem + "/down");
+        devices.push_back(receiver);
+    }
+    std::size_t next = 0;
+    for (DeviceOptions& device : devices) {
+        for (std::size_t count = device.topics.empty() ? 0 : 2; count > 0; --count) {
+            device.topics.push_back(downlinks[next++ % downlinks.size()]);
+        }
+    }
+}
+
 void draw_crew(Random& random, std::vector<DeviceOptions>& devices) {
     for (std::size_t i = random.between(1, 3); i > 0; --i) {
         DeviceOptions& member = devices.emplace_back(draw_subscriber(random, i));

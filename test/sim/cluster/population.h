@@ -45,5 +45,8 @@ void vary_for_covers(Random& random, std::vector<DeviceOptions>& devices);
 // Effect: three publishers or more, whose client ids say nothing of their topics, have most of
 // those under the one to three prefixes that are returned. The first has all retained messages.
 std::vector<std::string> vary_for_spreading(Random& random, std::vector<DeviceOptions>& devices);
+// Effect: adds subscribers whose filters under the prefix name them, so that their sets fold these.
+// Some also watch a neighbour's topic. All publishers send to some of them.
+void add_downlinks(Random& random, const std::string& prefix, std::vector<DeviceOptions>& devices);
 
 }  // namespace causeway::sim

@@ -190,6 +190,12 @@ void ClusterRun::make_devices() {
     if (options_.spread) {
         prefixes_ = vary_for_spreading(world_.random, drawn);
     }
+    // These dice are separate, so that the other runs draw what they would without downlinks.
+    if (Random dice(~options_.seed); options_.workload == Workload::kFull && dice.chance(1, 3)) {
+        add_downlinks(dice,
+                      options_.spread ? prefixes_.front() : "e/q" + std::to_string(dice.below(100)),
+                      drawn);
+    }
     for (DeviceOptions& options : drawn) {
         devices_.push_back(std::make_unique<SimDevice>(world_, *this, at_->checker, device_totals_,
                                                        std::move(options)));

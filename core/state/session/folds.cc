@@ -1,0 +1,84 @@
+#include "core/state/session/folds.h"
+
+#include <utility>
+
+#include "core/base/hash.h"
+#include "core/base/seeded_bug.h"
+#include "core/message/fold.h"
+
+namespace causeway::state {
+
+void Folds::enter(const Session& session, const Subscription& held) {
+    const std::string fold = fold_of(held.filter, session.client_id);
+    if (fold.empty()) {
+        return;
+    }
+    ++alike_[hash64(fold)];
+    if (held.folded) {
+        ++folded_[fold];
+    }
+}
+
+void Folds::remove(const Session& session, const Subscription& held) {
+    const std::string fold = fold_of(held.filter, session.client_id);
+    if (fold.empty()) {
+        return;
+    }
+    if (const auto alike = alike_.find(hash64(fold)); --alike->second == 0) {
+        alike_.erase(alike);
+    }
+    if (held.folded) {
+        leave(fold);
+    }
+}
+
+void Folds::leave(const std::string& fold) {
+    const bool last = --folded_.at(fold) == 0;
+    if (last) {
+        folded_.erase(fold);
+    }
+    if (last || CAUSEWAY_BUG(kFoldEndsWithFirstFilter)) {
+        interests_.drop(fold);
+    }
+}
+
+bool Folds::may_fold(const Session& session, const Subscription& held,
+                     const std::string& fold) const {
+    if (!context_.since(kLevelOfFoldedInterests) || context_.layout.owns(held.filter) ||
+        !context_.layout.owns(session.client_id) ||
+        alike_.at(hash64(fold)) <= context_.meta.limits.peer.unfolded_filters_max ||
+        index_.other_subscriber(held.filter, session) != nullptr) {
+        return false;
+    }
+    // A SUBSCRIBE that repeats a granted one must not come to wait for an owner that is offline.
+    return !interests_.is_told(held.filter) ||
+           (interests_.is_told(fold) && interests_.outstanding(fold).empty());
+}
+
+std::string Folds::tell(const Session& session, const Subscription& held) {
+    std::string fold = fold_of(held.filter, session.client_id);
+    if (fold.empty() || !(held.folded || may_fold(session, held, fold))) {
+        return {};
+    }
+    const bool joins = !std::exchange(held.folded, true);
+    const bool first = joins && ++folded_[fold] == 1;
+    // Only the copies for a filter with a wildcard of its own may give way at QoS 0.
+    interests_.add(fold, has_wildcard(held.filter) ? held.qos : std::uint8_t{1}, first);
+    if (joins) {
+        interests_.drop(held.filter);
+    }
+    return fold;
+}
+
+const Session* Folds::unfold(std::string_view filter, const Session& newcomer) {
+    const Session* other = folded_.empty() ? nullptr : index_.other_subscriber(filter, newcomer);
+    const Subscription* held = other == nullptr ? nullptr : subscription_of(*other, filter);
+    if (held == nullptr || !std::exchange(held->folded, false)) {
+        return nullptr;
+    }
+    interests_.add(filter, held->qos, true);
+    leave(fold_of(filter, other->client_id));
+    return other;
+}
+
+}  // namespace causeway::state
