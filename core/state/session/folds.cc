@@ -50,6 +50,9 @@ bool Folds::may_fold(const Session& session, const Subscription& held,
         index_.other_subscriber(held.filter, session) != nullptr) {
         return false;
     }
+    if (context_.wants(EventKind::kMessageDropped)) {
+        return false;  // The owner could no longer tell the rules that nobody has subscribed.
+    }
     // A SUBSCRIBE that repeats a granted one must not come to wait for an owner that is offline.
     return !interests_.is_told(held.filter) ||
            (interests_.is_told(fold) && interests_.outstanding(fold).empty());

@@ -192,6 +192,14 @@ TEST_P(Folding, OnlyASetThatFoldsHidesThatNobodyHasSubscribed) {
     EXPECT_THAT(got, IsEmpty());
 }
 
+TEST_P(Folding, NothingIsFoldedWhileARuleReadsDroppedMessages) {
+    limits.events = mask_of(EventKind::kMessageDropped);
+    sets.limits(limits);
+    add(1, 4);
+    EXPECT_EQ(interests(), 4U);
+    EXPECT_EQ(send(name_in(1), "x"), ResultCode::kNoSubscribers);
+}
+
 TEST_P(Folding, ASubscribeWaitsUntilTheOwnerHasTheFold) {
     add(1, 2);
     answers.clear();
