@@ -131,7 +131,8 @@ HARMLESS = {
     "What is forgotten served diagnosis, and no client is refused.":
         "events in the history | failing endpoints that | failures of rules | log lines about | log lines that | "
         "alarms | losses | steps of one traced | steps of one message | limits.history_events_max | "
-        "trace.messages_per_s_max | trace.ring_bytes | audit.file_bytes_max | audit.files_max",
+        "trace.messages_per_s_max | trace.ring_bytes | audit.file_bytes_max | audit.files_max | "
+        "devices whose last seen",
     "A guard forgets or delays less, and refuses nobody for it.":
         "refusals of wrong passwords | addresses, identities | addresses and client ids",
     "It cuts work into pieces, and the rest follows.":
