@@ -82,7 +82,8 @@ def headlines(facts: Json, results: dict[str, Json]) -> str:
         lines.append(f"Three nodes on that one machine acknowledge {median('cluster', 'rate')} messages a second.")
     if "failover" in results:
         lines.append(f"When a leader is killed, the next PUBACK comes after {median('failover', 'surviving')} ms.")
-    return (wrapped(f"These are medians on {facts['cores']} cores ({facts['cpu']}), which the load shared. "
+    return (wrapped(f"These medians were taken with {facts['version']} on {facts['cores']} cores ({facts['cpu']}), "
+                    "which the load generator shared. "
                     "[The figures](docs/bench/README.md) have the rest, each with its command.")
             + "\n" + "".join(wrapped(f"- {line}", "  ") for line in lines))
 

@@ -267,6 +267,7 @@ def test_the_pages_are_rewritten_from_the_kept_results_of_one_program():
             assert wanted in text, (wanted, text)
         assert text.startswith("before\n") and text.endswith("after\n") and "stale" not in text, text
         assert "2,000 bytes of memory, and 7,000 under TLS" in readme.read_text()
+        assert "taken with causeway 0.0.1" in readme.read_text()
         write()
         assert page.read_text() == text
         program.write_text("#!/bin/sh\necho causeway 0.0.2\n")

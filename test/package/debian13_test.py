@@ -12,7 +12,7 @@ import tempfile
 
 from clean_debian import CACHE, ENVIRONMENT, ROOT, SUITE, Debian, can_boot, run
 from other_build import end_with_the_same_rows, unpacked
-from package_test import live_through
+from package_test import lines_to_type, live_through, section
 from released import archive
 from rig.network_namespaces import take_own_loopback
 from runner import run_tests, skip
@@ -58,11 +58,14 @@ def the_second_command_passes(clone):
 
 
 def the_first_command_serves_with_a_post_quantum_key(clone):
-    said = clone.sh("""ip link set lo up; ./scripts/run >said & trap 'kill $!; wait' EXIT
+    first_message = " && ".join(f"timeout 60 {line}" for line in lines_to_type(section("README.md", "A first message")))
+    said = clone.sh(f"""ip link set lo up; ./scripts/run >said & trap 'kill $!; wait' EXIT
                        until grep -q 'The hub is running' said; do kill -0 $!; sleep 1; done
+                       {first_message}
                        eval "$(grep '^ *mosquitto_pub' said) -d"
                        openssl s_client -brief -connect localhost:8883""", namespaces=["--net"])
     assert "received PUBACK" in said and "X25519MLKEM768" in said, said
+    assert 'alarm/7 {"device":"7","t":31,' in said, said
 
 
 def the_package_lives_its_life(clone):

@@ -54,7 +54,8 @@ def has_its_data(debian):
 
 
 def the_first_installation_starts_and_says_what_to_type(debian):
-    said = type_in(debian, lines_to_type(section("README.md", "Install")))
+    assert INSTALL in lines_to_type(section("docs/start/install.md", "Install the package"))
+    said = type_in(debian, [INSTALL])
     assert "Causeway is running" in said and unit(debian, "UnitFileState") == "enabled", said
     assert "received PUBACK" in type_in(debian, lines_to_type(said.split("Causeway is running")[1]))
     listening = re.findall(r": (\w+):\w+ \S+ 0A ", debian.sh("cat /proc/net/tcp*"))
@@ -67,8 +68,8 @@ def the_first_installation_starts_and_says_what_to_type(debian):
     debian.sh("cp /etc/causeway/certs/ca.crt first-ca.crt")
 
 
-def the_lines_of_the_readme_work(debian):
-    copy_rules, *rest = lines_to_type(section("README.md", "A first message in one minute"))
+def the_lines_of_the_first_message_work(debian):
+    copy_rules, *rest = lines_to_type(section("docs/start/first-message.md", "Publish and subscribe"))
     debian.sh(copy_rules)
     until(debian, "causeway queue list | grep alarms")
     said = type_in(debian, rest)
@@ -77,8 +78,8 @@ def the_lines_of_the_readme_work(debian):
 
 
 def the_lines_of_the_manual_work(debian):
-    for title in ("Configure", "Watch"):
-        type_in(debian, lines_to_type(section("docs/operate/operating.md", title)))
+    for page, title in (("operating", "Configure"), ("monitoring", "Check one node")):
+        type_in(debian, lines_to_type(section(f"docs/operate/{page}.md", title)))
     debian.sh("systemctl reload causeway")
     assert json.loads(debian.sh("curl -s http://127.0.0.1:8080/healthz"))["problems"] == []
     assert "<title>" in debian.sh("curl -sf http://127.0.0.1:8080/"), "the package has the console"
@@ -220,7 +221,7 @@ def live_through(package, folder, suite=SUITE):
     # The leak check of a test build needs ptrace, which the unit forbids.
     debian.write(f"{DROP_INS}/sanitizer.conf", "[Service]\nEnvironment=ASAN_OPTIONS=detect_leaks=0\n")
     with debian.booted():
-        take_steps(debian, the_first_installation_starts_and_says_what_to_type, the_lines_of_the_readme_work,
+        take_steps(debian, the_first_installation_starts_and_says_what_to_type, the_lines_of_the_first_message_work,
                    the_lines_of_the_manual_work, the_watchdog_restarts_a_hub_that_hangs,
                    an_upgrade_does_not_stop_a_hub_that_could_not_start_again,
                    an_upgrade_does_not_start_a_hub_that_was_stopped, removal_keeps_data_and_configuration,

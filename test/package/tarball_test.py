@@ -81,7 +81,7 @@ def it_does_the_first_message_with_tls_and_postgresql(user, database, certificat
             "mkdir rules causeway-output; cp causeway_*/share/causeway/examples/rules/*.json rules")
     (user.home / "rules/database.json").write_text(sinks(database))
     database.sql("TRUNCATE readings")
-    clients = [line for line in lines_to_type(section("README.md", "A first message in one minute"))
+    clients = [line for line in lines_to_type(section("docs/start/first-message.md", "Publish and subscribe"))
                if line.startswith("mosquitto_")]
     hook = Hook(port=8099)
     with hook.server, user.serving() as process:
