@@ -286,7 +286,7 @@ class Faults:
             self._recover()
 
     def upgrade(self, program: str) -> None:
-        """The steps of "Upgrade" in docs/operate/operating.md."""
+        """The steps of "Rolling upgrade of a cluster" in docs/operate/upgrade.md."""
         first = self.nodes.all[0]
         if version_of(self.nodes.program) <= [1, 3, 2]:
             self._replace_all(program)
@@ -301,7 +301,7 @@ class Faults:
         self.nodes.wait("every set has the format level of the newer program", has_risen, self.limit_s)
 
     def _replace_all(self, program: str) -> None:
-        """The steps of "From 1.3.2 or earlier" in docs/operate/operating.md. No older leader sees a node return."""
+        """The steps of "From 1.3.2 or earlier" in docs/operate/upgrade.md. No older leader sees a node return."""
         for node in self.nodes.all:
             self.say(f"  stop node {node.number}")
             self.nodes.stop(node)

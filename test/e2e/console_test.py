@@ -538,7 +538,7 @@ def test_the_ten_questions_of_the_manual(walk, page):
         "Why does the webhook get nothing?": ["billing", "failing", "connect"],
         "Who deleted that rule?": ["the cleaner", "rules_removed"],
     }
-    manual = (ROOT / "docs/operate/operating.md").read_text()
+    manual = (ROOT / "docs/operate/monitoring.md").read_text()
     rows = re.findall(r"^\| \[(.+?)\]\S+ \| `(causeway .+?)` \| `/#/(.+?)` \|$", manual, re.MULTILINE)
     assert [row[0] for row in rows] == list(answers), rows
 

@@ -124,7 +124,7 @@ def loaded_cluster():
 
 
 def replace_all(cluster, load, program):
-    """As docs/operate/operating.md has it; yields after each node."""
+    """As docs/operate/upgrade.md has it; yields after each node."""
     version = run(program, "--version").stdout.split()[1]
     while name := answer_of(upgrade(cluster.node(1), "plan", "--to", version, "--json"))["next"]:
         node = cluster.node(int(name[1:]))
