@@ -159,7 +159,10 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
     }
     if (!on.empty()) {
         waiting.id = waiting.id == 0 ? interests_.next_id() : waiting.id;
-        subscription.waiting = waiting.id;
+        // A repeat whose wait runs out must not take back what was granted before.
+        const bool granted =
+            !is_new && same->waiting == 0 && context_.since(kLevelOfFoldedInterests);
+        subscription.waiting = granted ? 0 : waiting.id;
         waiting.filters.push_back(WaitingFilter{static_cast<std::uint32_t>(waiting.detail.size()),
                                                 std::string(request.filter), std::move(on)});
     }

@@ -220,6 +220,15 @@ TEST_P(Folding, ASubscribeWaitsUntilTheOwnerHasTheFold) {
     expect_reached({clients.back()});
 }
 
+TEST_P(Folding, ARepeatThatWaitsInVainKeepsWhatWasGranted) {
+    const std::string device = add(1, 3).back();
+    subscribe(name_in(1), topic_of(device));  // This unfolds it, and the owner does not answer.
+    EXPECT_EQ(subscribe(device, topic_of(device)).code, ResultCode::kLater);
+    sets.pass_s(6);
+    sets.pump();
+    expect_reached({device});
+}
+
 TEST_P(Folding, AFoldEndsWithItsLastSubscription) {
     const std::vector<std::string> names = add(1, 4);
     subscribe(names[3], topic_of(names[3]), 2);
