@@ -1,5 +1,5 @@
 """The committed bundle of the console is what its sources make, is small, and credits what it contains.
-Its editing of JSON is tried here too, by console_json_test.cjs.
+Its editing of JSON and its command lines are tried here too, by console_json_test.cjs and console_lines_test.cjs.
 
 Usage: console_bundle_test.py FOLDER, where the packages of npm are installed.
 """
@@ -35,7 +35,8 @@ def main():
     with tempfile.TemporaryDirectory() as output:
         subprocess.run(["node", "build.js", output], cwd=folder, check=True)
         built = files_in(output)
-    subprocess.run(["node", ROOT / "test/e2e/console_json_test.cjs"], cwd=folder, check=True)
+    for part in "json", "lines":
+        subprocess.run(["node", ROOT / f"test/e2e/console_{part}_test.cjs"], cwd=folder, check=True)
     committed = files_in(WEB.parent / "bundle")
     stale = [name for name in built | committed if built.get(name) != committed.get(name)]
     assert not stale, f"{stale} differ from what the sources make: run `npm ci && npm run build` in {WEB}"

@@ -324,7 +324,12 @@ def test_a_device_is_found_in_a_fleet(walk, page):
         assert walk.fetch("GET", f"/v1/devices?{query}", headers=walk.node.headers()).status == 400
 
     walk.open("devices?product=meter")
-    page.inspect("devices-fleet", "meter/m000049", "online")
+    page.inspect("devices-fleet", "meter/m000049", "online", "At least")
+    page.click("Count all")
+    page.see(f"{FLEET:,} devices: 2 online, 0 disabled.")
+    walk.open("devices?product=meter&tag=site%3DLyon")  # each request finds about 20
+    walk.shows("td a", [f"meter/m{n:06}" for n in range(0, 50 * 997, 997)])
+    walk.open("devices?product=meter")
     page.submit("Search", {"Name or tag contains": last[1:]})
     walk.shows("td a, td .badge", [f"meter/{last}", "online"])
     walk.open("devices?product=meter&online=true")

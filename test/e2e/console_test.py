@@ -19,6 +19,7 @@ import console_fleet_walks
 import console_form_walks
 import console_rule_walks
 import console_sink_walks
+import console_start_walks
 import console_stream_walks
 import node_clients
 from client import Client
@@ -164,6 +165,8 @@ def test_views_are_fetched_when_they_are_opened(walk, page):
         return re.findall(r"/console/(later|editor)-", " ".join(names))
     walk.role = None
     walk.open("overview")
+    page.see("Connected clients")
+    page.click("Cluster")
     page.see("Control group")
     assert fetched() == []
     page.do("withhold", "**/console/later-*", True)  # as a node of another version would
@@ -471,7 +474,9 @@ def test_a_loss_is_shown_and_cleared(walk, page):
     walk.rules_run(walk.api("PUT", "/v1/rules", {"files": files})["active"])
     walk.api("POST", "/v1/publish", {"topic": "lose", "payload": "{}"})
     walk.open("overview")
-    page.inspect("overview-loss", "Messages were lost", "Not cleared")
+    page.see("Degraded", "The hub lost")
+    walk.open("cluster")
+    page.inspect("cluster-loss", "Messages were lost", "Not cleared")
     walk.open("alarms")
     page.inspect("alarms-loss", "The hub lost 1 message for the sink 'picky'", "The log says why it gave up")
     page.act("Clear")
@@ -495,7 +500,11 @@ def test_what_is_watched(walk, page):
     page.inspect("alarms", "mail-failed", "Remedy")
     walk.open("overview")
     page.do("wait", "canvas", "visible")
-    page.inspect("overview", "Every message is accounted for", "Control group")
+    page.inspect("overview", "Waiting for sinks", "meters", "mail-failed")
+    assert not {"Sets", "Slots", "Term", "Fsync latency"} & set(page.texts("h2, th, dt"))
+    page.click("Cluster")
+    page.do("wait", "canvas", "visible")
+    page.inspect("cluster", "Every message is accounted for", "Control group", f"{walk.node.host}:7000")
     walk.until("processor, memory and disk of each node", lambda: len(page.texts(".usage meter")) == 9)
     assert all(page.do("evaluate", "[...document.querySelectorAll('meter[aria-label^=Memory]')].map(m => m.value)"))
     page.do("evaluate", "(f => { window.asked = []; window.fetch = (...a) => (asked.push(a[0]), f(...a)) })(fetch)")
@@ -579,7 +588,7 @@ def test_both_campuses_are_shown(walk, page):
 
 
 def test_the_cluster_grows(walk, page):
-    walk.open("overview", "admin")
+    walk.open("cluster", "admin")
     page.ask("Grow")
     page.submit("Plan", {"Sets in all": "1"})
     page.see("merge")
@@ -603,8 +612,8 @@ def test_it_goes_on_at_another_node(walk, page):
     page.do("press", "Escape")
     page.see("the console failed over to node", "Sign out")
     assert page.do("evaluate", "location.href") in [f"{n.api}/#/queues/mail-failed" for n in walk.cluster.nodes[1:]]
-    page.click("Overview")
-    page.inspect("overview-failover", "silent")
+    page.click("Cluster")
+    page.inspect("cluster-failover", "silent")
 
 
 def make_cluster(program):
@@ -657,8 +666,8 @@ def main():
     folder = node_clients.install_or_skip(options.folder, chromium.install, "the browser")
     # The last two change the sets and kill a node.
     *first, grows, fatal = [test for name, test in globals().items() if name.startswith("test_")]
-    walks = (*first, *console_stream_walks.TESTS, *console_rule_walks.TESTS, *console_form_walks.TESTS,
-             *console_sink_walks.TESTS, *console_fleet_walks.TESTS, grows, fatal)
+    walks = (*first, *console_stream_walks.TESTS, *console_rule_walks.TESTS, *console_start_walks.TESTS,
+             *console_form_walks.TESTS, *console_sink_walks.TESTS, *console_fleet_walks.TESTS, grows, fatal)
     tests = [test for test in walks if any(part in test.__name__ for part in options.tests or [""])]
     tests = [test for test in tests if not any(part in test.__name__ for part in options.without)]
     assert tests, "no test has such a name"

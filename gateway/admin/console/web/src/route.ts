@@ -1,7 +1,7 @@
 // Where the person is. All of it stands in the URL's fragment, so that every view, filter and page has a link.
 import { Store, useStore } from "./store";
 
-export type Query = Record<string, string | number | undefined>;
+export type Query = Record<string, string | string[] | number | undefined>;
 
 function current() {
   const [path = "", ...query] = location.hash.slice(2).split("?");
@@ -28,9 +28,11 @@ export const encode = (text: string) => (/^\.\.?$/.test(text) ? `@${text}` : enc
 /** The API's handle of a client, out of a link that anybody may have written. */
 export const handleOf = (part: string) => (/^@(\.\.?|[0-9a-f]{32})$/.test(part) ? part : encode(decode(part)));
 
-/** Leaves out what is empty. */
+/** Leaves out what is empty, and repeats the key for each item of a list. */
 export function withQuery(path: string, query: Query): string {
-  const pairs = Object.entries(query).flatMap(([key, value]) => (value ? `${key}=${encodeURIComponent(value)}` : []));
+  const pairs = Object.entries(query).flatMap(([key, values]) =>
+    [values].flat().flatMap((value) => (value ? `${key}=${encodeURIComponent(value)}` : [])),
+  );
   return pairs.length ? `${path}?${pairs.join("&")}` : path;
 }
 

@@ -1,10 +1,11 @@
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { peers } from "../hub/failover";
 import { useWatch } from "../hub/hooks";
+import { lookForManual } from "../hub/manual";
 import { messageOf } from "../hub/request";
 import { type Session, may, signOut } from "../hub/session";
 import { useStore } from "../store";
-import { Badge, Text, tell } from "../ui";
+import { Badge, Manual, Text, tell } from "../ui";
 import { switchTheme, theme } from "../ui/theme";
 import type { AlarmList } from "../views/alarms";
 import { type Entry, offeredGroups } from "./views";
@@ -20,6 +21,7 @@ export function Brand() {
 
 export function Menu({ person, current }: { person: Session; current?: Entry }) {
   const [open, setOpen] = useState(false);
+  useEffect(lookForManual, []);
   const others = useStore(peers)
     .nodes.map(({ name }) => name)
     .join(", ");
@@ -59,9 +61,12 @@ export function Menu({ person, current }: { person: Session; current?: Entry }) 
             <button onClick={() => signOut().catch((problem) => tell(messageOf(problem)))}>Sign out</button>
           )}
         </div>
-        <small>
-          <a href="console/licenses.txt">Licenses</a>
-        </small>
+        <div class="actions">
+          <Manual page="">Manual</Manual>
+          <small>
+            <a href="console/licenses.txt">Licenses</a>
+          </small>
+        </div>
       </div>
     </header>
   );

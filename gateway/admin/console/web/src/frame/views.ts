@@ -6,6 +6,7 @@ import { Audit } from "../views/audit";
 import { Clients } from "../views/clients/clients";
 import { Log } from "../views/log";
 import { Messages } from "../views/messages";
+import { Cluster } from "../views/overview/cluster";
 import { Overview } from "../views/overview/overview";
 import { Queues } from "../views/queues/queues";
 import { Topics } from "../views/topics";
@@ -25,12 +26,14 @@ const GROUPS: Record<string, Entry[]> = {
   Watch: [
     { label: "Overview", roots: ["overview"], Component: Overview },
     { label: "Alarms", roots: ["alarms"], Component: Alarms },
+    { label: "Cluster", roots: ["cluster"], Component: Cluster },
     { label: "Usage", roots: ["usage"], Component: fetched("Usage") },
     { label: "Log", roots: ["log"], Component: Log },
     { label: "Audit", roots: ["audit"], Component: Audit },
   ],
   Fleet: [
-    { label: "Clients", roots: ["clients", "refusals", "bans"], Component: Clients },
+    { label: "Connect", roots: ["connect"], Component: fetched("Connect") },
+    { label: "Clients", roots: ["clients", "refusals", "denials", "bans"], Component: Clients },
     { label: "Devices", roots: ["devices", "products"], Component: fetched("Devices") },
     { label: "Jobs", roots: ["jobs"], Component: fetched("Jobs") },
   ],

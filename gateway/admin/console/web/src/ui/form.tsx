@@ -4,6 +4,7 @@ import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { messageOf, refresh } from "../hub/request";
 import { go, here, useRoute } from "../route";
 import { Notice } from "./layout";
+import { Message } from "./text";
 
 export interface Field {
   name: string;
@@ -122,7 +123,7 @@ export function Form({ parts, fields = [], submit, danger, inline, run, children
       {fields.map((field) => (
         <Input key={field.name} {...field} />
       ))}
-      <Notice tone="bad">{problem}</Notice>
+      <Notice tone="bad">{problem && <Message of={problem} />}</Notice>
       <div class="actions end">
         {children}
         <button class={danger ? "primary danger" : inline ? "" : "primary"} aria-disabled={busy}>

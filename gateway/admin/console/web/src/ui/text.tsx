@@ -1,5 +1,7 @@
 // Small pieces of text. Whatever a client or an app has chosen is shown through <Text>.
 import type { ComponentChildren } from "preact";
+import { hasManual, manualUrl } from "../hub/manual";
+import { useStore } from "../store";
 import { number, time, visible } from "../text/format";
 
 export type Tone = "good" | "warn" | "bad" | "plain";
@@ -13,13 +15,50 @@ export function Text({ of, max = 600 }: { of: string; max?: number }) {
   );
 }
 
+/** A link to a page of the manual. If the manual is not installed, it shows `otherwise`. */
+export function Manual({
+  page,
+  otherwise,
+  children,
+}: {
+  page: string;
+  otherwise?: string;
+  children: string | string[];
+}) {
+  if (!useStore(hasManual)) return <>{otherwise}</>;
+  return (
+    <a href={manualUrl(page)} target="_blank">
+      {children}
+    </a>
+  );
+}
+
+/** A message of the hub, in which the names of the manual's pages become links. */
+export function Message({ of }: { of: string }) {
+  return (
+    <bdi dir="ltr" class="long">
+      {visible(of, 1000)
+        .split(/\b(docs(?:\/[\w-]+)+\.md)\b/)
+        .map((part, at) =>
+          at % 2 ? (
+            <Manual page={part.slice("docs/".length)} otherwise={part}>
+              {part}
+            </Manual>
+          ) : (
+            part
+          ),
+        )}
+    </bdi>
+  );
+}
+
 /** A remedy, which has commands between backticks. Not for a client's text, which could pose as one. */
 export function Sentence({ of }: { of: string }) {
   return (
     <>
       {visible(of, 1000)
         .split(/`(causeway [^`]*)`/)
-        .map((part, at) => (at % 2 ? <code class="command">{part}</code> : <span class="long">{part}</span>))}
+        .map((part, at) => (at % 2 ? <code class="command">{part}</code> : <Message of={part} />))}
     </>
   );
 }

@@ -1,20 +1,12 @@
 // Dark or light: as the system has it, until the person chooses.
 import { Store } from "../store";
+import { storage } from "./storage";
 
 const KEY = "causeway-theme";
 const system = matchMedia("(prefers-color-scheme: dark)");
 const ofSystem = () => (system.matches ? "dark" : "light");
 
 export const theme = new Store("");
-
-/** A browser may forbid it. */
-function storage(): Storage | undefined {
-  try {
-    return localStorage;
-  } catch {
-    return undefined;
-  }
-}
 
 function show(name = storage()?.getItem(KEY) ?? ofSystem()): void {
   document.documentElement.dataset.theme = name;

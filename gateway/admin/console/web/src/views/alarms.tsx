@@ -38,9 +38,9 @@ function placeOf({ kind, subject, node }: Alarm): string {
     budget_full: "#/usage",
     quota_full: "#/usage",
     rule_suspended: "#/rules",
-    node_away: "#/overview",
+    node_away: "#/cluster",
   };
-  return places[kind] ?? (node ? withQuery("#/log", { node }) : "#/overview");
+  return places[kind] ?? (node ? withQuery("#/log", { node }) : "#/cluster");
 }
 
 interface LossList {

@@ -6,13 +6,30 @@ import { bytes, count, duration, words } from "../../text/format";
 import { Action, Card, Facts, Loaded, Name, Preview, Sentence, Table, Text, Time, View, alarming } from "../../ui";
 import { startTrace } from "../trace/start";
 import { ban, clearInbox, endSession, kick, unsubscribe } from "./actions";
-import { Events } from "./events";
-import type { ClientDetails, ClientEvent, Connection } from "./model";
+import { Events, LatestDenial } from "./events";
+import {
+  type ClientDetails,
+  type ClientEvent,
+  type Connection,
+  Who,
+  clientLink,
+  deviceLink,
+  keyOf,
+  protocolOf,
+} from "./model";
+
+interface Why {
+  connected: boolean;
+  cause: string;
+  why: string;
+  /** The connection with this id, and those of the device whose key it is. */
+  connections?: (Connection & { client_id: string })[];
+  denial?: ClientEvent;
+}
 
 const NEVER_S = 0xffffffff;
 
 function ConnectionCard({ identity, counters, ...connection }: Connection) {
-  const device = identity.device && `${identity.product}/${identity.device}`;
   return (
     <Card title="Connection">
       <Facts
@@ -20,16 +37,16 @@ function ConnectionCard({ identity, counters, ...connection }: Connection) {
           Since: <Time ms={connection.connected_ms} />,
           From: connection.address,
           To: `node ${connection.node}, listener ${connection.listener}`,
-          Protocol: `${connection.protocol === "http" ? "HTTP" : `MQTT ${connection.protocol}`}${connection.websocket ? " over WebSocket" : ""}, ${connection.tls ? "with" : "without"} TLS`,
+          Protocol: `${protocolOf(connection)}, ${connection.tls ? "with" : "without"} TLS`,
           "Keep-alive": connection.keep_alive_s ? duration(connection.keep_alive_s) : "none",
           Login: identity.scheme,
           "User name": identity.username,
-          Device: device && <Name of={device} to={`#/devices/${device}`} />,
+          [identity.user ? "User" : "Device"]: deviceLink(keyOf(identity)),
           "Certificate ends": !!connection.certificate_end_ms && <Time ms={connection.certificate_end_ms} />,
           "It sent": `${count(counters.messages_in, "message")}, ${bytes(counters.bytes_in)}`,
           "It got": `${count(counters.messages_out, "message")}, ${bytes(counters.bytes_out)}`,
           "Denied publishes": alarming(counters.denied_publishes),
-          "Publishes without room": alarming(counters.refused_publishes ?? 0),
+          "Refused by a limit": alarming(counters.refused_publishes ?? 0),
           "Dropped at QoS 0": alarming(counters.dropped_qos0),
         }}
       />
@@ -43,6 +60,7 @@ function SessionCard({ session_expiry_s, will, ...client }: ClientDetails) {
     <Card title="Session">
       <Facts
         of={{
+          User: deviceLink(client.user),
           Home: `set ${client.set}`,
           Ends: session_expiry_s === NEVER_S ? "never" : client.expires_ms ? <Time ms={client.expires_ms} /> : life,
           Inbox: `${count(client.inbox_messages, "message")}, ${bytes(client.inbox_bytes)}`,
@@ -56,6 +74,25 @@ function SessionCard({ session_expiry_s, will, ...client }: ClientDetails) {
             "none"
           ),
         }}
+      />
+    </Card>
+  );
+}
+
+function OtherConnections({ rows }: { rows: NonNullable<Why["connections"]> }) {
+  return (
+    <Card title="Connections of this device under other client ids">
+      <Table
+        rows={rows}
+        id={(one) => one.client_id}
+        empty=""
+        columns={[
+          ["Client", (one) => clientLink(one.client_id), "wide"],
+          ["Who", (one) => <Who of={one} />, "wide"],
+          ["Since", (one) => <Time ms={one.connected_ms} />],
+          ["Node", (one) => one.node],
+          ["From", (one) => one.address, "wide"],
+        ]}
       />
     </Card>
   );
@@ -112,12 +149,15 @@ function Stored({ path, client }: { path: string; client: ClientDetails }) {
 export function Client({ handle }: { handle: string }) {
   const path = `/v1/clients/${handle}`;
   const details = useWatch<ClientDetails>(path);
-  const why = useWatch<{ connected: boolean; cause: string; why: string }>(`${path}/why`).data;
+  const why = useWatch<Why>(`${path}/why`).data;
   const history = useWatch<{ events: ClientEvent[] }>(`${path}/history`);
   const client = details.data;
   const id = client?.client_id ?? decode(handle);
-  // The sentence quotes the id and the history, in which a client could pose as a command.
-  const quoted = JSON.stringify([id, history.data?.events.map((event) => ({ ...event, remedy: "" }))]);
+  const others = why?.connections?.filter((one) => keyOf(one.identity) === id && one.client_id !== id) ?? [];
+  const connected = why?.connected && (client?.connected || !others.length);
+  // The sentence quotes ids, topics and the history, in which a client could pose as a command.
+  const events = [why?.denial, ...(history.data?.events ?? [])];
+  const quoted = JSON.stringify([id, why?.connections, events.map((event) => ({ ...event, remedy: "" }))]);
   const plain = !history.data || quoted.includes("`");
   return (
     <View
@@ -127,7 +167,7 @@ export function Client({ handle }: { handle: string }) {
         may("devices") && (
           <>
             <Action label="Trace" ask={() => startTrace(id)} />
-            {why?.connected && <Action label="Kick" look="danger" ask={() => kick(path)} />}
+            {connected && <Action label="Kick" look="danger" ask={() => kick(path)} />}
             {may("bans") && <Action label="Ban" look="danger" ask={() => ban(path)} />}
             {client && <Action label="End session" look="danger" ask={() => endSession(path, client.inbox_messages)} />}
           </>
@@ -136,10 +176,12 @@ export function Client({ handle }: { handle: string }) {
     >
       {/* No <Notice>: the sentence counts seconds, and a screen reader would read it out each time. */}
       {why && (
-        <p class={`notice ${why.cause === "connected" ? "good" : "warn"}`}>
+        <p class={`notice ${why.cause === "connected" && !why.denial ? "good" : "warn"}`}>
           {plain ? <Text of={why.why} /> : <Sentence of={why.why} />}
         </p>
       )}
+      {why?.denial?.denied && <LatestDenial event={why.denial} denied={why.denial.denied} />}
+      {others.length > 0 && <OtherConnections rows={others} />}
       {details.error?.status === 404 ? (
         <p class="muted">The hub holds no session for this id.</p>
       ) : (
@@ -147,8 +189,8 @@ export function Client({ handle }: { handle: string }) {
       )}
       <Card title="History">
         <Loaded from={history}>
-          {({ events }) => (
-            <Events events={events} empty="No node remembers a connection or an attempt with this id." />
+          {(all) => (
+            <Events events={all.events} own={id} empty="No node remembers a connection or an attempt with this id." />
           )}
         </Loaded>
       </Card>

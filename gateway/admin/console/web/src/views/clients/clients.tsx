@@ -4,7 +4,7 @@ import { Card, Filters, Loaded, Name, Pager, Table, Time, View, alarming } from 
 import { Bans } from "./bans";
 import { Client } from "./client";
 import { Events } from "./events";
-import { type ClientEvent, type ClientRow, Presence } from "./model";
+import { type ClientEvent, type ClientRow, Presence, Who } from "./model";
 
 function Sessions() {
   const { prefix, product, node, connected, backlog, dropped, after } = useRoute().query;
@@ -38,6 +38,7 @@ function Sessions() {
                 columns={[
                   ["Client", (client) => <Name of={client.client_id} to={`#/clients/${client.handle}`} />, "wide"],
                   ["State", (client) => <Presence connected={client.connected} />],
+                  ["Who", (client) => <Who of={client.connection} />, "wide"],
                   ["Since", (client) => <Time ms={client.connection?.connected_ms} />],
                   ["Node", (client) => client.connection?.node],
                   ["From", (client) => client.connection?.address, "wide"],
@@ -72,9 +73,24 @@ function Refusals() {
           {({ refusals }) => (
             <Events
               events={refusals}
-              ofMany
               empty="No such client was refused lately. If one is missing, check that it can reach a listener."
             />
+          )}
+        </Loaded>
+      </Card>
+    </>
+  );
+}
+
+function Denials() {
+  const { prefix } = useRoute().query;
+  return (
+    <>
+      <Filters fields={[{ name: "prefix", label: "Id, device or address begins with" }]} />
+      <Card>
+        <Loaded from={useWatch<{ denials: ClientEvent[] }>(withQuery("/v1/denials", { prefix }))}>
+          {({ denials }) => (
+            <Events events={denials} empty="No publish or subscription of such a client was denied lately." />
           )}
         </Loaded>
       </Card>
@@ -91,11 +107,13 @@ export function Clients() {
       tabs={[
         ["Sessions", "#/clients"],
         ["Refused", "#/refusals"],
+        ["Denied", "#/denials"],
         ["Bans", "#/bans"],
       ]}
     >
       {root === "clients" && <Sessions />}
       {root === "refusals" && <Refusals />}
+      {root === "denials" && <Denials />}
       {root === "bans" && <Bans />}
     </View>
   );

@@ -1,46 +1,123 @@
 // The registry (docs/devices/devices.md).
+import { useState } from "preact/hooks";
 import { useWatch } from "../../hub/hooks";
 import { may } from "../../hub/session";
-import { decode, useRoute } from "../../route";
-import { count } from "../../text/format";
-import { Action, Badge, Card, Filters, Loaded, Name, Notice, Pager, Table, View } from "../../ui";
-import { Enabled, Entry, Online, credentialsOf, tagsOf } from "./entry";
+import { type Query, decode, useRoute, withQuery } from "../../route";
+import { count, number } from "../../text/format";
+import {
+  type Column,
+  type Field,
+  Action,
+  Badge,
+  Card,
+  Filters,
+  Loaded,
+  Manual,
+  Name,
+  Notice,
+  Pager,
+  Table,
+  View,
+} from "../../ui";
+import { deviceLink } from "../clients/model";
+import { Enabled, Entry, Online, credentialsOf, lastSeenOf, tagsOf } from "./entry";
 import { addDevice, addProduct } from "./forms";
-import { type Product, namesOf, pathOf } from "./model";
-import { useDevices } from "./search";
+import type { Listed, Product } from "./model";
+import { isSearch, searchOf, useDevices } from "./search";
+
+const STATUS: Field = {
+  name: "online",
+  label: "Status",
+  options: [
+    ["", "Any"],
+    ["true", "Online"],
+    ["false", "Offline"],
+  ],
+};
+
+const SEEN: Field = {
+  name: "seen",
+  label: "Last seen",
+  options: [
+    ["", "Any time"],
+    ["1h", "Within an hour"],
+    ["1d", "Within a day"],
+    ["not-1d", "Not for a day"],
+    ["not-7d", "Not for a week"],
+    ["not-30d", "Not for 30 days"],
+    ["never", "Never"],
+  ],
+};
+
+/** A count reads every device, so it goes beyond its first request only if the person asks for that. */
+function useCounts(search: Query) {
+  const key = JSON.stringify(search);
+  const [wholly, countWholly] = useState("");
+  const { data, error, searching } = useDevices({ ...search, count: "true" }, wholly !== key);
+  const sum = (what: "all" | "online" | "disabled", product?: string) =>
+    (data?.counts ?? []).reduce((total, one) => total + (!product || one.product === product ? one[what] : 0), 0);
+  const sentence =
+    data &&
+    `${data.next ? "At least " : ""}${count(sum("all"), isSearch(search) ? "matching device" : "device")}: ` +
+      `${number(sum("online"))} online, ${number(sum("disabled"))} disabled.`;
+  const line = (
+    <div class="actions counts">
+      {sentence ? (
+        <b>{sentence}</b>
+      ) : (
+        <span class="muted">{error ? "The devices could not be counted." : "Counting…"}</span>
+      )}
+      {searching && <span class="muted">Counting…</span>}
+      {data?.next && !searching && <button onClick={() => countWholly(key)}>Count all</button>}
+    </div>
+  );
+  return { line, sum: data && !data.next && sum };
+}
+
+/** A column for each value of the shadow that the search has tested. */
+function matchedColumns(devices: Listed[]): Column<Listed>[] {
+  return Object.keys(devices[0]?.matched ?? {}).map((path) => [
+    path,
+    ({ matched }) =>
+      matched?.[path] == null ? <span class="muted">none</span> : <Name of={JSON.stringify(matched[path])} />,
+  ]);
+}
 
 function DeviceList({ products }: { products: Product[] }) {
-  const { product, search, online, after } = useRoute().query;
-  const list = useDevices({ product, search, online, after });
+  const { query } = useRoute();
+  const search = searchOf(query);
+  const list = useDevices({ ...search, after: query.after });
+  const counts = useCounts(search);
   function whyEmpty() {
     if (list.searching) return "None so far.";
-    if (search || online) return "No device matches.";
+    if (isSearch(search)) return "No device matches.";
     return products.length
       ? "There is no device here. Add one, or many with the command causeway device import."
       : "Every device belongs to a product, so create a product first.";
   }
+  const fields: (Field | false)[] = [
+    { name: "search", label: "Name or tag contains" },
+    {
+      name: "product",
+      label: "Product",
+      options: [["", "All"], ...products.map(({ name }): [string, string] => [name, name])],
+    },
+    { name: "tag", label: "Tags", example: "site=Lyon" },
+    (may("devices") || !!query.reported) && { name: "reported", label: "Reported state", example: "firmware=2.0" },
+    STATUS,
+    SEEN,
+    { name: "disabled", label: "Disabled", type: "checkbox" },
+  ];
   return (
     <>
-      <Filters
-        fields={[
-          { name: "search", label: "Name or tag contains" },
-          {
-            name: "product",
-            label: "Product",
-            options: [["", "All"], ...products.map(({ name }): [string, string] => [name, name])],
-          },
-          {
-            name: "online",
-            label: "Status",
-            options: [
-              ["", "Any"],
-              ["true", "Online"],
-              ["false", "Offline"],
-            ],
-          },
-        ]}
-      />
+      <Filters fields={fields.filter((field) => field !== false)} />
+      <small>
+        Tags and the reported state take conditions, separated by commas, such as{" "}
+        <code>firmware=2.*, battery&lt;20</code>.{" "}
+        <Manual page="devices/devices.md#search-and-count">See all conditions.</Manual>
+      </small>
       <Card>
+        {!list.error && counts.line}
         <Notice>{list.searching && `Searching. ${count(list.data?.examined ?? 0, "device")} so far…`}</Notice>
         <Loaded from={list}>
           {({ devices }) => (
@@ -49,12 +126,14 @@ function DeviceList({ products }: { products: Product[] }) {
               id={(device) => device.key}
               empty={whyEmpty()}
               columns={[
-                ["Device", ({ key }) => <Name of={key} to={`#/devices/${pathOf(namesOf(key))}`} />, "wide"],
+                ["Device", ({ key }) => deviceLink(key), "wide"],
                 [
                   "Status",
                   (device) =>
                     device.enabled === false ? <Badge tone="warn">disabled</Badge> : <Online online={device.online} />,
                 ],
+                devices.some((device) => "last_seen_ms" in device) && ["Last seen", lastSeenOf],
+                ...matchedColumns(devices),
                 ["Credentials", credentialsOf],
                 ["Tags", tagsOf, "wide"],
               ]}
@@ -68,8 +147,23 @@ function DeviceList({ products }: { products: Product[] }) {
 }
 
 function ProductList({ products }: { products: Product[] }) {
+  const { line, sum } = useCounts({});
+  const counted = (title: string, what: "all" | "online", online?: string): Column<Product> | false =>
+    !!sum && [
+      title,
+      ({ name }) => (
+        <a
+          href={withQuery("#/devices", { product: name, online })}
+          aria-label={`${title} of ${name}: ${sum(what, name)}`}
+        >
+          {number(sum(what, name))}
+        </a>
+      ),
+      "number",
+    ];
   return (
     <Card>
+      {products.length > 0 && line}
       <Table
         rows={products}
         id={(product) => product.name}
@@ -77,6 +171,8 @@ function ProductList({ products }: { products: Product[] }) {
         columns={[
           ["Product", (product) => <Name of={product.name} to={`#/products/${product.name}`} />, "wide"],
           ["State", (product) => <Enabled {...product} />],
+          counted("Devices", "all"),
+          counted("Online", "online", "true"),
           ["Logins", (product) => product.auth?.join(", ")],
           ["Description", (product) => product.description, "wide"],
         ]}

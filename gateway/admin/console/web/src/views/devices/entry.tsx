@@ -2,14 +2,14 @@
 import { useWatch } from "../../hub/hooks";
 import { change } from "../../hub/request";
 import { may } from "../../hub/session";
-import { go, withQuery } from "../../route";
+import { encode, go, useRoute, withQuery } from "../../route";
 import { count, words } from "../../text/format";
-import { type Question, Action, Badge, Card, Facts, Loaded, Name, Notice, Table, View } from "../../ui";
+import { type Question, Action, Badge, Card, Facts, Loaded, Name, Notice, Table, Time, View } from "../../ui";
 import { clientLink } from "../clients/model";
 import { Commands } from "./commands";
 import { renewDevice, renewProduct } from "./credentials";
 import { addDevice, edit } from "./forms";
-import { type Device, type DevicePage, type Product, type Registered, pathOf } from "./model";
+import { type Device, type DevicePage, type Listed, type Product, type Registered, pathOf } from "./model";
 import { Shadow } from "./shadow";
 
 export const tagsOf = ({ tags = {} }: Pick<Device, "tags">) =>
@@ -35,16 +35,16 @@ export function Online({ online }: { online?: boolean }) {
   return online ? <Badge tone="good">online</Badge> : online === false && <Badge>offline</Badge>;
 }
 
-function Connections({ of: { key: own, client_id } }: { of: Device }) {
-  const path = withQuery("/v1/devices", { prefix: own, presence: "true", max: 1 });
-  const listed = useWatch<DevicePage>(path).data?.devices.find(({ key }) => key === own);
-  const ids = listed?.online ? listed.client_ids : [own, client_id];
-  return (
-    <div class="actions">
-      <Online online={listed?.online} />
-      {ids?.map(clientLink)}
-    </div>
-  );
+export function lastSeenOf({ online, last_seen_ms }: Listed) {
+  if (last_seen_ms === undefined) return undefined;
+  if (online) return "now";
+  return last_seen_ms ? <Time ms={last_seen_ms} /> : <span class="muted">never</span>;
+}
+
+/** The device with its presence, which only a list has at every format level. */
+function useListed(key: string | false): Listed | undefined {
+  const path = key && withQuery("/v1/devices", { prefix: key, presence: "true", max: 1 });
+  return useWatch<DevicePage>(path || false).data?.devices.find((one) => one.key === key);
 }
 
 const toggle = (path: string, title: string, enabled: boolean): Question => ({
@@ -64,11 +64,19 @@ const remove = (path: string, title: string, list: string): Question => ({
   },
 });
 
-function factsOf(record: Device | Product) {
+function factsOf(record: Device | Product, listed?: Listed) {
   if ("key" in record) {
+    const ids = listed?.online ? listed.client_ids : [record.client_id];
     return {
       Product: <Name of={record.product} to={`#/products/${record.product}`} />,
-      "Connection and history": <Connections of={record} />,
+      Connection: (
+        <div class="actions">
+          <Online online={listed?.online} />
+          {ids?.map(clientLink)}
+        </div>
+      ),
+      "Last seen": listed && lastSeenOf(listed),
+      History: <a href={`#/clients/${encode(record.key)}`}>Connections, refusals and denials</a>,
       Credentials: credentialsOf(record),
       Tags: tagsOf(record),
     };
@@ -95,6 +103,8 @@ export function Entry({ area, names }: { area: "devices" | "products"; names: st
   const title = names.join("/");
   const answer = useWatch<Device | Product>(path);
   const known = answer.data;
+  const listed = useListed(area === "devices" && title);
+  const deciding = Number(useRoute().query.permission);
   const product = useWatch<Product>(
     area === "devices" && may(area) && `/v1/products/${pathOf(names.slice(0, 1))}`,
   ).data;
@@ -108,6 +118,11 @@ export function Entry({ area, names }: { area: "devices" | "products"; names: st
           <>
             {!("key" in known) && may("devices") && (
               <Action label="New device" look="primary" ask={() => addDevice([known])} />
+            )}
+            {"key" in known && (
+              <a class="button" href={withQuery("#/connect", { device: known.key })}>
+                How to connect
+              </a>
             )}
             <Action label="Edit" ask={() => edit(path, title, known)} />
             {("key" in known || known.registration?.enabled) && (
@@ -131,7 +146,7 @@ export function Entry({ area, names }: { area: "devices" | "products"; names: st
               <Facts
                 of={{
                   State: <Enabled {...record} />,
-                  ...factsOf(record),
+                  ...factsOf(record, listed),
                   ...Object.fromEntries(
                     Object.entries(record.limits ?? {}).map(([key, limit]) => [words(key), limit || null]),
                   ),
@@ -141,10 +156,14 @@ export function Entry({ area, names }: { area: "devices" | "products"; names: st
             {product?.shadows && <Shadow device={path} />}
             {product?.commands && <Commands device={path} />}
             <Card title="Permissions">
+              <Notice>
+                {deciding > 0 && `The denial named permission ${deciding}. The list may have changed since.`}
+              </Notice>
               <Table
-                rows={record.permissions ?? []}
+                rows={(record.permissions ?? []).map((one, at) => ({ ...one, number: at + 1 }))}
                 empty={area === "devices" ? "It has only those of its product." : "The product gives its devices none."}
                 columns={[
+                  ["Number", ({ number }) => (number === deciding ? <mark>{number}</mark> : number)],
                   ["Effect", (one) => <Badge tone={one.effect === "allow" ? "good" : "bad"}>{one.effect}</Badge>],
                   ["Action", (one) => one.action],
                   [

@@ -5,7 +5,7 @@ import { go, withQuery } from "../../route";
 import { pretty } from "../../text/json";
 import { type Question, Bound, Choices, Document, Input, More, Repeat, objectOf } from "../../ui";
 import { type Told, CredentialFields, reveal, waysOf } from "./credentials";
-import { type Device, type Product, pathOf } from "./model";
+import { type Device, type Product, SCHEMES, pathOf } from "./model";
 
 const NEW_PRODUCT = `{
   "auth": ["password"],
@@ -14,16 +14,6 @@ const NEW_PRODUCT = `{
     {"effect": "allow", "action": "subscribe", "topics": ["\${product}/\${device}/down/#"]}
   ]
 }`;
-
-const SCHEMES: [string, string][] = [
-  ["password", "Password"],
-  ["x509", "Certificate"],
-  ["psk", "Pre-shared key"],
-  ["hmac", "Signed user name"],
-  ["scram", "SCRAM"],
-  ["jwt", "JWT"],
-  ["http", "HTTP callback"],
-];
 
 const EFFECTS: [string, string][] = [
   ["allow", "Allow"],
@@ -202,6 +192,10 @@ export const edit = (path: string, title: string, { revision, ...record }: Devic
   submit: "Save",
   wide: true,
   body: "key" in record && <small>Secrets stay as they are while the JSON has their count in their place.</small>,
-  parts: <Document text={pretty(record)}>{"key" in record ? <DeviceFields /> : <ProductFields />}</Document>,
+  parts: (
+    <Document text={pretty({ ...record, last_seen_ms: undefined })}>
+      {"key" in record ? <DeviceFields /> : <ProductFields />}
+    </Document>
+  ),
   run: ({ document }) => change("PUT", withQuery(path, { revision }), objectOf(document)).then(() => "Saved."),
 });

@@ -27,16 +27,40 @@ export interface Device extends Registered {
   passwords?: number;
   certificates?: number;
   tags?: Record<string, string>;
+  /** Null: never. Absent below format level 18. */
+  last_seen_ms?: number | null;
+}
+
+export interface Listed extends Device {
+  online?: boolean;
+  client_ids?: string[];
+  /** The values of its shadow that a search has tested, by their paths. */
+  matched?: Record<string, unknown>;
 }
 
 export interface DevicePage {
-  devices: (Device & { online?: boolean; client_ids?: string[] })[];
+  devices: Listed[];
+  counts?: { product: string; all: number; online: number; disabled: number }[];
+  /** How many conditions were applied. A node before version 1.19 lacks it, and ignores them. */
+  conditions?: number;
   /** How many records were looked at. */
   examined?: number;
 }
+
+export const SCHEMES: [string, string][] = [
+  ["password", "Password"],
+  ["x509", "Certificate"],
+  ["psk", "Pre-shared key"],
+  ["hmac", "Signed user name"],
+  ["scram", "SCRAM"],
+  ["jwt", "JWT"],
+  ["http", "HTTP callback"],
+];
 
 /** The registry takes the colon of a name as it is. */
 export const pathOf = (names: string[]) => names.map(encode).join("/").replaceAll("%3A", ":");
 
 /** A product's name has no slash, but a device's may. */
 export const namesOf = (key: string) => [key.slice(0, key.indexOf("/")), key.slice(key.indexOf("/") + 1)];
+
+export const deviceUrl = (key: string) => `#/devices/${pathOf(namesOf(key))}`;

@@ -1,7 +1,7 @@
-// One page of devices. A request looks at a bounded number of them, so a search among many takes several.
+// Searches and counts of devices. A request looks at a bounded number of them, so a large fleet takes several.
 import { useLayoutEffect, useState } from "preact/hooks";
 import { type Answer, type Page, useWatch } from "../../hub/hooks";
-import { type Refusal, generation, request } from "../../hub/request";
+import { Refusal, generation, request } from "../../hub/request";
 import { type Query, withQuery } from "../../route";
 import { useStore } from "../../store";
 import type { DevicePage } from "./model";
@@ -9,26 +9,68 @@ import type { DevicePage } from "./model";
 const PAGE = 50;
 /** The stream would repeat a longer search every two seconds. */
 const WATCHED_MAX = 2000;
+/** A node before version 1.19 ignores these parameters, and lists devices that do not match. */
+const NEWER = ["tag", "reported", "enabled", "seen", "seen_since", "not_seen_since", "count"];
+const TOO_OLD =
+  "The node that answered is older than version 1.19, and cannot search or count like this. Open the console at an upgraded node.";
 
-type Found = Answer<DevicePage & Page> & { searching?: boolean };
+type Devices = DevicePage & Page;
+export type Found = Answer<Devices> & { searching?: boolean };
+
+/** Conditions are separated by commas, except within double quotes. */
+const conditionsIn = (text = "") => text.match(/(?:"[^"]*"|[^,])+/g)?.map((one) => one.trim());
+
+/** From the parameters of the view's link to those of GET /v1/devices. `seen` is "never", "7d" or "not-7d". */
+export function searchOf({
+  product,
+  search,
+  online,
+  disabled,
+  tag,
+  reported,
+  seen = "",
+}: Record<string, string>): Query {
+  const when =
+    seen === "never"
+      ? { seen: "false" }
+      : seen.startsWith("not-")
+        ? { not_seen_since: seen.slice(4) }
+        : { seen_since: seen };
+  const enabled = disabled && "false";
+  return { product, search, online, enabled, tag: conditionsIn(tag), reported: conditionsIn(reported), ...when };
+}
+
+const hasAny = (query: Query, keys: string[]) => keys.some((key) => [query[key]].flat().some(Boolean));
+
+export const isSearch = (query: Query) => hasAny(query, ["search", "online", ...NEWER]);
 
 const pathFor = (query: Query) => withQuery("/v1/devices", { presence: "true", max: PAGE, ...query });
 
-export function useDevices(query: Query): Found {
+const together = (before: Devices, page: Devices): Devices => ({
+  ...page,
+  devices: [...before.devices, ...page.devices],
+  counts: [...(before.counts ?? []), ...(page.counts ?? [])],
+  examined: (before.examined ?? 0) + (page.examined ?? 0),
+  missing_nodes: [...new Set([...(before.missing_nodes ?? []), ...(page.missing_nodes ?? [])])],
+});
+
+/** Reads on until a page of devices is full or the fleet ends. With `once`, it stops after one request. */
+export function useDevices(query: Query, once = false): Found {
   const path = pathFor(query);
-  const filtered = !!(query.search || query.online);
+  const filtered = isSearch(query);
+  const isIgnored = (page: Devices) => hasAny(query, NEWER) && page.conditions === undefined;
   const [found, setFound] = useState<Found & { path?: string }>({});
   useLayoutEffect(() => {
     if (!filtered) return;
     let wanted = true;
     async function search() {
-      let data: DevicePage & Page = { devices: [], next: query.after?.toString() };
+      let data: Devices = { devices: [], next: query.after?.toString() };
       for (let searching = true; searching && wanted;) {
         const rest = pathFor({ ...query, after: data.next, max: PAGE - data.devices.length });
-        const page = await request<DevicePage & Page>("GET", rest);
-        const devices = [...data.devices, ...page.devices];
-        data = { ...page, devices, examined: (data.examined ?? 0) + (page.examined ?? 0) };
-        searching = !!page.next && devices.length < PAGE;
+        const page = await request<Devices>("GET", rest);
+        if (isIgnored(page)) throw new Refusal(200, { error: TOO_OLD });
+        data = together(data, page);
+        searching = !once && !!page.next && data.devices.length < PAGE;
         if (wanted) setFound({ path, data, searching });
       }
     }
@@ -36,10 +78,13 @@ export function useDevices(query: Query): Found {
     return () => {
       wanted = false;
     };
-  }, [path, useStore(generation)]);
+  }, [path, once, useStore(generation)]);
   const read = found.path === path ? found : {};
-  const short = !!read.data && !read.searching && (read.data.examined ?? 0) <= WATCHED_MAX;
+  const done = !!read.data && !read.searching;
+  const short = done && (read.data?.examined ?? 0) <= WATCHED_MAX;
   const live = useWatch<DevicePage>((!filtered || short) && path);
-  if (!filtered || (short && live.data)) return live;
-  return { ...read, still: !!read.data && !read.searching && !short };
+  if (!filtered) return live;
+  // One watched request may end before the search would.
+  const whole = live.data && !isIgnored(live.data) && (!live.data.next || live.data.devices.length === PAGE);
+  return short && whole ? live : { ...read, still: done && !short };
 }

@@ -1,55 +1,16 @@
+// The view of the cluster: its nodes, its sets, and what has become of every message.
 import { useWatch } from "../../hub/hooks";
 import { may } from "../../hub/session";
 import { withQuery } from "../../route";
 import { bytes, count, duration, number } from "../../text/format";
-import { type Column, Badge, Card, Name, Table, Text } from "../../ui";
+import { type Column, Badge, Card, Facts, Loaded, Manual, Name, Table, Text, View } from "../../ui";
+import { Balance } from "./balance";
+import { Campuses } from "./campus";
 import { type Growth, GROWTH, GrowthButton, Progress } from "./growth";
-
-export interface Fsync {
-  mean_ms: number | null;
-  waiting_ms: number;
-}
-
-interface Node {
-  id: number;
-  name: string;
-  address: string;
-  version: string;
-  alive: boolean;
-  draining: boolean;
-  disk_low: boolean;
-  replicas: number;
-  leads: number;
-  uptime_s?: number;
-  connections?: number;
-  rates?: { received: number };
-  fsync?: Fsync;
-}
-
-interface Replica {
-  node: number;
-  role: string;
-  lag: number;
-  alive: boolean;
-}
-
-export interface Cluster {
-  nodes: Node[];
-  sets: {
-    set: number;
-    leader: number;
-    term: number;
-    commit_index: number;
-    replicas: Replica[];
-    slots?: number;
-    mirror_of?: number;
-    load?: number;
-    bytes?: number;
-  }[];
-}
+import { type Fsync, type Node, type Replica, type Summary, Charts, Health } from "./summary";
 
 /** A disk that hangs completes no fsync, and must not look idle. */
-export function latencyOf({ mean_ms, waiting_ms }: Fsync) {
+function latencyOf({ mean_ms, waiting_ms }: Fsync) {
   if (waiting_ms >= 1000) return <Badge tone="bad">waits {duration(waiting_ms / 1000)}</Badge>;
   return mean_ms === null ? "idle" : duration(mean_ms / 1000);
 }
@@ -85,7 +46,7 @@ const USAGES: Record<string, (of: Resources) => [share: number, text: string]> =
   Disk: (of) => [1 - of.disk_free_bytes / of.disk_total_bytes, `${bytes(of.disk_free_bytes)} free`],
 };
 
-export function Nodes({ nodes }: Cluster) {
+function Nodes({ nodes }: Summary) {
   const resources = useWatch<{ nodes: Resources[] }>("/v1/cluster/resources").data?.nodes;
   const usages = Object.entries(USAGES).map(([what, read]): Column<Node> => [
     what,
@@ -108,9 +69,11 @@ export function Nodes({ nodes }: Cluster) {
             (node) => (
               <>
                 <Name of={node.name} to={withQuery("#/log", { node: node.name })} /> {stateOf(node)}
-                <small>
-                  <Text of={node.address} />
-                </small>
+                {node.has_links !== false && (
+                  <small>
+                    <Text of={node.address} />
+                  </small>
+                )}
               </>
             ),
             "wide",
@@ -128,7 +91,7 @@ export function Nodes({ nodes }: Cluster) {
   );
 }
 
-export function Sets({ nodes, sets }: Cluster) {
+function Sets({ nodes, sets }: Summary) {
   const growth = useWatch<Growth>(GROWTH).data;
   const nameOf = (id: number) => nodes.find((node) => node.id === id)?.name ?? String(id);
   const replica = ({ node, role, lag, alive }: Replica) => (
@@ -140,6 +103,10 @@ export function Sets({ nodes, sets }: Cluster) {
   );
   return (
     <Card title="Sets" actions={growth && may("cluster") && <GrowthButton {...growth} />}>
+      <p class="muted">
+        A set is a shard of the hub's data, with its own replicated log.{" "}
+        <Manual page="concepts/sets-and-sites.md">Read about sets.</Manual>
+      </p>
       {growth && <Progress {...growth} />}
       <Table
         rows={sets}
@@ -156,5 +123,34 @@ export function Sets({ nodes, sets }: Cluster) {
         ]}
       />
     </Card>
+  );
+}
+
+export function Cluster() {
+  const summary = useWatch<Summary>("/v1/overview");
+  return (
+    <View title="Cluster" actions={summary.data?.cluster && <Name of={summary.data.cluster} />}>
+      <Loaded from={summary}>
+        {(all) => (
+          <>
+            <Health {...all} />
+            <Campuses />
+            <Nodes {...all} />
+            <Sets {...all} />
+            <Facts
+              look="tiles"
+              of={{
+                "Fsync latency": latencyOf(all.fsync),
+                Sessions: all.totals.sessions,
+                Subscriptions: all.totals.subscriptions,
+                "Retained messages": all.totals.retained,
+              }}
+            />
+            <Charts of={({ fsync_ms }) => ({ "Fsync latency in ms": { "Slowest node": fsync_ms } })} />
+            <Balance {...all} />
+          </>
+        )}
+      </Loaded>
+    </View>
   );
 }

@@ -3,7 +3,7 @@ import type { Place } from "../../editor/editor";
 import { here, replace, useRoute } from "../../route";
 import { useStore } from "../../store";
 import { count, visible } from "../../text/format";
-import { type Question, type Tone, Action, Card, Notice, Text } from "../../ui";
+import { type Question, type Tone, Action, Card, Message, Notice } from "../../ui";
 import { Code, useChecked } from "../../ui/code";
 import { check, draft, review, reviewCanary } from "./draft";
 import { type Check, type Diagnostic, type RuleFile, type RuleSets, activeFiles } from "./model";
@@ -33,7 +33,7 @@ export function Findings({ of: { errors, hints = [], tests }, show }: { of: Chec
             {visible(one.file)}:{one.line}:{one.column}
           </button>
         )}{" "}
-        <Text of={one.message} />
+        <Message of={one.message} />
       </Notice>
     ));
   return (

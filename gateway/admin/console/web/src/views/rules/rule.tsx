@@ -5,7 +5,19 @@ import { messageOf } from "../../hub/request";
 import { go, withQuery } from "../../route";
 import { useStore } from "../../store";
 import { placeOf, pretty, spanAt } from "../../text/json";
-import { type Question, type Values, Action, Bound, Card, Document, Form, More, Notice, Switch } from "../../ui";
+import {
+  type Question,
+  type Values,
+  Action,
+  Bound,
+  Card,
+  Document,
+  Form,
+  Message,
+  More,
+  Notice,
+  Switch,
+} from "../../ui";
 import { Loaded, show, useDocument } from "../../ui";
 import { Code, useChecked } from "../../ui/code";
 import { type SinkKinds, KINDS_PATH } from "../sinks/kinds";
@@ -63,7 +75,7 @@ function RuleFields({ faults, known }: { faults: Diagnostic[]; known: Known }) {
           faults={faults}
           onChange={(sql) => set(["sql"], sql)}
         />
-        <Notice tone="bad">{faults[0]?.message}</Notice>
+        <Notice tone="bad">{faults[0] && <Message of={faults[0].message} />}</Notice>
       </fieldset>
       <Actions list="actions" label="Actions" noun="action" known={known} />
       <More label="When the rule fails" keys={["error_actions"]}>
