@@ -7,6 +7,8 @@ causeway_add_test(spec_coverage COMMAND ${checks}/spec_coverage --missing)
 causeway_add_test(layers COMMAND ${checks}/layers ${PROJECT_SOURCE_DIR})
 causeway_add_test(docs COMMAND ${checks}/docs)
 causeway_add_test(docs_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/docs_test.py)
+causeway_add_test(reference_current SECONDS 10
+                  COMMAND ${PROJECT_SOURCE_DIR}/scripts/reference --check $<TARGET_FILE:causeway>)
 causeway_add_test(sizes COMMAND ${checks}/sizes ${PROJECT_SOURCE_DIR})
 causeway_add_test(sizes_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sizes_test.py)
 causeway_add_test(runs_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/runs_test.py ${PROJECT_BINARY_DIR})

@@ -35,7 +35,7 @@ struct Setting {
     std::string_view key;  // It ends in its unit: _s, _ms or _bytes.
     Member member;
     std::string_view label;    // in the console
-    std::string_view meaning;  // full sentences in Markdown, with links from docs/
+    std::string_view meaning;  // full sentences in Markdown, with links from docs/reference/
     Range range{};
     std::string_view unset{};    // what zero, null or an empty value means
     std::string_view group{};    // its card in the console

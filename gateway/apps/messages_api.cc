@@ -10,6 +10,7 @@
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"
 #include "core/message/usage.h"
+#include "gateway/apps/descriptions.h"
 #include "gateway/apps/publish_options.h"
 #include "gateway/http/json_body.h"
 #include "gateway/queues/api/marking.h"
@@ -43,8 +44,9 @@ Publish publish_of(const PublishOptions& options) {
 MessagesApi::MessagesApi(Submitter& submitter, Marking& marking, Authorizer& authorizer, Routes& routes,
                          shadow::FeaturesOf features_of)
     : submitter_(submitter), marking_(marking), authorizer_(authorizer), features_of_(std::move(features_of)) {
+    routes.describe(kPublishDescriptions);
     routes.add(
-        "reference/api.md",
+        "reference/client-api.md",
         {{"POST /v1/publish",
           {access::Need::kPublish, Area::kPublish},
           by(this, &MessagesApi::publish),

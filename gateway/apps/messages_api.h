@@ -1,4 +1,4 @@
-// Publishes by HTTP (docs/reference/api.md, "Publish"). Inside this module; its loop.
+// Publishes by HTTP (docs/reference/client-api.md). Inside this module; its loop.
 #pragma once
 
 #include <cstdint>

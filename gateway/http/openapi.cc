@@ -7,6 +7,7 @@
 #include <absl/strings/str_split.h>
 
 #include "core/base/check.h"
+#include "core/base/concat.h"
 #include "gateway/http/json_body.h"
 #include "gateway/http/routes.h"
 
@@ -117,7 +118,21 @@ Json parameters_of(const Route& route) {
     return all;
 }
 
-Json operation_of(const Route& route) {
+// The route's section of the descriptions, if it has one, and then the name of its page.
+std::string route_description(const Routes& routes, const Route& route) {
+    const std::string heading = concat("\n# ", route.method, " ", route.path, "\n");
+    std::string section;
+    for (std::string_view text : routes.descriptions()) {
+        if (const std::size_t at = text.find(heading); at != std::string_view::npos) {
+            text.remove_prefix(at + heading.size());
+            text = text.substr(0, text.find("\n# "));
+            section = concat(text.substr(0, text.find_last_not_of('\n') + 1), "\n\n");
+        }
+    }
+    return concat(section, "See docs/", route.page, ".");
+}
+
+Json operation_of(const Routes& routes, const Route& route) {
     const Row& row = route.row;
     std::string id = absl::AsciiStrToLower(std::string(row.summary));
     std::erase_if(id, [](char c) { return c == ',' || c == '\''; });
@@ -132,9 +147,10 @@ Json operation_of(const Route& route) {
     Json json{
         {"operationId", id},
         {"summary", row.summary},
-        {"description", "See docs/" + std::string(route.page) + "."},
+        {"description", route_description(routes, route)},
         {"tags", {route.segments[route.segments.size() > 1 ? 1 : 0]}},
         {"parameters", parameters_of(route)},
+        {"x-order", &route - routes.all().data()},
         {"x-right", access::name(row.right.need)},
         {"responses", {{"2XX", done}, {"default", {{"$ref", "#/components/responses/Refusal"}}}}}};
     if (row.right.area) {
@@ -153,7 +169,7 @@ void add_paths(const Routes& routes, const Json& servers, Json& file) {
     for (const Route& route : routes.all()) {
         if (!route.row.summary.empty()) {
             Json& path = file["paths"][std::string(route.path)];
-            path[absl::AsciiStrToLower(std::string(route.method))] = operation_of(route);
+            path[absl::AsciiStrToLower(std::string(route.method))] = operation_of(routes, route);
             if (!servers.is_null()) {
                 path["servers"] = servers;
             }

@@ -11,6 +11,21 @@
 //
 // A query is written like the inside of an object. An answer may always have more keys. If the
 // query is only `limit`, the first list of the answer is cut to it.
+//
+// The text for Routes::describe() is Markdown, with a section for each route. The manual's pages
+// are made from it (scripts/reference), which turns the three lists into tables:
+//
+//   # POST /v1/things/{id}
+//   Paragraphs, and examples that are indented by four spaces. The path of a page becomes a link.
+//
+//   Request:
+//   - `?max`, `size`: What a parameter of the query means, or a key of the body.
+//
+//   Answer:
+//   - `count`: What a key of the answer means.
+//
+//   Statuses:
+//   - 409: What causes it.
 #pragma once
 
 #include <string>

@@ -93,7 +93,7 @@ struct ApiLatencies {
 
 struct Route {
     Row row;
-    std::string_view page;  // in docs
+    std::string_view page;  // the page below docs/ that lists it
     LatencyCounts ApiLatencies::*timed;
     std::string_view method{};
     std::string_view path{};
@@ -114,6 +114,8 @@ class Routes {
 public:
     void add(std::string_view page, std::initializer_list<Row> rows,
              LatencyCounts ApiLatencies::*timed = &ApiLatencies::other);
+    // Effect: the OpenAPI file has the descriptions in this literal. openapi.h explains its form.
+    void describe(std::string_view descriptions) { descriptions_.push_back(descriptions); }
     // Effect: other shapes may name this one.
     void define(std::string_view name, std::string_view shape) {
         shapes_[name] = {std::string(shape)};
@@ -133,6 +135,9 @@ public:
 
     [[nodiscard]] const std::vector<Route>& all() const { return routes_; }
     [[nodiscard]] const std::map<std::string_view, Shape>& shapes() const { return shapes_; }
+    [[nodiscard]] const std::vector<std::string_view>& descriptions() const {
+        return descriptions_;
+    }
     [[nodiscard]] const ApiLatencies& latencies() const { return latencies_; }
 
 private:
@@ -144,6 +149,7 @@ private:
 
     std::vector<Route> routes_;
     std::map<std::string_view, Shape> shapes_;
+    std::vector<std::string_view> descriptions_;
     ApiLatencies latencies_;
 };
 

@@ -4,6 +4,7 @@
 
 #include <absl/strings/str_join.h>
 
+#include "gateway/shadows/descriptions.h"
 #include "gateway/shadows/fleet_request.h"
 
 namespace causeway::api {
@@ -64,7 +65,8 @@ void add_job_routes(FleetApi& api, Routes& routes) {
     constexpr Right kSteer = changes(Area::kDevices);
     // clang-format off
     routes.define("FleetJob", "{name! state! reason product! command! stage!:int devices!:{}}");
-    routes.add("devices/commands.md", {
+    routes.describe(kFleetDescriptions);
+    routes.add("reference/device-api.md", {
         {"GET /v1/jobs?limit", kReader, with(does::list_jobs), "List jobs for devices",
          "{jobs!:[FleetJob] missing_sets!:[int]}"},
         {"PUT /v1/jobs/{job}", kSteer, with(does::start_job), "Start a job for devices", "FleetJob",
@@ -98,7 +100,7 @@ void add_fleet_routes(FleetApi& api, Routes& routes) {
     routes.define("Shadow", "{state:{} metadata:{} version!:int timestamp!:int clientToken}");
     routes.define("Command",
         "{id! name! device! state! payload:any result:any job expires_ms!:int ended_ms:int}");
-    routes.add("devices/shadows.md", {
+    routes.add("reference/device-api.md", {
         {"GET /v1/devices/{product}/{device}/shadows?limit", kUser, with(kReadShadow, does::list_shadows),
          "List a device's shadows", "{shadows!:[{name! version!:int}]}"},
         {"GET /v1/devices/{product}/{device}/shadow?name", kUser,
@@ -109,7 +111,7 @@ void add_fleet_routes(FleetApi& api, Routes& routes) {
         {"DELETE /v1/devices/{product}/{device}/shadow?name version:int", kUser,
          with(kWriteShadow, does::delete_shadow), "Delete a shadow", "Shadow"},
     });
-    routes.add("devices/commands.md", {
+    routes.add("reference/device-api.md", {
         {"POST /v1/devices/{product}/{device}/commands", kUser, with(kCallDevice, does::call),
          "Call a device", "Command", "{name! payload:any id expiry_s:1..2592000 wait_s:0..30}"},
         {"GET /v1/devices/{product}/{device}/commands?state after max:1..1000", kUser,

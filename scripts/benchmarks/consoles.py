@@ -3,7 +3,7 @@
   scripts/bench consoles --consoles 50
 
 Each console signs in at the first node with a token of its own, and watches the overview, the alarms and one more view.
-docs/apps/live.md has the method.
+docs/bench/method.md has the method.
 """
 import argparse
 import contextlib

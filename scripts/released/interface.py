@@ -11,6 +11,10 @@ WHOLE_PATH = r"/(?:v1/|healthz|livez|readyz|metrics|sqs)"
 FLAG = r"--?[a-z][a-z0-9-]*"
 # The pages for users, which were all in one folder before 1.19.
 MANUAL = r"docs/(?:(?:start|concepts|devices|apps|rules|operate|reference)/)?[^/]*\.md"
+# Since 1.19 these pages list every route, as scripts/reference has read it from the program.
+API_PAGES = r"docs/reference/\w+-api\.md"
+METRIC_SOURCES = r"(?!rules/destination/)(?:gateway|rules|cluster)/.*\.cc"
+METRIC = r'"(?:# TYPE )?(causeway_\w+)'
 
 
 def listed() -> list[str]:
@@ -90,17 +94,21 @@ def routes_in(page: str) -> Iterator[str]:
             yield from _routes_in_row(row.split("|")[1].strip(), base)
 
 
-def _routes(commit: str) -> Iterator[str]:
-    for page in _files(commit, MANUAL):
-        yield from routes_in(page)
+def routes_listed_in(api_page: str) -> list[str]:
+    return [f"route {one}" for one in re.findall(rf"^\| `((?:{METHOD}) /\S+)` \| \[", api_page, re.MULTILINE)]
+
+
+def _routes(commit: str) -> list[str]:
+    generated = [route for page in _files(commit, API_PAGES) for route in routes_listed_in(page)]
+    return generated or [route for page in _files(commit, MANUAL) for route in routes_in(page)]
 
 
 def of_release(commit: str, program: str | None) -> set[str]:
     [configuration] = _files(commit, r"docs/(?:reference/)?configuration\.md")
-    code = "\n".join(_files(commit, r"(?!rules/destination/)(?:gateway|rules|cluster)/.*\.cc"))
+    code = "\n".join(_files(commit, METRIC_SOURCES))
     return {*(commands_in_help(program) if program else _commands_in_sources(commit)), *_routes(commit),
             *(f"key {key}" for key in re.findall(r"^\| `([a-z][^`]*)` \|", configuration, re.MULTILINE)),
-            *(f"metric {name}" for name in re.findall(r'"(?:# TYPE )?(causeway_\w+)', code))}
+            *(f"metric {name}" for name in re.findall(METRIC, code))}
 
 
 def add(commit: str, program: str | None) -> None:

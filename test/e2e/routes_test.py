@@ -52,16 +52,21 @@ def test_the_file_and_the_manual_have_the_same_routes():
     assert len({one["operationId"] for one in operations.values()}) == len(operations)
     for name, one in operations.items():
         assert [each["name"] for each in one["parameters"] if each["in"] == "path"] == re.findall(r"{(\w+)}", name)
-        assert (interface.ROOT / re.search(r"docs/\S+\.md", one["description"])[0]).exists(), name
+        assert (interface.ROOT / re.search(r"(docs/\S+\.md)\.$", one["description"])[1]).exists(), name
 
     def operation_of(route):
         fitting = [name for name in operations if re.fullmatch(re.sub(r"{\w+}", "[^/]+", name), route)]
         return min(fitting, default=None)  # a word goes before a {name}
-    written = {line.removeprefix("route ") for page in (interface.ROOT / "docs").glob("*/*.md")
-               if re.fullmatch(interface.MANUAL, str(page.relative_to(interface.ROOT)))
-               for line in interface.routes_in(page.read_text()) if " /sqs" not in line}
-    assert not (unknown := {route for route in written if not operation_of(route)}), f"not in the file: {unknown}"
-    assert not (missing := set(operations) - set(map(operation_of, written))), f"not in the manual: {missing}"
+
+    def routes_by(read, pattern):
+        return {line.removeprefix("route ") for page in (interface.ROOT / "docs").glob("*/*.md")
+                if re.fullmatch(pattern, str(page.relative_to(interface.ROOT)))
+                for line in read(page.read_text()) if " /sqs" not in line}
+    mentioned = routes_by(interface.routes_in, interface.MANUAL)
+    assert not (unknown := {route for route in mentioned if not operation_of(route)}), f"not in the file: {unknown}"
+    # The routes that a release must keep are read from these lists.
+    listed = routes_by(interface.routes_listed_in, interface.API_PAGES)
+    assert listed == set(operations), f"run scripts/reference, which lists {listed ^ set(operations)}"
 
 
 def test_every_role_and_request():

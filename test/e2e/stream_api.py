@@ -1,4 +1,4 @@
-"""Streams by the HTTP API (docs/apps/stream-api.md), for the tests. `hub` is a hub or a node of a cluster."""
+"""Streams by the HTTP API (docs/reference/stream-api.md), for the tests. `hub` is a hub or a node of a cluster."""
 import base64
 
 from hub import wait_until

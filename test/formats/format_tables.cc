@@ -280,8 +280,8 @@ std::vector<Table> setting_tables() {
     const std::string console = "../../gateway/admin/console/web/src/hub/settings.ts";
     queues::Definition queue;
     streaming::Settings stream;
-    return {{"../apps/queue-api.md", "settings", manual_table(table_of(queue))},
-            {"../apps/stream-api.md", "settings", manual_table(table_of(stream))},
+    return {{"../reference/queue-api.md", "settings", manual_table(table_of(queue))},
+            {"../reference/stream-api.md", "settings", manual_table(table_of(stream))},
             {"../rules/postgresql.md", "postgres", sink_table("postgres")},
             {"../rules/mysql.md", "mysql", sink_table("mysql")},
             {"../rules/kafka.md", "kafka", sink_table("kafka")},

@@ -10,6 +10,7 @@
 
 #include "cluster/node/node.h"
 #include "core/io/timer.h"
+#include "gateway/admin/alarms/descriptions.h"
 #include "gateway/admin/alarms/forms.h"
 #include "gateway/admin/alarms/judge.h"
 #include "gateway/admin/alarms/node_watcher.h"
@@ -78,7 +79,8 @@ Alarms::Keeper::Keeper(const Parts& parts, const Options& options, Sources sourc
       timer_(parts.loop, [this] { look(); }),
       own_judge_(options),
       judge_(options) {
-    parts.routes.add("reference/alarms.md",
+    parts.routes.describe(kAlarmDescriptions);
+    parts.routes.add("reference/monitoring-api.md",
                      {{"GET /v1/alarms?limit", api::kReader, api::by(this, &Keeper::answer),
                        "List alarms", "{alarms!:[{}]}"}});
     parts.questions.add(kQuestion, [this](std::string_view clearing, api::Questions::Reply reply) {

@@ -221,10 +221,12 @@ std::string listing_of(const Book& book, const std::string& note, const Clearing
 
 std::string metrics_of(const Book& book, bool replicated) {
     std::string text = absl::StrCat(
-        "# HELP causeway_alarms_replicated 0: this node lists what it sees itself\n"
+        "# HELP causeway_alarms_replicated 0 if this node shows only the alarms that it sees "
+        "itself\n"
         "# TYPE causeway_alarms_replicated gauge\ncauseway_alarms_replicated ",
         replicated ? 1 : 0,
-        "\n# HELP causeway_alarms Alarms that are raised in the cluster\n"
+        "\n# HELP causeway_alarms Alarms that are raised in the cluster. Take the maximum over the "
+        "nodes\n"
         "# TYPE causeway_alarms gauge\n");
     std::map<std::pair<Kind, Severity>, std::size_t> counts;
     for (const auto& [id, alarm] : book.raised) {

@@ -31,7 +31,7 @@ std::string GrowthFacts::metrics() const {
     };
     gauge("causeway_growth_sets", "Sets that own slots", progress.sets);
     gauge("causeway_growth_target_sets", "Sets that are wanted", progress.wanted);
-    gauge("causeway_growth_left_bytes", "What splits have yet to copy", progress.left_bytes);
+    gauge("causeway_growth_left_bytes", "Bytes that splits have yet to copy", progress.left_bytes);
     gauge("causeway_growth_failed_tries", "Splits that were given up in a row", failed_tries);
     return text;
 }

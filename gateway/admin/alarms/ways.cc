@@ -45,10 +45,17 @@ std::string way_metrics(const state::FiguresBySet& sets) {
             }
         }
     };
-    gauge("causeway_way_items", "Items that wait in one set for another", &WayFigures::items, 1);
-    gauge("causeway_way_bytes", "Bytes that wait in one set for another", &WayFigures::bytes, 1);
-    gauge("causeway_way_age_seconds", "How long the oldest item has waited", &WayFigures::age_ms,
-          1'000);
+    gauge("causeway_way_items",
+          "Items that waited in one set for another when the alarms last looked. An empty channel "
+          "has no series. Labels: from, to",
+          &WayFigures::items, 1);
+    gauge("causeway_way_bytes",
+          "Bytes that waited in one set for another when the alarms last looked. Labels: from, to",
+          &WayFigures::bytes, 1);
+    gauge("causeway_way_age_seconds",
+          "How long this leader has seen the oldest item wait in one set for another. Labels: "
+          "from, to",
+          &WayFigures::age_ms, 1'000);
     return text;
 }
 

@@ -6,6 +6,7 @@
 #include "gateway/admin/api/audit_api.h"
 #include "gateway/admin/api/backup_api.h"
 #include "gateway/admin/api/cluster_api.h"
+#include "gateway/admin/api/descriptions_of_cluster.h"
 #include "gateway/admin/api/devices_api.h"
 #include "gateway/admin/api/documents_api.h"
 #include "gateway/admin/api/memory.h"
@@ -102,17 +103,20 @@ void Api::add_routes(const std::string& version) {
                                               health_answer({}, {"node: a thread does not answer"}),
                                               by(this, &Api::health));
     // clang-format off
-    parts_.routes.add("reference/api.md", {
+    parts_.routes.describe(kNodeDescriptions);
+    parts_.routes.add("reference/monitoring-api.md", {
         {"GET /healthz", kAnybody, show_health, "Show health",
          "{status! serving!:bool disk_low!:bool problems!:[text] sets!:[{}]}"},
         {"GET /metrics?old_names:bool", kReader, by(this, &Api::metrics), "Show metrics",
          "text/plain"},
         {"GET /v1/memory", kReader, by(this, &Api::memory), "Show memory",
          "{resident_bytes!:int parts!:[{part! count:int bytes!:int}]}"},
-        {"GET /v1/queues?limit", kReader, by(lists_.get(), &WholeLists::queues), "List queues",
-         "{queues!:[{name!}] missing_sets!:[int]}"},
         {"GET /v1/openapi.json", {access::Need::kKnown}, describe, "Describe the API",
          "{openapi! info!:{} paths!:{}}"},
+    });
+    parts_.routes.add("reference/queue-api.md", {
+        {"GET /v1/queues?limit", kReader, by(lists_.get(), &WholeLists::queues), "List queues",
+         "{queues!:[{name!}] missing_sets!:[int]}"},
     });
     // clang-format on
     add_audit_routes(parts_.routes, parts_.log);

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "gateway/admin/api/descriptions_of_access.h"
 #include "gateway/admin/api/time_text.h"
 #include "gateway/http/json_body.h"
 
@@ -62,7 +63,8 @@ void add_audit_routes(Routes& routes, audit::Log* log) {
     const auto answer = [log](Call& call) {
         answer_audit(call.loop, log, call.request, std::move(call.responder));
     };
-    routes.add("reference/api.md",
+    routes.describe(kAuditDescriptions);
+    routes.add("reference/access-api.md",
                {{"GET /v1/audit?from:int max:1..1000", kReader, answer, "Read the audit log",
                  "{first!:int last!:int hash! records!:[{}] times!:[text]}"}});
 }

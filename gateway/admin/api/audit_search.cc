@@ -12,6 +12,7 @@
 
 #include "core/base/digits.h"
 #include "core/io/loop.h"
+#include "gateway/admin/api/descriptions_of_access.h"
 #include "gateway/http/json_body.h"
 
 namespace causeway::api {
@@ -213,7 +214,8 @@ void add_audit_search(io::Loop& loop, Routes& routes, Questions& questions,
                                       std::move(call.responder))
             ->ask();
     };
-    routes.add("reference/api.md",
+    routes.describe(kAuditSearchDescriptions);
+    routes.add("reference/access-api.md",
                {{"GET /v1/audit/search?rule who text node since_ms:int until_ms:int "
                  "all:bool limit:1..1000 after",
                  kReader, search, "Search all audit logs", "{records!:[{}]}"}});

@@ -1,5 +1,5 @@
 // GET /v1/audit/search: the audit logs of all nodes as one list, newest first
-// (docs/reference/api.md, "Audit log"). Admin loop.
+// (docs/reference/access-api.md). Admin loop.
 #pragma once
 
 #include <functional>

@@ -4,6 +4,7 @@
 
 #include "core/base/digits.h"
 #include "core/crypto/crypto.h"
+#include "gateway/admin/api/descriptions_of_cluster.h"
 #include "gateway/admin/backup/manifest.h"
 #include "gateway/http/json_body.h"
 
@@ -72,7 +73,8 @@ void add_backup_routes(Routes& routes, node::Node& node) {
     };
     constexpr Right kCutter{.change = true, .secrets = true};
     // clang-format off
-    routes.add("reference/api.md", {
+    routes.describe(kBackupDescriptions);
+    routes.add("reference/cluster-api.md", {
         {"POST /v1/backups?keep_log base", kCutter, step, "Take a cut",
          "{id:any sets:[{}]}", "{}"},
         {"GET /v1/backups/{id}?part! at:int", {.secrets = true}, step, "Read a cut",

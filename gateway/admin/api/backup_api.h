@@ -1,5 +1,5 @@
 // /v1/backups: a cut of the cluster is taken, read piece by piece, and let go
-// (docs/reference/api.md, "Backups"). Admin loop.
+// (docs/reference/cluster-api.md). Admin loop.
 #pragma once
 
 #include "cluster/node/node.h"

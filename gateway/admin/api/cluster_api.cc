@@ -8,6 +8,7 @@
 #include "cluster/members/address.h"
 #include "cluster/members/problems.h"
 #include "cluster/members/upgrade.h"
+#include "gateway/admin/api/descriptions_of_cluster.h"
 #include "gateway/admin/api/documents_api.h"
 #include "gateway/admin/api/growth_api.h"
 #include "gateway/http/json_body.h"
@@ -276,7 +277,8 @@ ClusterApi::ClusterApi(io::Loop& loop, node::Node& node, Routes& routes)
     constexpr Right kSteer = changes(Area::kCluster);
     const auto use = [this](auto method) { return with_body(std::bind_front(method, this)); };
     // clang-format off
-    routes.add("reference/api.md", {
+    routes.describe(kClusterDescriptions);
+    routes.add("reference/cluster-api.md", {
         {"GET /v1/cluster", kReader, by(this, &ClusterApi::show), "Show the cluster",
          "{cluster! healthy!:bool level!:int nodes!:[{id!:int name!}] sets!:[{set!:int}] "
          "survives!:{nodes!:int zones!:[{zone! survives!:bool lost_sets!:[int]}]}}"},

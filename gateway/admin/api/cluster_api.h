@@ -1,5 +1,5 @@
 // The cluster by HTTP: what this node and those it reaches say of it, and what an operator asks of
-// it (docs/reference/api.md, "Cluster"). Part of the API's loop; inside this module.
+// it (docs/reference/cluster-api.md). Part of the API's loop; inside this module.
 #pragma once
 
 #include <string>

@@ -6,6 +6,7 @@
 
 #include "core/io/clock.h"
 #include "core/message/level.h"
+#include "gateway/admin/api/descriptions_of_devices.h"
 #include "gateway/admin/api/devices_list.h"
 #include "gateway/admin/api/documents_api.h"
 #include "gateway/admin/api/secrets.h"
@@ -170,7 +171,8 @@ DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& recor
     routes.define("Device", 
         "{key product name enabled:bool client_id tags:{...} password revision:int "
         "last_seen_ms:int? online:bool ...}");
-    routes.add("reference/api.md", {
+    routes.describe(kDeviceDescriptions);
+    routes.add("reference/device-api.md", {
         {"GET /v1/devices?product prefix search tag:[text] reported:[text] desired:[text] shadow "
          "enabled:bool online:bool seen:bool seen_since not_seen_since presence:bool count:bool "
          "after max:1..1000",

@@ -1,4 +1,4 @@
-// Devices by HTTP: records of the sets (docs/reference/api.md, "Devices"). Inside this module; the
+// Devices by HTTP: records of the sets (docs/reference/device-api.md). Inside this module; the
 // API's loop.
 //
 // devices_api.cc single devices · devices_import.cc many at once · devices_replace.cc one

@@ -1,4 +1,4 @@
-// What a request to GET /v1/devices selects (docs/reference/api.md, "List and search"). Inside this
+// What a request to GET /v1/devices selects (docs/reference/device-api.md). Inside this
 // module. Pure; any thread.
 #pragma once
 

@@ -1,5 +1,5 @@
 // GET /v1/devices: a page of the devices of all sets, searched or counted, and with who is
-// online (docs/reference/api.md, "List and search"). Inside this module; the API's loop.
+// online (docs/reference/device-api.md). Inside this module; the API's loop.
 #pragma once
 
 #include <cstddef>

@@ -7,6 +7,8 @@
 #include "core/crypto/crypto.h"
 #include "core/message/level.h"
 #include "gateway/admin/api/changes.h"
+#include "gateway/admin/api/descriptions_of_access.h"
+#include "gateway/admin/api/descriptions_of_devices.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/api/sweep.h"
 #include "gateway/admin/api/user_level.h"
@@ -151,7 +153,8 @@ DocumentsApi::DocumentsApi(io::Loop& loop, node::Node& node, const registry::Dir
         with_documents(directory_, with_body(std::bind_front(&DocumentsApi::make_token, this)));
     // clang-format off
     routes.define("Ban", "{kind!:address|device|product|client_id value! until_s:int reason ...}");
-    routes.add("reference/api.md", {
+    routes.describe(kTokenDescriptions);
+    routes.add("reference/access-api.md", {
         {"GET /v1/bans?limit", kReader, use(&DocumentsApi::list_bans), "List bans", "{bans!:[Ban]}"},
         {"POST /v1/bans", changes(Area::kBans), use(&DocumentsApi::change_ban), "Add a ban", "Ban",
          "Ban"},
@@ -206,7 +209,8 @@ void DocumentsApi::add_products(Routes& routes) {
     // clang-format off
     routes.define("Product", "{name enabled:bool auth:[text] outside_logins:bool permissions_claim "
                              "tags_claim revision:int ...}");
-    routes.add("reference/api.md", {
+    routes.describe(kProductDescriptions);
+    routes.add("reference/device-api.md", {
         {"GET /v1/products?limit", kReader, list, "List products", "{products!:[Product]}"},
         {"GET /v1/products/", kReader, list},
         {"GET /v1/products/{product}", kReader, use(&DocumentsApi::show_product), "Show a product",

@@ -8,6 +8,7 @@
 #include <absl/strings/str_cat.h>
 
 #include "core/message/level.h"
+#include "gateway/admin/api/descriptions_of_cluster.h"
 #include "gateway/admin/api/documents_api.h"
 #include "gateway/http/json_body.h"
 
@@ -242,7 +243,8 @@ void add_growth_routes(Routes& routes, node::Node& node) {
     constexpr Right kGrow = changes(Area::kCluster);
     const auto with_node = [&node](auto handle) { return std::bind_front(handle, std::ref(node)); };
     // clang-format off
-    routes.add("reference/api.md", {
+    routes.describe(kGrowthDescriptions);
+    routes.add("reference/cluster-api.md", {
         {"GET /v1/cluster/grow", kReader, with_node(get_growth), "Show growth",
          "{sets!:int target!:int growing!:bool failed!:bool summary! bytes_per_s!:int "
          "left_bytes!:int left_s!:int blocked!:bool split!:any waits_for!:[text] gave_up! advice!:[text]}"},

@@ -1,4 +1,4 @@
-// More sets and more replicas by HTTP (docs/reference/api.md, "Growth"). Part of the API's loop;
+// More sets and more replicas by HTTP (docs/reference/cluster-api.md). Part of the API's loop;
 // inside this module.
 #pragma once
 

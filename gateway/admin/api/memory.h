@@ -1,4 +1,4 @@
-// GET /v1/memory: where the memory of a node goes (docs/reference/api.md). Pure.
+// GET /v1/memory: where the memory of a node goes (docs/reference/monitoring-api.md). Pure.
 #pragma once
 
 #include <string>

@@ -6,6 +6,7 @@
 
 #include "core/io/address.h"
 #include "gateway/admin/api/changes.h"
+#include "gateway/admin/api/descriptions_of_access.h"
 #include "gateway/admin/api/devices_api.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/api/user_level.h"
@@ -41,7 +42,8 @@ RegisterApi::RegisterApi(io::Loop& loop, const RegisterOptions& options,
       records_(records),
       guard_(guard),
       rates_(options.address_rate_max, kAddresses) {
-    routes_.add("reference/api.md",
+    routes_.describe(kRegisterDescriptions);
+    routes_.add("reference/device-api.md",
                 {{"POST /v1/register", kAnybody, by(this, &RegisterApi::handle),
                   "Register a device", "{secret!}", "{ProductId! DeviceName! ...}"}});
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/concat.h"
+#include "gateway/admin/api/descriptions_of_rules.h"
 #include "gateway/admin/api/documents_api.h"
 #include "gateway/admin/api/rule_notes.h"
 #include "gateway/admin/api/rules_trial.h"
@@ -109,7 +110,8 @@ RulesApi::RulesApi(io::Loop& loop, node::Node& node, const EvaluatedRules& evalu
         "{message!:{topic! payload:any ...} sql files:[File] all:bool}";
     // clang-format off
     routes.define("File", "{name! text!}");
-    routes.add("reference/api.md", {
+    routes.describe(kRuleDescriptions);
+    routes.add("reference/rule-api.md", {
         {"GET /v1/rules?limit", kReader, by(this, &RulesApi::list), "List versions of rules",
          "{active!:int versions!:[{}] nodes!:[{}]}"},
         {"PUT /v1/rules", changes(Area::kRules), use(&RulesApi::put), "Put a version of rules",

@@ -1,5 +1,5 @@
 // The rules by HTTP: put a set of files as a new version, activate one, list them, try a message,
-// what rules counted (docs/reference/api.md, "Rules"). Part of the API's loop; inside this module.
+// what rules counted (docs/reference/rule-api.md). Part of the API's loop; inside this module.
 #pragma once
 
 #include <map>

@@ -1,5 +1,5 @@
 // POST /v1/rules/test, /explain and /check: what rules would do, without doing it
-// (docs/reference/api.md, "Rules"). Inside this module.
+// (docs/reference/rule-api.md). Inside this module.
 #pragma once
 
 #include <memory>

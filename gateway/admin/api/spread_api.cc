@@ -11,6 +11,7 @@
 
 #include "core/base/shell_word.h"
 #include "core/message/level.h"
+#include "gateway/admin/api/descriptions_of_cluster.h"
 #include "gateway/admin/api/documents_api.h"
 #include "gateway/http/error.h"
 
@@ -151,7 +152,8 @@ Json spread_json(const Gathered<SpreadView>& all,
 
 void add_spread_routes(Routes& routes, SetClient& sets, const registry::Directory& directory) {
     // clang-format off
-    routes.add("reference/api.md", {
+    routes.describe(kSpreadDescriptions);
+    routes.add("reference/cluster-api.md", {
         {"GET /v1/cluster/spread?limit", kReader, std::bind_front(get_spread, std::ref(sets)),
          "List spread prefixes",
          "{prefixes!:[{prefix! state!:spread|pending owner!:int waits_for!:[text] "

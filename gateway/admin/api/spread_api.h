@@ -1,4 +1,4 @@
-// Spread prefixes by HTTP (docs/reference/api.md, "Spread prefixes"). Part of the API's loop;
+// Spread prefixes by HTTP (docs/reference/cluster-api.md). Part of the API's loop;
 // inside this module.
 #pragma once
 

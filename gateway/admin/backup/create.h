@@ -9,7 +9,7 @@
 
 namespace causeway::backup {
 
-// The cluster, by its API (docs/reference/api.md, "Backups").
+// The cluster, by its API (docs/reference/cluster-api.md).
 class Cluster {
 public:
     virtual ~Cluster() = default;

@@ -11,6 +11,7 @@
 #include "cluster/campus/roles.h"
 #include "gateway/admin/api/documents_api.h"
 #include "gateway/admin/api/time_text.h"
+#include "gateway/admin/campus/descriptions.h"
 #include "gateway/admin/campus/exported.h"
 #include "gateway/http/json_body.h"
 
@@ -97,7 +98,8 @@ CampusApi::CampusApi(io::Loop& loop, node::Node& node, api::Routes& routes, bool
     };
     const api::Handler exports = api::with_body(std::bind_front(&CampusApi::export_page, this));
     // clang-format off
-    routes.add("operate/campus.md", {
+    routes.describe(kCampusDescriptions);
+    routes.add("reference/cluster-api.md", {
         {"GET /v1/campus", api::kReader, api::by(this, &CampusApi::show), "Show both campuses",
          "{summary! own!:{name! role! generation!:int ...} other!:any caught_up!:bool "
          "lag_ms!:any lag_bytes!:any cut!:any promoted_to!:any against_promote!:[text] "
@@ -144,7 +146,8 @@ void CampusApi::look() {
 std::string CampusApi::metrics() const {
     const Heartbeat& own = status_.own;
     std::string text =
-        "# HELP causeway_campus_role What this campus is to the other one\n"
+        "# HELP causeway_campus_role 1 for the role of this campus (site), and 0 for the other "
+        "roles\n"
         "# TYPE causeway_campus_role gauge\n";
     for (const Role role :
          {Role::kAlone, Role::kFirst, Role::kSealed, Role::kSecond, Role::kPromoting}) {
@@ -157,7 +160,8 @@ std::string CampusApi::metrics() const {
         "# HELP causeway_campus_lag_seconds Age of the last cut that the second campus holds\n"
         "# TYPE causeway_campus_lag_seconds gauge\ncauseway_campus_lag_seconds ",
         lags ? static_cast<double>(own.progress.lag_ms) / 1000 : 0,
-        "\n# HELP causeway_campus_lag_bytes Bytes of log behind that cut, about\n"
+        "\n# HELP causeway_campus_lag_bytes Approximate size of the log after the last cut that "
+        "the second campus holds\n"
         "# TYPE causeway_campus_lag_bytes gauge\ncauseway_campus_lag_bytes ",
         lags ? own.progress.lag_bytes : 0, "\n");
 }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/gather.h"
+#include "gateway/admin/live/descriptions.h"
 #include "gateway/admin/live/figures.h"
 #include "gateway/admin/live/log_page.h"
 #include "gateway/admin/live/meter.h"
@@ -53,7 +54,8 @@ Live::Served::Served(Own& own, api::Api& api, api::Routes& routes)
     constexpr api::Right kKnown{.need = access::Need::kKnown, .own_page = true};
     constexpr api::Right kStranger{.need = access::Need::kNothing, .own_page = true};
     // clang-format off
-    routes.add("apps/live.md", {
+    routes.describe(kLiveDescriptions);
+    routes.add("reference/access-api.md", {
         {"GET /v1/session", kKnown, api::by(&sessions_, &SessionApi::show), "Show who asks",
          "{who! by! role! may!:{} node!}"},
         {"POST /v1/session", kStranger, api::by(&sessions_, &SessionApi::sign_in), "Sign in",
@@ -66,6 +68,8 @@ Live::Served::Served(Own& own, api::Api& api, api::Routes& routes)
          "Begin a sign-in at the identity provider", "{url!}", "{redirect_uri! ...}"},
         {"PUT /v1/session/provider", kStranger, api::by(&provider_, &ProviderApi::finish),
          "Finish a sign-in at the identity provider", "{who!}", "{redirect_uri! code! state! ...}"},
+    });
+    routes.add("reference/monitoring-api.md", {
         {"GET /v1/stream?watch:[text] subscribe:[text] retained:bool rate:1..5000 log log_node "
          "log_limit:int log_after", kKnown, api::by(&streams_, &StreamApi::handle), "Watch the hub",
          "text/event-stream"},

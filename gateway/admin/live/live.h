@@ -1,5 +1,5 @@
 // Live data for people who watch the hub: signing in, the event stream, the overview and the log
-// (docs/apps/live.md). Admin loop, which must not run after this object or one of its parts has
+// (docs/operate/live.md). Admin loop, which must not run after this object or one of its parts has
 // ended.
 #pragma once
 

@@ -1,4 +1,4 @@
-// /v1/session: who a browser is, and signing in and out (docs/apps/live.md). Admin loop.
+// /v1/session: who a browser is, and signing in and out (docs/reference/access-api.md). Admin loop.
 #pragma once
 
 #include <optional>

@@ -1,7 +1,7 @@
-// GET /v1/stream (docs/apps/live.md). While an event stream is open there is a round every two
-// seconds: each watched path is fetched once for all readers with the same rights. Nothing is kept
-// for a slow reader: it gets a later round's answer, and a count of the messages it missed. Admin
-// loop.
+// GET /v1/stream (docs/reference/monitoring-api.md). While an event stream is open there is a round
+// every two seconds: each watched path is fetched once for all readers with the same rights.
+// Nothing is kept for a slow reader: it gets a later round's answer, and a count of the messages it
+// missed. Admin loop.
 #pragma once
 
 #include <cstddef>

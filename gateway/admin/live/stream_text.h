@@ -1,4 +1,4 @@
-// What an event stream asks for, whether it may, and the text of its events (docs/apps/live.md).
+// What an event stream asks for, whether it may, and the text of its events (docs/operate/live.md).
 // Pure.
 #pragma once
 

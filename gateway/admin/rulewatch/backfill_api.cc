@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "gateway/admin/rulewatch/backfill_forms.h"
+#include "gateway/admin/rulewatch/descriptions.h"
 #include "gateway/streams/client/lag.h"
 #include "gateway/streams/jobs/jobs.h"
 
@@ -292,7 +293,8 @@ void add_backfill_routes(api::Routes& routes, partitions::Client& streams,
                   "reason rate!:int offsets!:int passed!:int fired!:int ignored!:int failed!:int "
                   "unfit!:int missed!:int started_at_ms!:int ended_at_ms:int}");
     // clang-format off
-    routes.add("rules/stream-rules.md", {
+    routes.describe(kBackfillDescriptions);
+    routes.add("reference/rule-api.md", {
         {"GET /v1/rules/backfills?limit", api::kReader, by(&JobRequest::list), "List backfills",
          "{backfills!:[Backfill] missing_sets!:[int]}"},
         {"POST /v1/rules/backfills", kEdit, by(&JobRequest::start), "Start a backfill", "Backfill",

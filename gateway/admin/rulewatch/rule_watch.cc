@@ -11,6 +11,7 @@
 #include "core/message/level.h"
 #include "gateway/admin/api/documents_api.h"
 #include "gateway/admin/rulewatch/canary_keeper.h"
+#include "gateway/admin/rulewatch/descriptions.h"
 #include "gateway/admin/rulewatch/failures.h"
 #include "gateway/admin/rulewatch/sink_kinds.h"
 #include "gateway/admin/rulewatch/sink_list.h"
@@ -184,7 +185,8 @@ void RuleWatch::Parts::add_routes(api::Routes& routes) {
     using api::by, api::kReader;
     constexpr api::Right kEdit = api::changes(api::Area::kRules);
     // clang-format off
-    routes.add("rules/watching-rules.md", {
+    routes.describe(kWatchDescriptions);
+    routes.add("reference/rule-api.md", {
         {"GET /v1/rules/failures?rule limit:1..1000", kReader, by(this, &Parts::answer_failures),
          "List failures of rules", "{failures!:[{}]}"},
         {"GET /v1/rules/state?rule prefix limit:0..1000 after", kReader,

@@ -9,6 +9,7 @@
 
 #include "cluster/members/sealed_control.h"
 #include "cluster/members/vitals.h"
+#include "gateway/admin/sealing/descriptions.h"
 #include "gateway/http/json_body.h"
 
 namespace causeway::sealing {
@@ -44,7 +45,8 @@ Keeper::Keeper(Parts parts)
       timer_(parts_.loop, [this] { look(); }),
       started_at_(parts_.node.clock().mono_ms()) {
     parts_.questions.add(kSealingQuestion, std::bind_front(&Keeper::answer, this));
-    parts_.routes.add("operate/sealing.md",
+    parts_.routes.describe(kSealingDescriptions);
+    parts_.routes.add("reference/access-api.md",
                       {{"GET /v1/sealing", api::kReader, api::by(this, &Keeper::show),
                         "Show the state of sealing",
                         "{state! key:text? nodes!:[{name! answers!:bool}] waits!:[text]}"}});
@@ -58,7 +60,8 @@ State Keeper::own_state() const {
 
 std::string Keeper::metrics() const {
     std::string text =
-        "# HELP causeway_sealing_state How far the sealing of secrets is, as this node sees it\n"
+        "# HELP causeway_sealing_state 1 for the state of the sealing of secrets that this node "
+        "sees\n"
         "# TYPE causeway_sealing_state gauge\n";
     const State own = own_state();
     for (const State state : {State::kOff, State::kWaiting, State::kSealing, State::kSealed}) {

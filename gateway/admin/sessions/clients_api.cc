@@ -12,6 +12,7 @@
 #include "core/base/one_line.h"
 #include "core/message/topic.h"
 #include "gateway/admin/api/questions.h"
+#include "gateway/admin/sessions/descriptions.h"
 #include "gateway/admin/sessions/request.h"
 #include "gateway/http/routes.h"
 
@@ -109,7 +110,8 @@ void add_client_routes(Context& context) {
     constexpr api::Right kSteer = api::changes(api::Area::kDevices);
     constexpr api::Right kClear = api::changes(api::Area::kPublish);
     // clang-format off
-    context.parts.routes.add("operate/clients.md", {
+    context.parts.routes.describe(kClientDescriptions);
+    context.parts.routes.add("reference/client-api.md", {
         {"GET /v1/clients?prefix product node connected:true backlog:true dropped:true "
          "limit:1..1000 after", kReader, use(list_clients), "List clients", "{clients!:[{}] next}"},
         {"GET /v1/clients/{id}", kReader, use(show_client), "Show a client",
@@ -147,7 +149,8 @@ void add_client_routes(Context& context) {
         {"DELETE /v1/retained/{topic}", kClear, use(clear_retained), "Clear a retained message",
          "{cleared:int}"},
     });
-    context.parts.routes.add("reference/alarms.md", {
+    context.parts.routes.describe(kLossDescriptions);
+    context.parts.routes.add("reference/monitoring-api.md", {
         {"GET /v1/losses?limit", kReader, use(list_losses), "List losses", "{losses!:[{}] count!:int}"},
         {"DELETE /v1/losses?count:0..9007199254740991", kSteer, use(clear_losses), "Clear losses",
          "{losses!:[{}] count!:int left!:int}"},

@@ -50,10 +50,12 @@ struct Tally {
             sizes[stream->id] = counts[stream->id].bytes;
         }
         MetricFamily all = gauges("causeway_streams", "Streams of the hub");
-        MetricFamily records = gauges("causeway_stream_retained_records", "Records in a stream");
-        MetricFamily bytes = gauges("causeway_stream_retained_bytes", "Bytes in a stream");
+        MetricFamily records =
+            gauges("causeway_stream_retained_records", "Records in a stream. Labels: stream");
+        MetricFamily bytes =
+            gauges("causeway_stream_retained_bytes", "Bytes in a stream. Labels: stream");
         MetricFamily appended{"causeway_stream_appended_total",
-                              "Records appended to a stream",
+                              "Records appended to a stream. Labels: stream",
                               MetricType::Counter,
                               {}};
         add_sample(all, by_id.size());
@@ -79,8 +81,9 @@ struct Tally {
             }
         }
         MetricFamily all = gauges("causeway_consumer_groups", "Consumer groups of the hub");
-        MetricFamily lag = gauges("causeway_consumer_group_lag_records",
-                                  "Records of a stream behind what a group has committed");
+        MetricFamily lag = gauges(
+            "causeway_consumer_group_lag_records",
+            "Records of a stream after what a consumer group has committed. Labels: group, stream");
         add_sample(all, census.groups.groups.size());
         for (const auto& [pair, records] : largest(of_pairs)) {
             add_sample(lag, records, {{"group", pair.first}, {"stream", by_id[pair.second]->name}});
@@ -97,8 +100,11 @@ struct Tally {
                     partition.counts.bytes;
             }
         }
-        MetricFamily bytes = gauges("causeway_set_streams_bytes", "Bytes of the streams in a set");
-        MetricFamily limit = gauges("causeway_set_streams_limit_bytes", "What a set may hold");
+        MetricFamily bytes =
+            gauges("causeway_set_streams_bytes", "Bytes of the streams in a set. Labels: set");
+        MetricFamily limit = gauges("causeway_set_streams_limit_bytes",
+                                    "limits.streams_bytes_max, or by default the most that one set "
+                                    "can get of the streams' share of the disk");
         for (const auto& [set, size] : state.bytes_of_sets) {
             add_sample(bytes, size, {{"set", std::to_string(set)}});
         }

@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include "gateway/admin/tracing/descriptions.h"
 #include "gateway/admin/tracing/exporter.h"
 #include "gateway/admin/tracing/messages_api.h"
 #include "gateway/http/routes.h"
@@ -20,7 +21,8 @@ Tracing::Tracing(const Options& options, const Parts& parts)
     constexpr api::Right kSteer = api::changes(api::Area::kDevices);
     const api::Handler tell = by(messages_.get(), &MessagesApi::handle);
     // clang-format off
-    parts.routes.add("operate/trace.md", {
+    parts.routes.describe(kTraceDescriptions);
+    parts.routes.add("reference/monitoring-api.md", {
         {"GET /v1/traces?limit", kReader, by(traces_.get(), &TracesApi::list), "List traces",
          "{traces!:[{id!}]}"},
         {"POST /v1/traces", kSteer, by(traces_.get(), &TracesApi::begin), "Start a trace", "{id!}",
@@ -54,7 +56,7 @@ std::string Tracing::metrics() const {
     add("causeway_trace_passed_over_total", ring.passed_over,
         "Messages that were not traced because of trace.messages_per_s_max");
     add("causeway_trace_ring_bytes", ring.bytes, "The memory of the steps that are kept");
-    add("causeway_trace_steps_total", ring.steps, "Steps that were recorded");
+    add("causeway_trace_steps_total", ring.steps, "Steps of traced messages that were recorded");
     add("causeway_trace_steps_lost_total", ring.overwritten + ring.cut,
         "Steps that made way for newer ones");
     add("causeway_trace_spans_exported_total", spans.exported, "Spans that the collector took");

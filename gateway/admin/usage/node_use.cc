@@ -79,14 +79,21 @@ void NodeUse::ask_all(absl::AnyInvocable<void(Connected)> take) const {
 
 std::string NodeUse::metrics() const {
     constexpr auto kGauge = prometheus::MetricType::Gauge;
-    prometheus::MetricFamily open{
-        "causeway_owner_connections", "An owner's connections to this node", kGauge, {}};
-    prometheus::MetricFamily allowed{
-        "causeway_owner_connections_quota", "How many it may have", kGauge, {}};
-    prometheus::MetricFamily hits{"causeway_quota_hits_total",
-                                  "Refusals and delays by a quota of connections or rates",
-                                  prometheus::MetricType::Counter,
+    prometheus::MetricFamily open{"causeway_owner_connections",
+                                  "Connections to this node of the 20 owners that have most, and "
+                                  "of those with a quota of connections. Labels: owner",
+                                  kGauge,
                                   {}};
+    prometheus::MetricFamily allowed{"causeway_owner_connections_quota",
+                                     "An owner's quota of connections. Labels: owner",
+                                     kGauge,
+                                     {}};
+    prometheus::MetricFamily hits{
+        "causeway_quota_hits_total",
+        "Times that the quota connections refused a client or request, or that the quota rates "
+        "refused or delayed one. Labels: owner, quota",
+        prometheus::MetricType::Counter,
+        {}};
     const auto catalogue = directory_.shared_catalogue();
     const auto counts = parts_.counts.connections();
     using Entry = std::pair<std::string, std::uint64_t>;

@@ -194,12 +194,19 @@ alarms::UsageState state_of(const Views& views, const Summary& summary) {
 }
 
 std::string metrics_of(const Views& views, const Summary& summary) {
-    Family used = gauge_family("causeway_budget_used", "What all owners hold of a budget");
-    Family limit = gauge_family("causeway_budget_limit", "The limits of all sets together");
-    Family fullest = gauge_family("causeway_budget_fullest_ratio", "How full the fullest set is");
-    Family held = gauge_family("causeway_owner_used", "What an owner holds of a budget");
-    Family quota = gauge_family("causeway_owner_quota", "What an owner may hold of a budget");
-    Family missing = gauge_family("causeway_usage_missing_sets", "Sets that the sums lack");
+    Family used = gauge_family("causeway_budget_used",
+                               "What all owners hold of a budget, as a count or in bytes");
+    Family limit =
+        gauge_family("causeway_budget_limit", "The limits of all sets together. Labels: budget");
+    Family fullest =
+        gauge_family("causeway_budget_fullest_ratio",
+                     "How full the fullest set is, where 1 is its limit. Labels: budget");
+    Family held = gauge_family("causeway_owner_used",
+                               "What an owner holds of a budget. Labels: budget, owner");
+    Family quota =
+        gauge_family("causeway_owner_quota", "An owner's quota of a budget. Labels: budget, owner");
+    Family missing = gauge_family("causeway_usage_missing_sets",
+                                  "Sets that did not answer, and that the sums of budgets lack");
     put_sample(missing, {}, views.missing.size());
     for (std::size_t i = 0; i < kBudgets; ++i) {
         const auto budget = static_cast<Budget>(i);

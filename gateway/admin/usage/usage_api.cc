@@ -11,6 +11,7 @@
 #include "core/message/level.h"
 #include "gateway/admin/api/changes.h"
 #include "gateway/admin/api/documents_api.h"
+#include "gateway/admin/usage/descriptions.h"
 #include "gateway/admin/usage/summary.h"
 #include "gateway/http/json_body.h"
 
@@ -343,7 +344,8 @@ void add_routes(api::Routes& routes, node::Node& node, const registry::Directory
                   "queue_bytes:int topics:int queues:int streams:int partitions:int "
                   "births:int birth_bytes:int "
                   "per_device:{retained_messages:int retained_bytes:int inbox_bytes:int}}");
-    routes.add("operate/quotas.md", {
+    routes.describe(kUsageDescriptions);
+    routes.add("reference/access-api.md", {
         {"GET /v1/usage?owner limit:1..100000", api::kReader, use(&UsageRoutes::usage),
          "Show usage",
          "{owners!:[{owner! description gone:bool connections:int busiest_node "

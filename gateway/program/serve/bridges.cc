@@ -278,17 +278,20 @@ void Bridges::add_health(std::vector<rules::SinkHealth>& sinks, MonoMs now) cons
 
 std::string Bridges::metrics() const {
     std::string connected =
-        "# HELP causeway_bridge_connected This node holds the connection by which messages come\n"
+        "# HELP causeway_bridge_connected 1 while this node holds the connection by which a bridge "
+        "takes messages in. Labels: sink\n"
         "# TYPE causeway_bridge_connected gauge\n";
     std::string failing =
-        "# HELP causeway_bridge_failing Messages should come in at this node, and some cannot\n"
+        "# HELP causeway_bridge_failing 1 while a bridge should take messages in at this node, and "
+        "some cannot come. Labels: sink\n"
         "# TYPE causeway_bridge_failing gauge\n";
     std::string messages =
-        "# HELP causeway_bridge_messages_total Messages from another broker by what became of "
-        "them\n"
+        "# HELP causeway_bridge_messages_total Messages from another broker that were taken, "
+        "dropped, or returned because they had passed this bridge before. Labels: sink, outcome\n"
         "# TYPE causeway_bridge_messages_total counter\n";
     std::string lost =
-        "# HELP causeway_bridge_sessions_lost_total The other broker no longer had the session\n"
+        "# HELP causeway_bridge_sessions_lost_total Times that the other broker no longer had the "
+        "session by which a bridge takes messages in. Labels: sink\n"
         "# TYPE causeway_bridge_sessions_lost_total counter\n";
     for (const auto& [id, status] : worker_ ? worker_->statuses() : BridgeStatuses()) {
         const std::string label = "{sink=\"" + id + "\"";

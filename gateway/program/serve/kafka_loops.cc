@@ -93,14 +93,20 @@ std::string KafkaLoops::metrics() const {
     };
     const broker::Counters& done = sum.requests;
     add("causeway_kafka_connections", "Open connections of Kafka's clients", sum.connections);
-    add("causeway_kafka_accepted_total", "Connections of Kafka's clients", sum.accepted);
-    add("causeway_kafka_requests_total", "Their requests", done.requests);
-    add("causeway_kafka_produced_records_total", "Records that they produced",
+    add("causeway_kafka_accepted_total", "Accepted connections of Kafka's clients", sum.accepted);
+    add("causeway_kafka_requests_total", "Requests of Kafka's clients", done.requests);
+    add("causeway_kafka_produced_records_total", "Records that Kafka's clients produced",
         done.produced_records);
-    add("causeway_kafka_produced_bytes_total", "Bytes that they produced", done.produced_bytes);
-    add("causeway_kafka_refused_batches_total", "Batches that were refused", done.refused_batches);
-    add("causeway_kafka_fetched_bytes_total", "Bytes that they fetched", done.fetched_bytes);
-    head("causeway_kafka_closed_total", "Connections of Kafka's clients that the hub has closed");
+    add("causeway_kafka_produced_bytes_total",
+        "Bytes that Kafka's clients produced, as they are stored", done.produced_bytes);
+    add("causeway_kafka_refused_batches_total", "Batches that a Produce request could not append",
+        done.refused_batches);
+    add("causeway_kafka_fetched_bytes_total",
+        "Bytes that Kafka's clients fetched, as they are stored", done.fetched_bytes);
+    head("causeway_kafka_closed_total",
+         "Connections of Kafka's clients that the hub has closed, where too_many is a quota or a "
+         "share of the node, address is a ban or a lockout, and token is one that was revoked or "
+         "has expired");
     for (const auto& [reason, value] :
          {std::pair("login", done.logins_refused), std::pair("address", sum.kept_out),
           std::pair("token", sum.token_ended), std::pair("timeout", sum.timed_out),

@@ -7,6 +7,7 @@
 
 #include "certs/server_name.h"
 #include "gateway/http/json_body.h"
+#include "gateway/program/serve/descriptions.h"
 #include "gateway/program/serve/resources.h"
 
 namespace causeway::root {
@@ -74,7 +75,8 @@ void add_listeners_route(const Config& config, const std::vector<std::uint16_t>&
                   [text = api::compact_json(own)](std::string_view, api::Questions::Reply reply) {
                       reply(text);
                   });
-    routes.add("reference/api.md",
+    routes.describe(kListenerDescriptions);
+    routes.add("reference/cluster-api.md",
                {{"GET /v1/listeners?limit", api::kReader,
                  answers_of_all_nodes(questions, kListenersQuestion), "List listeners",
                  "{nodes!:[{name! listeners!:[{protocol! type! bind! host! port!:int auth!:[text] "

@@ -6,6 +6,7 @@
 #include "cluster/members/problems.h"
 #include "gateway/http/json_body.h"
 #include "gateway/http/patience.h"
+#include "gateway/program/serve/descriptions.h"
 
 namespace causeway::root {
 namespace {
@@ -129,7 +130,8 @@ CheckReadiness add_probes(io::Loop& loop, api::Routes& routes, node::Node& node,
         loop, api::kProbePatienceMs, ready_answer({"a thread of this node does not answer"}),
         api::by(probes, &Probes::ready));
     // clang-format off
-    routes.add("reference/api.md", {
+    routes.describe(kProbeDescriptions);
+    routes.add("reference/monitoring-api.md", {
         {"GET /livez", api::kAnybody, api::by(probes, &Probes::live), "Probe life", "{status!}"},
         {"GET /readyz?strict:true|once|false", api::kAnybody, ready, "Probe readiness",
          "{status! waits_for!:[text]}"},

@@ -1,5 +1,5 @@
 // GET /livez and /readyz, by which an orchestrator decides whether to restart a node, and whether
-// to send it clients and stop the next one (docs/reference/api.md#probes). Admin loop.
+// to send it clients and stop the next one (docs/reference/monitoring-api.md). Admin loop.
 #pragma once
 
 #include <functional>

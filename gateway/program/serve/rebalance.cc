@@ -9,6 +9,7 @@
 #include <spdlog/spdlog.h>
 
 #include "gateway/http/json_body.h"
+#include "gateway/program/serve/descriptions.h"
 
 namespace causeway::root {
 namespace {
@@ -47,7 +48,8 @@ Rebalance::Rebalance(const Parts& parts, api::Routes& routes)
         body ? respond(&none, std::move(call.responder)) : call.responder.respond(body.error());
     };
     // clang-format off
-    routes.add("operate/balancers.md", {
+    routes.describe(kRebalanceDescriptions);
+    routes.add("reference/cluster-api.md", {
         {"GET /v1/cluster/rebalance?limit", api::kReader, show, "Show the clients of each gateway", kShape},
         {"POST /v1/cluster/rebalance", kSteer, api::by(this, &Rebalance::start),
          "Even out the clients of the gateways", kShape, "{clients_per_s:1..1000000}"},

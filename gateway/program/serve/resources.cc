@@ -12,6 +12,7 @@
 #include "core/io/processors.h"
 #include "gateway/admin/api/metrics.h"
 #include "gateway/http/json_body.h"
+#include "gateway/program/serve/descriptions.h"
 #include "gateway/program/serve/program.h"
 
 namespace causeway::root {
@@ -65,7 +66,8 @@ Resources::Resources(io::Loop& loop, api::Routes& routes, api::Questions& questi
     timer_.start(kProcessorSampleMs, kProcessorSampleMs);
     questions.add(kResourcesQuestion,
                   [this](std::string_view, api::Questions::Reply reply) { reply(own_figures()); });
-    routes.add("reference/api.md",
+    routes.describe(kResourceDescriptions);
+    routes.add("reference/cluster-api.md",
                {{"GET /v1/cluster/resources?limit", api::kReader,
                  answers_of_all_nodes(questions, kResourcesQuestion), "Show what nodes use",
                  "{nodes!:[{name!}] missing_nodes!:[text]}"}});

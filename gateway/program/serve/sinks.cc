@@ -285,7 +285,7 @@ void Sinks::close() {
 
 std::string Sinks::metrics() const {
     std::string text =
-        "# HELP causeway_sink_paused An operator has paused this sink\n"
+        "# HELP causeway_sink_paused 1 for each sink that an operator has paused. Labels: sink\n"
         "# TYPE causeway_sink_paused gauge\n";
     for (const std::string& sink : paused_.value_or(std::set<std::string>())) {
         text += "causeway_sink_paused{sink=\"" + sink + "\"} 1\n";

@@ -14,15 +14,19 @@ std::vector<std::string> problems_of(const std::vector<Standing>& standings) {
 
 std::string standing_metrics(const std::vector<Standing>& standings) {
     std::string text =
-        "# HELP causeway_files_refused Files of this part are refused: GET /healthz says what that "
-        "means\n"
+        "# HELP causeway_files_refused 1 if a file of this part is refused, or if an identity "
+        "provider gives no keys, as GET /healthz explains. The parts are configuration, rules, "
+        "sinks, sealing, listener N, tokens, links, api, registration, jwks and oidc. Labels: "
+        "part\n"
         "# TYPE causeway_files_refused gauge\n";
     for (const Standing& one : standings) {
         text += "causeway_files_refused{part=\"" + one.part + "\"} " +
                 (one.fault.empty() ? "0" : "1") + "\n";
     }
     text +=
-        "# HELP causeway_certificate_end_timestamp_seconds When the certificate in use ends\n"
+        "# HELP causeway_certificate_end_timestamp_seconds When the first certificate of a part "
+        "expires, in seconds since 1970. The parts are listener N, links, api and registration. "
+        "Labels: part\n"
         "# TYPE causeway_certificate_end_timestamp_seconds gauge\n";
     for (const Standing& one : standings) {
         if (one.ends_s != Standing::kNoEnd) {

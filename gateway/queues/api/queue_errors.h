@@ -1,4 +1,4 @@
-// The errors of queues and topics (docs/apps/queue-api.md, "Errors"). Pure; any thread.
+// The errors of queues and topics (docs/reference/queue-api.md, "Errors"). Pure; any thread.
 #pragma once
 
 #include <string_view>

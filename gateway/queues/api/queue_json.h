@@ -1,4 +1,4 @@
-// Messages of queues and topics from JSON and to JSON (docs/apps/queue-api.md, "Send"). Inside this
+// Messages of queues and topics from JSON and to JSON (docs/reference/queue-api.md). Inside this
 // module. Pure; any thread.
 #pragma once
 

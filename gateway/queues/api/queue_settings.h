@@ -1,5 +1,5 @@
-// The settings of a queue from JSON and to JSON (docs/apps/queue-api.md, "Create, change and
-// delete"). Inside this module. Pure; any thread.
+// The settings of a queue from JSON and to JSON (docs/reference/queue-api.md, "Settings"). Inside
+// this module. Pure; any thread.
 #pragma once
 
 #include <optional>

@@ -4,6 +4,7 @@
 
 #include "core/message/topic.h"
 #include "core/queue/name.h"
+#include "gateway/queues/api/descriptions.h"
 #include "gateway/queues/api/queue_request.h"
 #include "gateway/queues/client/settings.h"
 
@@ -80,7 +81,8 @@ void add_queue_traffic(const QueuesApi& api, Routes& routes) {
     routes.define("Message", "{payload! encoding:utf8|base64 key delay_s:0..604800 tags:[text] "
                              "deduplication_id attributes:{...} ...}");
     routes.define("Held", "{id!:int set!:int uid payload! encoding receipt ...}");
-    routes.add("apps/queue-api.md", {
+    routes.describe(kQueueDescriptions);
+    routes.add("reference/queue-api.md", {
         {"POST /v1/queues/{queue}/messages", kQueueSender, for_queue(api, op::send),
          "Send messages", "{id:int set:int uid duplicate:bool results:[{}]}",
          "{payload encoding:utf8|base64 key delay_s:0..604800 tags:[text] deduplication_id "
@@ -128,7 +130,7 @@ void add_queue_routes(const QueuesApi& api, Routes& routes) {
         "leased:int delayed:int bytes:int sent:int acknowledged:int dead_lettered:int ...} ...");
     routes.define("QueueJob", "{id! kind! state! started_at_ms:int ended_at_ms:int total:int seen:int "
         "done:int skipped:int to consumer since_ms:int ...}");
-    routes.add("apps/queue-api.md", {
+    routes.add("reference/queue-api.md", {
         {"GET /v1/queues/{queue}", kQueueUser, for_queue(api, op::describe), "Describe a queue",
          "Queue"},
         {"PUT /v1/queues/{queue}?revision:int allow_similar:bool", kQueueOwner,

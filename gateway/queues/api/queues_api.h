@@ -1,4 +1,4 @@
-// The routes of queues (docs/apps/queue-api.md), fan-out topics (docs/apps/topics.md) and SQS
+// The routes of queues (docs/reference/queue-api.md), fan-out topics (docs/apps/topics.md) and SQS
 // (docs/apps/sqs.md). The definitions hold the rights, so the Authorizer only identifies the
 // caller. One loop.
 #pragma once

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/queue/name.h"
+#include "gateway/queues/api/descriptions.h"
 #include "gateway/queues/api/queue_json.h"
 #include "gateway/queues/api/topic_request.h"
 
@@ -198,7 +199,8 @@ void add_topic_routes(const QueuesApi& api, Routes& routes) {
     namespace change = topic_operations;
     // clang-format off
     routes.define("Topic", "{name! revision!:int owner subscriptions!:[{name! queue! ...}] ...}");
-    routes.add("apps/topics.md", {
+    routes.describe(kTopicDescriptions);
+    routes.add("reference/queue-api.md", {
         {"GET /v1/topics?prefix after max:1..1000", on_topic(0), for_topic(api, list_topics),
          "List topics", "{topics!:[Topic] next}"},
         {"GET /v1/topics/{topic}", on_topic(queues::kMayReceive), for_topic(api, change::describe),

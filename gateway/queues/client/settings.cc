@@ -37,11 +37,11 @@ std::vector<Setting> delivery_and_storage(mq::Settings& s, Document& d) {
         {"ordered", &s.ordered, "In order by key", "One message of a key is in flight at a time.",
          {}, {}, "Delivery"},
         {"spread", &s.spread, "Spread over the sets",
-         "Sends without order or deduplication [go to any set](queues.md#spread-a-busy-queue) that "
+         "Sends without order or deduplication [go to any set](../apps/queues.md) that "
          "has a leader. It needs format level 9.", {}, {}, "Delivery"},
         {"standby", &s.standby, "Standby set",
-         "[Another set takes the sends](standby.md) while the home has lost its majority. It needs "
-         "format level 10.", {}, {}, "Delivery"},
+         "[Another set takes the sends](../operate/standby.md) while the home has lost its "
+         "majority. It needs format level 10.", {}, {}, "Delivery"},
         {"deduplicate_by_content", &d.deduplicate_by_content, "Deduplicate by content",
          "A message without a `deduplication_id` gets the SHA-256 of its payload as one, whatever "
          "its key.", {}, {}, "Delivery"},
@@ -60,8 +60,8 @@ std::vector<Setting> transactions_and_ownership(mq::Settings& s, Document& d) {
          "Transactions"},
         {"push", Custom{"{url! secret headers:{...} format:raw|json timeout_s:1..300 "
                         "max_in_flight:1..64}?"}, "Push to",
-         "The endpoint to which the hub [delivers the messages](queues.md).", {}, "nowhere",
-         "Endpoints", "push-url"},
+         "The endpoint to which the hub [delivers the messages](../apps/queues.md).", {},
+         "nowhere", "Endpoints", "push-url"},
         {"check", Custom{"{url! secret headers:{...} timeout_s:1..300}?"}, "Check back at",
          "The endpoint that the hub asks about open transactions.", {}, "nowhere", "Endpoints",
          "check-url"},

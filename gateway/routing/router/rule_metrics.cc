@@ -30,11 +30,14 @@ private:
 std::string rule_label(const rules::RuleStatistics& rule) { return "rule=\"" + rule.id + "\""; }
 
 void results(std::span<const rules::RuleStatistics> rules, Text& text) {
-    text.family("causeway_rule_matched_total", "counter", "Messages on a rule's sources");
+    text.family("causeway_rule_matched_total", "counter",
+                "Messages on a rule's sources. Labels: rule");
     for (const rules::RuleStatistics& rule : rules) {
         text.line(rule_label(rule), rule.counters.matched);
     }
-    text.family("causeway_rule_results_total", "counter", "What the rule decided");
+    text.family("causeway_rule_results_total", "counter",
+                "What became of each matched message, and of each run that a rule's state started. "
+                "Labels: rule");
     for (const rules::RuleStatistics& rule : rules) {
         const rules::RuleCounters& count = rule.counters;
         const auto outcome = [&](std::string_view name, std::uint64_t value) {
@@ -47,11 +50,15 @@ void results(std::span<const rules::RuleStatistics> rules, Text& text) {
         outcome("suspended", count.suspended);
         outcome("remembered", count.remembered);
     }
-    text.family("causeway_rule_recalled_total", "counter", "Runs that a rule's state asked for");
+    text.family("causeway_rule_recalled_total", "counter",
+                "Runs of a rule with memory that its state started, such as by a timer or at the "
+                "end of a window. Labels: rule");
     for (const rules::RuleStatistics& rule : rules) {
         text.line(rule_label(rule), rule.counters.recalled);
     }
-    text.family("causeway_rule_failures_total", "counter", "Failures of a rule's SQL by reason");
+    text.family("causeway_rule_failures_total", "counter",
+                "Failures of a rule's SQL, where late is a message that came after its window. "
+                "Labels: rule");
     for (const rules::RuleStatistics& rule : rules) {
         for (std::size_t i = 0; i < rules::kFailReasons; ++i) {
             const auto reason = name(static_cast<rules::FailReason>(i));
@@ -60,22 +67,23 @@ void results(std::span<const rules::RuleStatistics> rules, Text& text) {
         }
     }
     text.family("causeway_rule_outputs_total", "counter",
-                "Outputs of a rule: each runs its actions");
+                "Outputs of a rule, of which FOREACH makes several for a message. Labels: rule");
     for (const rules::RuleStatistics& rule : rules) {
         text.line(rule_label(rule), rule.counters.outputs);
     }
     text.family("causeway_rule_payload_not_json_total", "counter",
-                "Payloads a rule looked into that are not JSON");
+                "Times that a rule looked into a payload that is not JSON. Labels: rule");
     for (const rules::RuleStatistics& rule : rules) {
         text.line(rule_label(rule), rule.counters.not_json);
     }
     text.family("causeway_rule_number_as_text_total", "counter",
-                "Messages in which a rule compared a number with one sent as text");
+                "Messages in which a rule compared a number with one sent as text. Labels: rule");
     for (const rules::RuleStatistics& rule : rules) {
         text.line(rule_label(rule), rule.counters.number_as_text);
     }
-    text.family("causeway_rule_birth_missing_total", "counter",
-                "Sparkplug messages with a metric whose name or type no known birth has");
+    text.family(
+        "causeway_rule_birth_missing_total", "counter",
+        "Sparkplug messages with a metric whose name or type no known birth has. Labels: rule");
     for (const rules::RuleStatistics& rule : rules) {
         text.line(rule_label(rule), rule.counters.unborn);
     }
@@ -99,14 +107,18 @@ void actions_of(const rules::RuleStatistics& rule, bool error, Text& text) {
 std::string untaken_metric(std::uint64_t recalls) {
     Text text;
     text.family("causeway_rule_recalls_untaken_total", "counter",
-                "Runs that a state asked for, and whose rule was not there");
+                "Runs that a state started whose rule was removed, was changed, or had not reached "
+                "this node yet. It counts from the node's start");
     return text.take() + "causeway_rule_recalls_untaken_total " + std::to_string(recalls) + "\n";
 }
 
 std::string rule_metrics(std::span<const rules::RuleStatistics> rules) {
     Text text;
     results(rules, text);
-    text.family("causeway_rule_actions_total", "counter", "What became of a rule's actions");
+    text.family(
+        "causeway_rule_actions_total", "counter",
+        "What each action of a rule did with the outputs, where the actions are numbered 1, 2 and "
+        "so on, and the error actions from error_1 on. Labels: rule, action, kind");
     for (const rules::RuleStatistics& rule : rules) {
         actions_of(rule, false, text);
         actions_of(rule, true, text);

@@ -1,5 +1,5 @@
-// The records of streams as JSON, and the cursor of a reader (docs/apps/stream-api.md). Inside this
-// module. Pure; any thread.
+// The records of streams as JSON, and the cursor of a reader (docs/reference/stream-api.md). Inside
+// this module. Pure; any thread.
 #pragma once
 
 #include <cstdint>

@@ -4,6 +4,7 @@
 
 #include "core/streaming/settings.h"
 #include "gateway/access/auth/repeated_key.h"
+#include "gateway/streams/api/descriptions.h"
 #include "gateway/streams/api/stream_request.h"
 
 namespace causeway::api {
@@ -99,7 +100,8 @@ void add_stream_routes(StreamsApi& api, Routes& routes) {
     routes.define("Record", "{partition:0..1023 offset:int timestamp_ms:number key:any key_base64 "
         "value:any value_base64 headers:[{name name_base64 value:any value_base64}]}");
     routes.define("Records", "{records!:[Record] next! more!:bool overtaken!:[int] ...}");
-    routes.add("apps/stream-api.md", {
+    routes.describe(kStreamDescriptions);
+    routes.add("reference/stream-api.md", {
         {"GET /v1/streams?limit", kAnyToken, with(kListing, does::list), "List streams",
          "{streams!:[{name! partitions!:int counts!:{}}] missing_sets!:[int]}"},
         {"GET /v1/streams/{stream}", kAnyToken, with(kSeeStream, does::describe),

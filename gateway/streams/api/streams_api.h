@@ -1,4 +1,4 @@
-// The routes of streams and their consumer groups (docs/apps/stream-api.md). One loop.
+// The routes of streams and their consumer groups (docs/reference/stream-api.md). One loop.
 #pragma once
 
 #include <cstddef>

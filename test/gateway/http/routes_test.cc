@@ -139,4 +139,15 @@ TEST_F(RoutesTest, ShapesBecomeSchemas) {
     EXPECT_EQ(thing["get"]["operationId"], "show_one");
 }
 
+TEST_F(RoutesTest, ARouteGetsItsOwnSectionOfTheDescriptions) {
+    routes.describe(
+        "\n# GET /v1/things/{id}/parts\nParts.\n\n# GET /v1/things/{id}\nOne.\n\nMore.\n"
+        "\n# PUT /v1/things/{id}\nLast.\n");
+    const Json paths = parse_json(openapi_text(routes, nullptr, "1"))["paths"];
+    const Json& thing = paths["/v1/things/{id}"];
+    EXPECT_EQ(thing["get"]["description"], "One.\n\nMore.\n\nSee docs/apps/topics.md.");
+    EXPECT_EQ(thing["put"]["description"], "Last.\n\nSee docs/apps/topics.md.");
+    EXPECT_EQ(paths["/v1/things/count"]["post"]["description"], "See docs/apps/topics.md.");
+}
+
 }  // namespace causeway::api::routes_test

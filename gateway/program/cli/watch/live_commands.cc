@@ -1,4 +1,5 @@
-// `causeway top`, `log`, `subscribe` and `publish`: a running hub as it goes (docs/apps/live.md).
+// `causeway top`, `log`, `subscribe` and `publish`: a running hub as it goes
+// (docs/operate/live.md).
 #include <cstdint>
 #include <iostream>
 #include <iterator>

@@ -74,7 +74,7 @@ const GRACE: Field = {
   ],
 };
 
-/** The request of docs/reference/api.md, "Rotate a secret". Repeating it replaces a secret whose answer was lost. */
+/** The request of docs/reference/device-api.md, "Rotate a device". Repeating it replaces a secret whose answer was lost. */
 function rotation(path: string, revision: number) {
   let again: number | undefined;
   return ({ way, password, grace_s }: Values) =>

@@ -1,4 +1,4 @@
-// What the API says of queues (docs/apps/queue-api.md), and who may do what with one.
+// What the API says of queues (docs/reference/queue-api.md), and who may do what with one.
 import { may, session } from "../../hub/session";
 import { encode } from "../../route";
 import { Name } from "../../ui";

@@ -1,4 +1,4 @@
-// What the API says of rules (docs/reference/api.md, "Rules").
+// What the API says of rules (docs/reference/rule-api.md).
 import type { Decoder } from "../../ui";
 
 export interface RuleFile {

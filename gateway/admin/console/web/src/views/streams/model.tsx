@@ -1,4 +1,4 @@
-// Streams and consumer groups as the API tells them (docs/apps/stream-api.md).
+// Streams and consumer groups as the API tells them (docs/reference/stream-api.md).
 import { encode } from "../../route";
 import { Name } from "../../ui";
 

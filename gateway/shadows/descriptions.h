@@ -1,0 +1,155 @@
+// What the OpenAPI file and the manual say of the routes for shadows, commands and jobs.
+// gateway/http/openapi.h explains the form of these texts.
+#pragma once
+
+#include <string_view>
+
+namespace causeway::api {
+
+inline constexpr std::string_view kFleetDescriptions = R"md(
+# GET /v1/jobs
+Lists the jobs. Callers who may not change jobs see neither their payloads nor their results. A set
+holds at most 256 open jobs. It also keeps 1,024 that have ended, and a further job then deletes the
+oldest of those.
+
+# PUT /v1/jobs/{job}
+Starts a job (a rollout, such as an OTA update), which sends one command to every enabled device of
+a product that has some tags. It answers when the devices are chosen. The same request again is the
+same job. See docs/devices/commands.md.
+
+Request:
+- `product`, `tags`: Which devices take part.
+- `command`, `payload`: What the devices are to do. Give either a command or `firmware`.
+- `firmware`: The payload of the command `firmware`. It needs `url`, `sha256` and `signature`, and
+  may have `version` and `size`.
+- `expiry_s`: How long each device's command stays open. The default is 7 days.
+- `rate`: How many devices the job turns to in a second. The default is 100.
+- `stages`: Up to 16 rising percentages of the devices. The default is `[100]`.
+- `stage_wait_s`: How long a device that got the command may say nothing before it counts as
+  `silent`. The default is 300, which 0 also stands for.
+- `failures_percent_max`: The job stops when a larger share of the answers are failures. The default
+  is 10. `silent` and `timed_out` count as failures, and `expired` as no answer.
+- `answers_min`: Within a stage, that share counts only from so many answers on. The default is 10.
+  At the end of a stage it always counts.
+
+Statuses:
+- 404: There is no such product, or no enabled device has these tags (`no_devices`).
+- 409: Another job has this name, or the product has no commands (`turned_off`).
+- 503: The devices of a set could not be read. Send the request again.
+
+# GET /v1/jobs/{job}
+Shows how far a job has come.
+
+Answer:
+- `state`, `reason`: The state is `choosing`, `running`, `stopping`, `stopped`, `finished` or
+  `cancelled`. The reason says why it has stopped, or what it waits for.
+- `devices`: It counts each device once, as `queued`, `pending`, `silent` or by its outcome.
+
+Statuses:
+- 404: There is no such job.
+
+# GET /v1/jobs/{job}/devices
+Lists the devices of a job with their states. The `result` of a failure is kept if it has at most
+256 bytes.
+
+Request:
+- `?state`: Only devices in this state.
+- `?max`, `?after`: The size of a page, which is 100 by default, and the `next` of the previous
+  page.
+
+# POST /v1/jobs/{job}/pause
+Stops a job until it is resumed. The answer waits while the job is `stopping`.
+
+Statuses:
+- 503: After 25 s, not every set has confirmed the stop. It stays in force.
+
+# POST /v1/jobs/{job}/resume
+Lets a stopped job go on. The failures so far no longer count against it.
+
+# POST /v1/jobs/{job}/cancel
+Cancels a job with its open commands. The answer waits while the job is `stopping`.
+
+Statuses:
+- 503: After 25 s, not every set has confirmed the stop. It stays in force.
+
+# DELETE /v1/jobs/{job}
+Deletes a job that has ended and has no open commands, with the outcomes of its devices.
+
+# GET /v1/devices/{product}/{device}/shadows
+Lists the names and versions of a device's shadows. The unnamed shadow has the name `""`. An app
+needs the device in `read_shadows` or `write_shadows`.
+
+# GET /v1/devices/{product}/{device}/shadow
+Returns a shadow's state with its delta, metadata and version. An app needs the device in
+`read_shadows` or `write_shadows`. See docs/devices/shadows.md.
+
+Request:
+- `?name`: The name of the shadow. By default it is the unnamed one.
+
+Statuses:
+- 404: There is no such shadow or product.
+- 409: The product has no shadows (`turned_off`).
+
+# PATCH /v1/devices/{product}/{device}/shadow
+Updates a shadow, and records that in the audit log. An app needs the device in `write_shadows`.
+
+Request:
+- `?name`: The name of the shadow. By default it is the unnamed one.
+- `state`: It has `desired`, `reported` or both. Objects are merged key by key, and `null` removes a
+  key or a whole part.
+- `version`: The update is made only if the shadow has this version. A shadow that never existed has
+  version 0.
+- `clientToken`: Up to 64 bytes, which come back in the answer.
+
+Statuses:
+- 409: The shadow has another version, or the product has no shadows (`turned_off`).
+
+# DELETE /v1/devices/{product}/{device}/shadow
+Deletes a shadow, and records that in the audit log. An app needs the device in `write_shadows`.
+
+Request:
+- `?name`: The name of the shadow. By default it is the unnamed one.
+- `?version`: The shadow is deleted only if it has this version.
+
+# POST /v1/devices/{product}/{device}/commands
+Sends a command to a device. The status is 200 if the command has an outcome by then, and 202 if it
+has none. An app needs the device in `call_devices`, for this and the other requests about commands.
+The audit log has each command and cancellation with its name and id, but without its payload. See
+docs/devices/commands.md.
+
+Request:
+- `name`: What the device is to do, as 1 to 64 characters of `A-Z a-z 0-9 _ . : -`.
+- `payload`: Any JSON, of up to 16 KiB.
+- `id`: A request that is repeated with the same id finds the same command. By default the hub makes
+  one. **Give an id if you retry**, because after a 503 the command may exist.
+- `expiry_s`: How long the command stays open. The default is 3600.
+- `wait_s`: How long the request waits for the outcome. The default is 0.
+
+Statuses:
+- 409: The product has no commands (`turned_off`).
+- 429: 64 commands already wait for this device.
+- 507: A limit on retained messages or `limits.records_bytes_max` is reached. Each open command
+  counts against both.
+
+# GET /v1/devices/{product}/{device}/commands
+Lists the commands of a device, in the order of their ids.
+
+Request:
+- `?state`: Only commands in this state.
+- `?max`, `?after`: The size of a page, which is 100 by default, and the `next` of the previous
+  page.
+
+# GET /v1/devices/{product}/{device}/commands/{id}
+Shows one command with its state and result.
+
+Request:
+- `?wait_s`: How long to wait for the outcome.
+
+# DELETE /v1/devices/{product}/{device}/commands/{id}
+Cancels a command.
+
+Statuses:
+- 409: The command already has another outcome.
+)md";
+
+}  // namespace causeway::api
