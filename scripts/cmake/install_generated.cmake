@@ -3,6 +3,7 @@
 get_filename_component(prefix "${CMAKE_INSTALL_PREFIX}/" ABSOLUTE)
 # Not in the build folder, where `sudo cmake --install` would leave files that its owner cannot remove.
 execute_process(COMMAND mktemp -d OUTPUT_VARIABLE made OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+set(ENV{PYTHONDONTWRITEBYTECODE} 1)
 
 if(prefix STREQUAL "/usr")
   set(units /lib/systemd/system)
@@ -29,6 +30,16 @@ foreach(shell script IN ZIP_LISTS shells scripts)
 endforeach()
 execute_process(COMMAND "${causeway_root}/scripts/packaging/man_pages" "${causeway_program}" "${made}/share/man"
                 COMMAND_ERROR_IS_FATAL ANY)
+set(ENV{PYTHONPATH} "${causeway_root}/scripts")
+execute_process(COMMAND python3 -m manual.former "$ENV{DESTDIR}${prefix}/share/doc/causeway/docs"
+                COMMAND_ERROR_IS_FATAL ANY)
+# scripts/package installs MkDocs first, so only an installation from a build folder can lack the site.
+execute_process(COMMAND "${causeway_root}/scripts/site" "${made}/share/causeway/manual" RESULT_VARIABLE site_status)
+if(site_status EQUAL 2)
+  message(STATUS "Without MkDocs, the hub will not serve its manual. The pages are in ${prefix}/share/doc/causeway.")
+elseif(NOT site_status EQUAL 0)
+  message(FATAL_ERROR "The manual's site could not be built.")
+endif()
 # File by file, so that folders that exist keep their modes.
 file(GLOB_RECURSE files RELATIVE "${made}" "${made}/share/*")
 foreach(file IN LISTS files)

@@ -151,6 +151,7 @@ HARMLESS = {
         "deliveries that wait for a slow loop on any | deliveries that wait for a loop",
     "test_large_messages_for_many_clean_sessions tries with 600 MB, and closes no neighbour.": "what one entry sends",
     "Further filters are folded, and nobody is refused.": "limits.unfolded_filters_max",
+    "Only readers of the manual are refused, and manual_test.py uses it up.": "bytes of the manual",
     "The kernel makes a client repeat its SYN.": "limits.listen_backlog",
 }
 

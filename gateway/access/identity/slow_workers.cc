@@ -7,10 +7,11 @@
 
 namespace causeway::identity {
 
-SlowWorkers::SlowWorkers(unsigned threads, std::size_t queue_max) : queue_max_(queue_max) {
+SlowWorkers::SlowWorkers(unsigned threads, std::size_t queue_max, const char* name)
+    : queue_max_(queue_max) {
     for (unsigned i = 0; i < std::max(1U, threads); ++i) {
-        threads_.emplace_back([this] {
-            io::name_thread("passwords");
+        threads_.emplace_back([this, name] {
+            io::name_thread(name);
             run();
         });
     }

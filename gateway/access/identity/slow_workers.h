@@ -20,7 +20,8 @@ namespace causeway::identity {
 
 class SlowWorkers {
 public:
-    SlowWorkers(unsigned threads, std::size_t queue_max);
+    // `name` is a literal, by which tools such as top show the threads.
+    SlowWorkers(unsigned threads, std::size_t queue_max, const char* name = "passwords");
     // What waits is dropped; what runs is waited for. Before the loops that asked.
     ~SlowWorkers();
     SlowWorkers(const SlowWorkers&) = delete;

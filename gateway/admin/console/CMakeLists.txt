@@ -10,4 +10,4 @@ target_include_directories(gateway_console_files PRIVATE ${PROJECT_SOURCE_DIR})
 
 causeway_library(gateway_console COLD
   DEPS gateway_api
-  PRIVATE_DEPS gateway_console_files PkgConfig::json)
+  PRIVATE_DEPS gateway_console_files gateway_identity absl::strings PkgConfig::json)

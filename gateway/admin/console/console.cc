@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "gateway/admin/console/embedded.h"
+#include "gateway/admin/console/manual.h"
 #include "gateway/http/json_body.h"
 #include "gateway/http/routes.h"
 
@@ -34,14 +35,6 @@ std::string type_of(std::string_view name) {
         }
     }
     return "text/plain";
-}
-
-// RFC 9110 §12.5.3: it is named, and not with a weight of zero.
-bool takes_gzip(std::string_view accepted) {
-    accepted.remove_prefix(std::min(accepted.find("gzip"), accepted.size()));
-    const std::string_view item = accepted.substr(0, accepted.find(','));
-    return !item.empty() && (item.find('=') == std::string_view::npos ||
-                             item.find_first_of("123456789") != std::string_view::npos);
 }
 
 // The policy is the last header.
@@ -75,6 +68,14 @@ io::HttpResponse answer_to(const io::HttpRequest& request) {
 
 }  // namespace
 
+// RFC 9110 §12.5.3: it is named, and not with a weight of zero.
+bool takes_gzip(std::string_view accepted) {
+    accepted.remove_prefix(std::min(accepted.find("gzip"), accepted.size()));
+    const std::string_view item = accepted.substr(0, accepted.find(','));
+    return !item.empty() && (item.find('=') == std::string_view::npos ||
+                             item.find_first_of("123456789") != std::string_view::npos);
+}
+
 void add_routes(api::Routes& routes, Origins origins) {
     const auto show_page = [ask = std::move(origins)](api::Call& call) {
         ask([page = answer_to(call.request),
@@ -89,6 +90,7 @@ void add_routes(api::Routes& routes, Origins origins) {
     routes.add("operate/console.md", {{"GET /", api::kAnybody, show_page},
                                       {"GET /console", api::kAnybody, show_file},
                                       {"GET /console/{file}", api::kAnybody, show_file}});
+    add_manual_routes(routes);
 }
 
 }  // namespace causeway::console

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <absl/functional/any_invocable.h>
@@ -18,7 +19,10 @@ namespace causeway::console {
 // are alive. They must be safe in a header.
 using Origins = std::function<void(absl::AnyInvocable<void(std::vector<std::string>)>)>;
 
-// Call before the loop runs.
+// Also adds the routes of the manual. Call before the loop runs.
 void add_routes(api::Routes& routes, Origins origins);
+
+// Whether the value of an Accept-Encoding header allows gzip.
+[[nodiscard]] bool takes_gzip(std::string_view accepted);
 
 }  // namespace causeway::console
