@@ -55,7 +55,7 @@ std::string read_node(const Json& json, Config& out) {
                  "be written to the disk.");
     section.under("node");
     section.seconds("finish_upgrade_after_s", out.node.finish_upgrade_ms, 0, 365 * 86'400,
-                    "An [upgrade](../operate/operating.md#finish) finishes automatically when "
+                    "An [upgrade](../operate/upgrade.md#finish) finishes automatically when "
                     "every node has run the new program for this long. With 0, only the command "
                     "finishes it.");
     if (const Json* roles = section.take(
@@ -176,7 +176,8 @@ void read_top_level_keys(Section& section, Config& out) {
                  "folder is broken, the rules from that folder stay active. Changes are loaded "
                  "when the folder has been unchanged for half a second, and one error rejects "
                  "all rule files. The folder is no longer read once rules have been [applied "
-                 "through the API](api.md#rules). The option `--rules` overrides this key and "
+                 "through the API](rule-api.md#put-a-version-of-rules). The option `--rules` "
+                 "overrides this key and "
                  "its variable.");
     section.text("rules_secrets_dir", out.rules.secrets_dir,
                  "The only folder from which sinks [may read "
@@ -194,7 +195,7 @@ void read_top_level_keys(Section& section, Config& out) {
     std::size_t format = 0;
     section.word("log_format", format, {"text", "json"},
                  "With `json`, each line of the log is [one JSON "
-                 "object](../operate/operating.md#the-log-as-json).");
+                 "object](../operate/monitoring.md#the-log-as-json).");
     out.log.format = static_cast<LogFormat>(format);
 }
 

@@ -56,7 +56,7 @@ std::string read_api(const Json& json, Config& out) {
     section.text("public_url", out.api.public_url,
                  "The URL at which browsers reach this node, such as "
                  "`https://hub1.example.com:8080`. A console [fails over to "
-                 "it](../apps/live.md#when-the-node-dies) when its own node dies. By default it "
+                 "it](../operate/live.md#when-the-node-dies) when its own node dies. By default it "
                  "is made from `api.bind`, with the node's cluster address instead of 0.0.0.0.");
     if (!out.api.public_url.empty() && !access::is_origin(out.api.public_url)) {
         section.fault("public_url",
@@ -95,10 +95,11 @@ std::string read_api(const Json& json, Config& out) {
 std::string read_registration(const Json& json, RegistrationConfig& out) {
     Section section(json, "registration");
     out.enabled = true;
-    section.endpoint("bind", out.bind,
-                     "The address at which [devices fetch their secrets](api.md#registration). "
-                     "Without the section `registration`, they cannot. If the section lacks "
-                     "this key, the hub takes any free port on 127.0.0.1.");
+    section.endpoint(
+        "bind", out.bind,
+        "The address at which [devices fetch their secrets](device-api.md#register-a-device). "
+        "Without the section `registration`, they cannot. If the section lacks "
+        "this key, the hub takes any free port on 127.0.0.1.");
     section.text("certificate", out.certificate,
                  "A PEM file with the certificate for `registration.bind`. It is required "
                  "unless that address is loopback.");

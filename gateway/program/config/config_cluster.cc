@@ -56,11 +56,12 @@ void read_cluster_growth(Section& section, node::NodeOptions& out) {
     out.growth.after_ms = automatic == 0 ? 0 : grow_after_ms;
     std::size_t spreads = 0;
     MonoMs spread_after_ms = 30'000;
-    section.word("spread", spreads, {"manual", "auto"},
-                 "With `auto` on every core node, the hub automatically [spreads a "
-                 "prefix](api.md#spread-prefixes) under which at least 64 clients publish 2,000 "
-                 "messages a second. Order then holds for each client id, and no longer for "
-                 "each topic. That cannot be undone.");
+    section.word(
+        "spread", spreads, {"manual", "auto"},
+        "With `auto` on every core node, the hub automatically [spreads a "
+        "prefix](cluster-api.md#spread-a-prefix) under which at least 64 clients publish 2,000 "
+        "messages a second. Order then holds for each client id, and no longer for "
+        "each topic. That cannot be undone.");
     section.seconds("spread_after_s", spread_after_ms, 1, 86'400,
                     "How long a prefix must be busy before it is spread automatically.");
     out.growth.spread_after_ms = spreads == 0 ? 0 : spread_after_ms;

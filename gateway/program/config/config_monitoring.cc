@@ -84,9 +84,10 @@ std::string read_trace(const Json& json, tracing::Options& out) {
     section.number("ring_bytes", out.ring_bytes, kMiB, 1024 * kMiB,
                    "The memory for recorded steps, which is allocated as they arrive. When it "
                    "is full, the oldest steps are dropped.");
-    section.text("otlp_url", out.otlp_url,
-                 "The full URL of an [OTLP/HTTP collector](../operate/trace.md#export) "
-                 "(OpenTelemetry). Additional headers cannot be set.");
+    section.text(
+        "otlp_url", out.otlp_url,
+        "The full URL of an [OTLP/HTTP collector](../operate/trace.md#export-to-opentelemetry) "
+        "(OpenTelemetry). Additional headers cannot be set.");
     if (!out.otlp_url.empty() && !curl::parse_url(out.otlp_url)) {
         section.fault("otlp_url", "must be a whole URL, such as http://127.0.0.1:4318/v1/traces");
     }
