@@ -52,7 +52,7 @@ USED_UP = {
     "budgets_node_test.py": {
         "test_connections_that_say_nothing": "limits.half_open_max | limits.lobby_max",
         "test_handshakes_that_stall": "limits.tls_handshakes_max",
-        "test_connects_that_arrive_in_part": "all such packets",
+        "test_connects_that_arrive_in_part": "partly received packets",
         "test_a_device_that_has_a_wrong_password": "auth.address_failures_max | auth.identity_failures_max",
         "test_requests_that_arrive_in_part": "bytes of the API's requests | all requests together",
         "test_event_streams": "event streams",
