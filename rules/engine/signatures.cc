@@ -158,7 +158,8 @@ bool event_has(EventKind kind, Field field) {
 }
 
 std::span<const std::string_view> reasons_of(EventKind kind) {
-    static constexpr std::string_view kConnack[] = {"success", "quota_exceeded"};
+    static constexpr std::string_view kConnack[] = {"success", "quota_exceeded",
+                                                    "client_identifier_not_valid"};
     static constexpr std::string_view kDisconnected[] = {"normal", "with_will", "lost",
                                                          "taken_over", "gateway_lost"};
     static constexpr std::string_view kDropped[] = {"no_subscribers", "inbox_full", "expired",

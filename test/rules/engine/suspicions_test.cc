@@ -68,6 +68,8 @@ TEST(Suspicions, AreTold) {
         {messages + "contains_topic_match(['a', 'b+'], topic)", "not a topic filter"},
         {gone + "event = 'client.disconnected'", "it can be '$events/client/disconnected'"},
         {gone + "reason <> 'takenover'", "reason is never 'takenover'; here it can be 'normal',"},
+        {"SELECT clientid FROM '$events/client/connack' WHERE reason = 'no'",
+         "client_identifier_not_valid"},
         {gone + "payload.t > 1", "$events/client/disconnected has no field 'payload'"},
         {"SELECT clientid FROM '$aws/events/presence/connected/+'", "publishes no events there"},
     };
