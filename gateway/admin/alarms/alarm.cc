@@ -32,21 +32,21 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
     {"certificate", "Once it has ended, clients or other nodes refuse to connect.",
      "Renew it, with `causeway cert renew` if the CA is the hub's. No restart is needed."},
     {"file_refused", "What these files or this provider would say now is not in force.",
-     "Mend the file, or the way to the identity provider, that the node's log names. `causeway "
+     "Fix the file, or the way to the identity provider, that the node's log names. `causeway "
      "serve --check` tries a file."},
     {"refusals", "Devices may be locked out, or somebody is trying credentials.",
-     "`causeway client refused` shows who was refused and why. Mend the cause, or ban the "
+     "`causeway client refused` shows who was refused and why. Fix the cause, or ban the "
      "source."},
     {"rule_suspended",
      "This rule's messages are parked, or go to its error actions, so its outputs are missing.",
      "See its failures in `causeway rules status`, make it cheaper, and apply the rules again."},
     {"node_away", "Its clients must use other nodes, and its replicas fall behind.",
-     "Start the node or mend the network; `causeway cluster status` says where it is looked for. "
+     "Start the node or fix the network; `causeway cluster status` says where it is looked for. "
      "If it is gone for good, remove it from the cluster."},
     {"link_broken",
      "While a third node relays, all clients are served. Without one, messages between these two "
      "nodes wait, and each refuses the clients of the sets that the other leads.",
-     "Mend the route or the firewall from this node to the cluster port of NAME, and stop no other "
+     "Fix the route or the firewall from this node to the cluster port of NAME, and stop no other "
      "node until then."},
     {"clocks",
      "Nodes disagree on when tokens and certificates end. Unless most clocks agree to within "
@@ -70,11 +70,11 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "Start or add consumers, or raise the queue's limits. `causeway queue describe NAME` shows "
      "them."},
     {"dead_letters", "These messages were given up, and nobody has handled them.",
-     "`causeway queue peek NAME` shows why. Mend that, and send them back with "
+     "`causeway queue peek NAME` shows why. Fix that, and send them back with "
      "`causeway queue redrive NAME --all`."},
     {"sink_failing",
      "Deliveries wait or are given up. A full outbox refuses the publishes that rules route to it.",
-     "Mend the endpoint or the sink's settings. `causeway sink show NAME` shows its backlog."},
+     "Fix the endpoint or the sink's settings. `causeway sink show NAME` shows its backlog."},
     {"group_lag", "Records are handled late, and retention may remove them before they are read.",
      "Start or add consumers, or delete the group if nobody needs it. `causeway group list` shows "
      "the members and the lag."},
@@ -93,10 +93,10 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
     {"growth_stuck",
      "The hub serves with the sets that it has. A split under way holds disk space, and may hold "
      "up backups.",
-     "Mend what `causeway cluster grow --status` names, and ask again if the hub has given up. "
+     "Fix what `causeway cluster grow --status` names, and ask again if the hub has given up. "
      "`causeway cluster grow --cancel` ends it."},
     {"campus_lag", "A promotion of the second campus would lack all that is younger than the lag.",
-     "Mend what `causeway campus status` names. If the second campus is gone for good, run "
+     "Fix what `causeway campus status` names. If the second campus is gone for good, run "
      "`causeway campus leave`."},
     {"campus_sealed", "This campus serves nobody, and is no copy of the other one.",
      "`causeway campus status` says why it is sealed, and what to run."},
@@ -117,13 +117,13 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "`causeway cluster status` shows whether set NAME has a leader. If it has one, look at that "
      "node's links, disk and processor."},
     {"outbox_full", "A full outbox refuses the publishes that rules route to its sink.",
-     "`causeway sink show NAME` says why deliveries wait. Mend or resume the sink, or raise "
+     "`causeway sink show NAME` says why deliveries wait. Fix or resume the sink, or raise "
      "limits.outbox_bytes_max."},
     {"rule_failing",
      "These messages are acknowledged, and the rule's outputs for them are missing.",
-     "`causeway rules status` shows the failures. Mend the rule, or what the devices send."},
+     "`causeway rules status` shows the failures. Fix the rule, or what the devices send."},
     {"parked", "A sink has given these messages up, or a rule has failed on them. They are kept.",
-     "`causeway queue peek NAME` shows why. Mend that, and run `causeway queue redrive NAME "
+     "`causeway queue peek NAME` shows why. Fix that, and run `causeway queue redrive NAME "
      "--all`. `causeway queue purge NAME` deletes them."},
     {"parking_full",
      "When this share is full, the largest parking queue loses its oldest messages.",
@@ -140,7 +140,7 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "lane it answers slowly.",
      "Run `causeway cluster spread NAME`, which first says what changes about order."},
     {"budget_full", "When a budget is full, the new writes of its largest users are refused.",
-     "`causeway usage` shows who holds what. Mend that client and remove what it has left, hold "
+     "`causeway usage` shows who holds what. Fix that client and remove what it has left, hold "
      "it with `causeway quota set`, or give the hub more room."},
     {"quota_full", "At its quota, the new writes of this owner or device are refused.",
      "`causeway usage` shows who holds what. Remove what is not needed, or raise the quota with "

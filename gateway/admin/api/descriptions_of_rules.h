@@ -40,7 +40,7 @@ Request:
   one.
 - `canary`: Tries the version on some clients first, as in `{"percent": 5, "for_s": 300,
   "min_messages": 100, "manual": false}`. The answer then has `canary` too. See
-  docs/rules/watching-rules.md.
+  docs/rules/testing-rules.md.
 
 Statuses:
 - 409: Somebody else made a version at the same time, `base` is not the active version, the rules

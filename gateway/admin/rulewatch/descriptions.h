@@ -68,7 +68,7 @@ Answer:
 
 # GET /v1/rules/canary
 Shows the version of the rules that is being tried on some clients, or how the last trial ended. See
-docs/rules/watching-rules.md.
+docs/rules/testing-rules.md.
 
 Answer:
 - `state`, `reason`: The state is `none`, `running`, `promoted` or `withdrawn`, and the reason says
