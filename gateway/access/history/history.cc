@@ -229,8 +229,8 @@ std::vector<Event> History::of(std::string_view key) const {
     std::vector<Event> events;
     const std::uint64_t hash = hash64(key, seed_);
     const Shelf* shelf = shelves_.empty() ? nullptr : shelves_[hash % shelves_.size()].get();
-    for (std::size_t place = 0; shelf != nullptr && place < shelf->used; ++place) {
-        if (shelf->keys[place] == hash) {
+    for (std::size_t rank = shelf == nullptr ? 0 : shelf->used; rank > 0; --rank) {
+        if (const std::size_t place = shelf->by_age[rank - 1]; shelf->keys[place] == hash) {
             events.push_back(shelf->records[place].event());
         }
     }

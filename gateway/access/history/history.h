@@ -93,7 +93,7 @@ public:
     // `note.listener` views must outlive the history.
     void add(const Note& note, std::uint32_t count = 1);
 
-    // The events filed under `key`, in no particular order.
+    // The events filed under `key`, the one that was last added or repeated first.
     [[nodiscard]] std::vector<Event> of(std::string_view key) const;
     // Events of this key up to this time may have been pushed out by those of others; 0: none were.
     [[nodiscard]] std::uint64_t forgotten_ms(std::string_view key) const;

@@ -138,24 +138,31 @@ void add_protocol_and_denial(const history::Event& event, nlohmann::json& json) 
 }  // namespace
 
 Events folded(Events events) {
-    std::sort(events.begin(), events.end(), [](const auto& a, const auto& b) {
-        return likeness(a) != likeness(b) ? likeness(a) < likeness(b) : a.first_ms < b.first_ms;
-    });
-    Events all;
+    // Only pointers are sorted, because nothing but their places orders events of one millisecond.
+    std::vector<history::Event*> by_likeness;
+    by_likeness.reserve(events.size());
     for (history::Event& one : events) {
-        if (all.empty() || likeness(all.back()) != likeness(one) ||
-            one.first_ms > all.back().time_ms + history::kFoldMs) {
-            all.push_back(std::move(one));
+        by_likeness.push_back(&one);
+    }
+    std::stable_sort(by_likeness.begin(), by_likeness.end(), [](const auto* a, const auto* b) {
+        return likeness(*a) != likeness(*b) ? likeness(*a) < likeness(*b)
+                                            : a->first_ms < b->first_ms;
+    });
+    history::Event* sum = nullptr;
+    for (history::Event* one : by_likeness) {
+        if (sum == nullptr || likeness(*sum) != likeness(*one) ||
+            one->first_ms > sum->time_ms + history::kFoldMs) {
+            sum = one;
             continue;
         }
-        history::Event& sum = all.back();
-        sum.count += one.count;
-        sum.time_ms = std::max(sum.time_ms, one.time_ms);
-        sum.epoch = std::max(sum.epoch, one.epoch);
+        sum->count += std::exchange(one->count, 0);
+        sum->time_ms = std::max(sum->time_ms, one->time_ms);
+        sum->epoch = std::max(sum->epoch, one->epoch);
     }
-    std::stable_sort(all.begin(), all.end(),
+    std::erase_if(events, [](const history::Event& one) { return one.count == 0; });
+    std::stable_sort(events.begin(), events.end(),
                      [](const auto& a, const auto& b) { return moment_of(a) > moment_of(b); });
-    return all;
+    return events;
 }
 
 Events story_of(Events events) {

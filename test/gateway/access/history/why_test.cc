@@ -70,6 +70,19 @@ TEST_F(Why, GivesTheLastEndWithItsRemedy) {
     EXPECT_TRUE(says("keep_alive", "later events may be forgotten"));
 }
 
+TEST_F(Why, NamesTheLastOfTheDenialsOfOneMillisecond) {
+    history::History kept(32, 1);
+    for (const char* topic : {"a", "z", "b", "y", "c", "m"}) {
+        kept.add({.kind = Kind::kDenied,
+                  .cause = Cause::kPublishDenied,
+                  .client_id = "p/d",
+                  .detail = topic,
+                  .time_ms = known.now_ms});
+        known.events = story_of(kept.of("p/d"));
+        EXPECT_EQ(explain(known).denial.value_or(history::Event{}).detail, topic);
+    }
+}
+
 TEST_F(Why, SaysHowFarBackItKnows) {
     EXPECT_TRUE(says("never_seen", "is a registered device"));
     EXPECT_TRUE(says("never_seen", "since node n2 started 3 h ago"));
