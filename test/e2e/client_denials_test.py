@@ -7,6 +7,7 @@ import contextlib
 import http.client
 import http.server
 import json
+import os
 import socket
 import subprocess
 import sys
@@ -79,6 +80,18 @@ def command(*words):
     return " ".join(said.stdout.split())
 
 
+def lines_at_terminal(*words):
+    """A new terminal has no size, so the command takes it to have 80 columns."""
+    ours, theirs = os.openpty()
+    with subprocess.Popen([PROGRAM, "client", *words, "--api", cluster.node(3).api], stdout=theirs):
+        os.close(theirs)
+        shown = b""
+        with open(ours, "rb", buffering=0) as terminal, contextlib.suppress(OSError):
+            while part := terminal.read(4096):
+                shown += part
+    return shown.decode().splitlines()
+
+
 def mosquitto(tool, user, *words, port=DEVICES):
     login = ["-u", user, "-P", PASSWORD] if user else []
     return [f"mosquitto_{tool}", "-h", cluster.node(2).host, "-p", str(port), *login, *words]
@@ -124,6 +137,8 @@ def test_a_newcomer_without_a_client_id_has_left_before_anybody_asks():
                 shown = command("history", key)
                 assert f"as device {key} with MQTT {protocol}" in shown and "publish to 'test'" in shown, shown
                 assert "publish to 'test'" in command("why", event["client_id"])
+                lines = lines_at_terminal("why", key)
+                assert event["reason"] in " ".join(lines) and max(map(len, lines)) <= 80, lines
             eventually(in_words)
             fixed = explained(key, lambda: publish(key, "-q", "1", "-t", key), "DISCONNECT; start it again")
             assert "denial" not in fixed, fixed
@@ -132,7 +147,7 @@ def test_a_newcomer_without_a_client_id_has_left_before_anybody_asks():
 def test_the_permission_is_named_for_publishes_subscriptions_and_wills():
     key = add_device("thermo/d1")
     explained(key, lambda: publish(key, "-i", key, "-t", f"{key}/secret/x"),
-              "permission 1 of product thermo ('thermo/d1/secret/#') denies it")
+              "permission 1 of product thermo ('thermo/d1/secret/#') denies it", "allows it before that one")
     explained(key, lambda: publish(key, "-i", key, "-V", "mqttv5", "-q", "2", "-t", key),
               "permission 2 of product thermo ('thermo/d1/#') does not allow this QoS")
     explained(key, lambda: subprocess.run(mosquitto("sub", key, "-t", "thermo/+/up", "-E"), capture_output=True,

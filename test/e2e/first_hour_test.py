@@ -81,7 +81,7 @@ def test_status_and_listeners_of_one_hub():
         (hub.rules / "rules.json").write_text("[")
         wait_until("the refused file is a problem", lambda: "Not all is well" in run(None, *status), 60)
         run(1, *status, "--json")
-    has(run(2, "status", "--api", f"127.0.0.1:{reserved_port()}"), "No hub answers")
+    has(run(2, "status", "--api", f"127.0.0.1:{reserved_port()}"), "No hub answers", "`. DIR/env`")
 
 
 def test_status_without_a_majority():

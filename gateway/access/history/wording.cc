@@ -94,7 +94,8 @@ std::string remedy(const Event& event) {
         case Objection::Kind::kNotAllowed:
             return "use another topic, or add a permission that allows it " + where;
         case Objection::Kind::kDenied:
-            return "use another topic" + or_change;
+            // Changing it would often open all topics, since many lists end with a denial of #.
+            return "use another topic, or put a permission that allows it before that one " + where;
         case Objection::Kind::kQos:
             return "use another QoS" + or_change;
         case Objection::Kind::kRetain:

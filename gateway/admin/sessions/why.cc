@@ -412,7 +412,7 @@ private:
         return say("never_seen", "has no session and has not been seen " + since,
                    "check the id" + hint +
                        " and the address that it dials, and look for its own address in "
-                       "`causeway client refused`");
+                       "`causeway client refused` and `causeway client denied`");
     }
 
     const Evidence& known_;

@@ -12,6 +12,7 @@
 #include "gateway/admin/sessions/events.h"
 #include "gateway/admin/sessions/handles.h"
 #include "gateway/program/cli/shared/harmless_output.h"
+#include "gateway/program/cli/shared/table.h"
 
 namespace causeway::root::client_cli {
 namespace {
@@ -202,8 +203,9 @@ void print_events(Json& events, const char* if_empty) {
         if (event["count"] > 1) {
             std::cout << ", " << event["count"] << " times since " << cell(event, "first_ms");
         }
-        std::cout << "\n    " << cell(event, "reason")
-                  << (event.contains("remedy") ? "; " + cell(event, "remedy") : "") << "\n";
+        std::cout << "\n";
+        print_sentence("    ", cell(event, "reason") +
+                                   (event.contains("remedy") ? "; " + cell(event, "remedy") : ""));
     }
 }
 
@@ -291,7 +293,7 @@ int denied(const Call& call) {
 
 int why(const Call& call) {
     return present(call, ask_client(call, "GET", "/why"),
-                   [](Json& answer) { std::cout << cell(answer, "why") << "\n"; });
+                   [](Json& answer) { print_sentence("", cell(answer, "why")); });
 }
 
 int kick(const Call& call) {

@@ -237,8 +237,8 @@ void print_demo_guide(const DemoFleet& fleet, const std::string& api, const Json
                        {"causeway status", "the hub on one screen"},
                        {"causeway stream read " + name + " --follow", "the readings as they come"},
                        {"causeway shadow show " + name + "/press-1", "firmware that is behind"}};
-    std::cout << "The hub has the product " << name << " with " << kDemoDevices.size()
-              << " devices and their shadows, and the stream " << name << ".\nThey connect to "
+    std::cout << "The hub has the product " << name << ", " << kDemoDevices.size()
+              << " devices with shadows, and the stream " << name << ".\nThey connect to "
               << Endpoint{fleet.address.host, fleet.address.port}.text() << " and publish to plant/"
               << name << "-NAME/… every 2 s.\n";
     if (fleet.passwords.empty()) {

@@ -379,7 +379,7 @@ std::string init_next_steps_text(const InitPlan& plan) {
         absl::StrAppend(&text, "    causeway cert issue-device --dir ", init_path(plan, "certs"),
                         " --id ", next, "\n");
     }
-    return text;
+    return text + "\nIn that terminal, `causeway status` says whether all is well.\n";
 }
 
 }  // namespace causeway::root

@@ -210,6 +210,23 @@ std::string table_text(std::vector<TableRow> rows, std::size_t columns, std::str
     return out;
 }
 
+void print_sentence(std::string_view label, std::string_view sentence) {
+    const std::size_t columns = terminal_columns();
+    const std::size_t room = columns - std::min(columns, label.size());
+    std::cout << label;
+    while (room != 0 && display_width(sentence) > room) {
+        // A word that is wider than the terminal stays whole, so that it can be copied.
+        const std::size_t blank = sentence.rfind(' ', extent_within(sentence, room).bytes);
+        const std::size_t end = blank == std::string_view::npos ? sentence.find(' ') : blank;
+        if (end == std::string_view::npos) {
+            break;
+        }
+        std::cout << sentence.substr(0, end) << "\n" << std::string(label.size(), ' ');
+        sentence.remove_prefix(end + 1);
+    }
+    std::cout << sentence << "\n";
+}
+
 void print_list(const std::vector<TableRow>& rows, const PipeForm& form) {
     if (const std::size_t columns = terminal_columns(); columns != 0) {
         std::cout << (form.titles || rows.size() > 1 ? table_text(rows, columns) : "");

@@ -23,6 +23,10 @@ using TableRow = std::vector<std::string>;
 [[nodiscard]] std::string table_text(std::vector<TableRow> rows, std::size_t columns,
                                      std::string_view indent = "");
 
+// Prints `label` and the sentence. At a terminal, it is broken between words and continues below
+// its beginning. A pipe gets one line.
+void print_sentence(std::string_view label, std::string_view sentence);
+
 // How a list with fixed widths goes to a pipe, where scripts may count on them.
 struct PipeForm {
     // Each % is a cell. %-8 pads it to 8 bytes at the right, and %8 at the left.

@@ -1,7 +1,6 @@
 // `causeway alarm`: what needs a person.
 #include <iostream>
 #include <memory>
-#include <sstream>
 
 #include <CLI/CLI.hpp>
 
@@ -23,21 +22,6 @@ struct AlarmArguments {
     bool json = false;
 };
 
-// A table would squeeze the sentences, so they are broken into lines.
-void print_alarm_sentence(const std::string& label, const std::string& sentence) {
-    const std::size_t columns = terminal_columns();
-    std::string line = label;
-    std::istringstream words(sentence);
-    for (std::string word; words >> word; line.append(" ").append(word)) {
-        if (columns != 0 && line.size() > label.size() &&
-            display_width(line) + display_width(word) >= columns) {
-            std::cout << line << "\n";
-            line.assign(label.size(), ' ');
-        }
-    }
-    std::cout << line << "\n";
-}
-
 void print_raised_alarms(const nlohmann::json& raised) {
     using display::cell;
     const char* between = "";
@@ -45,9 +29,9 @@ void print_raised_alarms(const nlohmann::json& raised) {
         std::cout << between << cell(alarm, "severity") << "  " << cell(alarm, "id") << "  since "
                   << cell(alarm, "raised_ms")
                   << (alarm.contains("clearing") ? ", clearing\n" : "\n");
-        print_alarm_sentence("  cause  ", cell(alarm, "cause"));
-        print_alarm_sentence("  effect ", cell(alarm, "effect"));
-        print_alarm_sentence("  remedy ", cell(alarm, "remedy"));
+        print_sentence("  cause   ", cell(alarm, "cause"));
+        print_sentence("  effect  ", cell(alarm, "effect"));
+        print_sentence("  remedy  ", cell(alarm, "remedy"));
         between = "\n";
     }
 }
@@ -57,7 +41,7 @@ void print_cleared_alarms(const nlohmann::json& cleared) {
     for (const nlohmann::json& alarm : cleared) {
         std::cout << cell(alarm, "raised_ms") << " to " << cell(alarm, "cleared_ms") << "  "
                   << cell(alarm, "id") << "\n";
-        print_alarm_sentence(" ", cell(alarm, "cause"));
+        print_sentence("  ", cell(alarm, "cause"));
     }
 }
 
@@ -87,8 +71,8 @@ void print_losses(const nlohmann::json& losses) {
     for (const nlohmann::json& loss : losses) {
         std::cout << cell(loss, "first_ms") << " to " << cell(loss, "last_ms") << "  "
                   << cell(loss, "cause") << " in set " << cell(loss, "set") << "\n";
-        print_alarm_sentence("  loss   ", cell(loss, "text"));
-        print_alarm_sentence("  remedy ", cell(loss, "remedy"));
+        print_sentence("  loss    ", cell(loss, "text"));
+        print_sentence("  remedy  ", cell(loss, "remedy"));
     }
 }
 

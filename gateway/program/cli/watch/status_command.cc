@@ -55,7 +55,8 @@ int print_hub_status(const HubStatusArguments& arguments) {
         if (first.status == 403) {
             std::cerr << "`causeway status` needs the role read-only, operator or admin.\n";
         } else if (first.status == 0) {
-            std::cerr << "No hub answers. --api or CAUSEWAY_API names another address.\n";
+            std::cerr << "No hub answers. --api or CAUSEWAY_API names another address.\n"
+                         "For a hub that `causeway init DIR` has set up, run `. DIR/env` first.\n";
         }
         return 2;
     }

@@ -293,7 +293,8 @@ std::string status_text(const Json& report, std::size_t columns) {
     const Json& totals = report.at("totals");
     const std::uint64_t rule_count = status_count(report.at("rules"), "count");
     const std::uint64_t version = status_count(report.at("rules"), "version");
-    add("Cluster", {absl::StrCat(display::cell(report, "cluster"), ", format level ",
+    const std::string cluster_name = display::cell(report, "cluster");
+    add("Cluster", {absl::StrCat(cluster_name == "-" ? "" : cluster_name + ", ", "format level ",
                                  display::cell(report, "level"), ", as ",
                                  display::cell(report, "node"), " sees it")});
     add("Nodes", status_of_nodes(report));

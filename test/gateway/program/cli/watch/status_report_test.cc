@@ -38,6 +38,13 @@ TEST(StatusReport, BacklogsUpgradesAndStandingByAreNoProblems) {
     expect_on_screen(report, "the other one serves");
 }
 
+TEST(StatusReport, NamesTheClusterOnlyIfItHasAName) {
+    nlohmann::json answers = healthy_answers();
+    expect_on_screen(status_report(answers), "Cluster  c, format level 17");
+    answers["/v1/overview"]["cluster"] = "";
+    expect_on_screen(status_report(answers), "Cluster  format level 17");
+}
+
 TEST(StatusReport, EachFaultAloneIsAProblem) {
     for (const char* fault :
          {R"({"/healthz": {"problems": ["rules: a file is refused"]}})",
