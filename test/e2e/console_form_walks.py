@@ -330,7 +330,7 @@ def test_a_device_is_found_in_a_fleet(walk, page):
     walk.open("devices?product=meter&tag=site%3DLyon")  # each request finds about 20
     walk.shows("td a", [f"meter/m{n:06}" for n in range(0, 50 * 997, 997)])
     walk.open("devices?product=meter")
-    page.submit("Search", {"Name or tag contains": last[1:]})
+    page.submit("Search", {"Name or tag": last[1:]})
     walk.shows("td a, td .badge", [f"meter/{last}", "online"])
     walk.open("devices?product=meter&online=true")
     walk.shows("td a", ["meter/m000002", f"meter/{last}"])

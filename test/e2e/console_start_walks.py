@@ -52,12 +52,13 @@ def test_start_an_empty_hub_leads_to_a_device_and_a_rule(walk, page):
 
         page.click("Overview")
         page.click("Add a device")
+        page.inspect("devices-empty", "create a product first")
         page.act("New product", "Create", {"Name": "thermo"})
         page.ask("New device")
         page.submit("Create", {"Name": "d1"})
         password = take_secret(page)
         page.click("See how to connect it")
-        page.inspect("connect-device", "These commands log in as", "thermo/d1/up")
+        page.inspect("connect-device", "The commands below log in as thermo/d1", "thermo/d1/up")
         line = page.texts("[aria-label=Publish] pre")[0]
         page.click("Overview")
         walk.shows(".steps .badge", ["done"])
@@ -147,7 +148,7 @@ def test_start_every_line_to_try_works(walk, page):
         page.click("Copy")
         page.see("Copied")
         for device, refusal in ("thermo/nobody", "no such device"), ("d1", "Name a device as PRODUCT/NAME"):
-            page.submit("Show", {"Log in as the device": device})
+            page.submit("Show", {"Device to connect": device})
             page.see(refusal)
             assert not page.texts("pre")
         page.fresh()
@@ -230,7 +231,8 @@ def test_start_who_still_has_old_firmware(walk, page):
     page.do("wait", "dd time", "visible")
     page.ask("Edit")
     page.click("JSON")
-    assert "last_seen" not in page.do("evaluate", "document.querySelector('dialog textarea').value")
+    page.do("wait", "dialog .editor:has-text('Oslo, east')", "visible")
+    assert "last_seen" not in page.texts("dialog .editor")[0]
     page.answer("Cancel")
 
     page.do("evaluate", AS_AN_OLDER_NODE)
@@ -252,7 +254,7 @@ def test_start_the_manual_is_linked_if_it_is_installed(walk, page):
         page.click("Devices")
         page.ask("New product")
         page.click("JSON")
-        page.submit("Create", {"Definition": '{"name": "p", "no such key!": 1}'})
+        page.submit("Create", {"Definition": '{"name": "p", "auth": ["password"], "no such key!": 1}'})
         page.inspect("manual-link", "docs/devices/devices.md")
         page.do("wait", "dialog a[href='docs/devices/devices.html']", "visible")
         page.fresh()

@@ -61,11 +61,9 @@ export function Menu({ person, current }: { person: Session; current?: Entry }) 
             <button onClick={() => signOut().catch((problem) => tell(messageOf(problem)))}>Sign out</button>
           )}
         </div>
-        <div class="actions">
+        <div class="actions links">
           <Manual page="">Manual</Manual>
-          <small>
-            <a href="console/licenses.txt">Licenses</a>
-          </small>
+          <a href="console/licenses.txt">Licenses</a>
         </div>
       </div>
     </header>

@@ -11,7 +11,6 @@ import {
   type ClientDetails,
   type ClientEvent,
   type Connection,
-  Who,
   clientLink,
   deviceLink,
   keyOf,
@@ -88,7 +87,7 @@ function OtherConnections({ rows }: { rows: NonNullable<Why["connections"]> }) {
         empty=""
         columns={[
           ["Client", (one) => clientLink(one.client_id), "wide"],
-          ["Who", (one) => <Who of={one} />, "wide"],
+          ["Protocol", (one) => protocolOf(one)],
           ["Since", (one) => <Time ms={one.connected_ms} />],
           ["Node", (one) => one.node],
           ["From", (one) => one.address, "wide"],
@@ -183,7 +182,9 @@ export function Client({ handle }: { handle: string }) {
       {why?.denial?.denied && <LatestDenial event={why.denial} denied={why.denial.denied} />}
       {others.length > 0 && <OtherConnections rows={others} />}
       {details.error?.status === 404 ? (
-        <p class="muted">The hub holds no session for this id.</p>
+        <p class="muted">
+          The hub holds no session for this id.{others.length > 0 && " Each client above has its own."}
+        </p>
       ) : (
         <Loaded from={details}>{(found) => <Stored path={path} client={found} />}</Loaded>
       )}

@@ -67,6 +67,7 @@ function Refusals() {
   const { prefix } = useRoute().query;
   return (
     <>
+      <p class="muted">Recent attempts to connect that the hub refused.</p>
       <Filters fields={[{ name: "prefix", label: "Id begins with" }]} />
       <Card>
         <Loaded from={useWatch<{ refusals: ClientEvent[] }>(withQuery("/v1/refusals", { prefix }))}>
@@ -86,6 +87,7 @@ function Denials() {
   const { prefix } = useRoute().query;
   return (
     <>
+      <p class="muted">Recent publishes and subscriptions that a client had no permission for.</p>
       <Filters fields={[{ name: "prefix", label: "Id, device or address begins with" }]} />
       <Card>
         <Loaded from={useWatch<{ denials: ClientEvent[] }>(withQuery("/v1/denials", { prefix }))}>

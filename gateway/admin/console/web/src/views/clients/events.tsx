@@ -73,8 +73,13 @@ export function Events({ events, own, empty }: { events: ClientEvent[]; own?: st
           ),
         ],
         !ofMany && ["Event", (event) => <Badge tone={TONES[event.kind]}>{event.kind}</Badge>],
-        events.some((event) => event.identity ?? event.protocol) && ["Who", (event) => <Who of={event} />, "wide"],
-        events.some((event) => event.denied) && ["Denied topic", ({ denied }) => denied && topicOf(denied), "wide"],
+        events.some((event) => event.identity ?? event.protocol) && [
+          events.some((event) => keyOf(event.identity)) ? "Who" : "Protocol",
+          (event) => <Who of={event} />,
+          "wide",
+        ],
+        ofMany &&
+          events.some((event) => event.denied) && ["Denied topic", ({ denied }) => denied && topicOf(denied), "wide"],
         [
           "Reason",
           (event) => (

@@ -37,12 +37,9 @@ interface Props {
   chosen?: Device;
 }
 
-function loginsOf({ auth, anonymous, client_certificate }: Listener): string {
+function loginsOf({ auth, anonymous }: Listener): string {
   const names = new Map([...SCHEMES, ["token", "Token of an app"]]);
-  const logins = [...auth.map((scheme) => names.get(scheme) ?? scheme), anonymous && "Anonymous"].filter(Boolean);
-  return [logins.join(", "), client_certificate === "required" && "Every client needs a certificate"]
-    .filter(Boolean)
-    .join(". ");
+  return [...auth.map((scheme) => names.get(scheme) ?? scheme), anonymous && "Anonymous"].filter(Boolean).join(", ");
 }
 
 /** Whether a client gets in without being a registered device. */
@@ -50,7 +47,7 @@ const takesOthers = ({ protocol, anonymous, auth, client_certificate }: Listener
   protocol === "kafka" || anonymous || (!auth.length && client_certificate === "required");
 
 /** The chosen device, or the first of a product that fits if a device is needed. Undefined while it is read. */
-function useLogin({ listener, products, chosen }: Props): Login | null | undefined {
+function useLogin({ listener, products, chosen }: Props): { product?: Product; login?: Login } | undefined {
   // `causeway init` keeps the logins of applications in the product "apps".
   const rank = ({ name }: Product) => (name === listener.product ? 0 : name === "apps" ? 2 : 1);
   const fitting = products.filter((one) => schemeFor(listener, one)).sort((a, b) => rank(a) - rank(b));
@@ -58,16 +55,16 @@ function useLogin({ listener, products, chosen }: Props): Login | null | undefin
   const first = useRead<DevicePage>(
     !chosen && !!product && withQuery("/v1/devices", { product: product.name, max: 1 }),
   );
-  if (!product) return null;
+  if (!product) return {};
   if (!chosen && !first.data && !first.error) return undefined;
   const device = chosen ?? first.data?.devices[0];
-  return device ? { device, product, scheme: schemeFor(listener, product) ?? "" } : null;
+  return { product, login: device && { device, product, scheme: schemeFor(listener, product) ?? "" } };
 }
 
 function Preparations({ listener, host, login }: { listener: Listener; host: string; login?: Login }) {
   const { ca, certificate, password, psk, token } = needsOf(listener, login);
   const sentences = [
-    ca && "ca.crt is the certificate of the CA that signed the hub's.",
+    ca && "ca.crt is the CA certificate that verifies the hub.",
     ca && host !== listener.host && `The hub's certificate must name ${host}. Otherwise use ${listener.host}.`,
     certificate && "client.crt and client.key are the client's certificate and private key.",
     password && "Set the shell variable PASSWORD to the device's password.",
@@ -75,8 +72,9 @@ function Preparations({ listener, host, login }: { listener: Listener; host: str
     psk && listener.protocol === "coap" && "Set the shell variable PSK to the pre-shared key.",
     token && "Set the shell variable TOKEN to a token from `causeway token create app --read-stream NAME`.",
   ].filter(Boolean);
-  return sentences.length ? (
+  return login || sentences.length ? (
     <p>
+      {login && <>The commands below log in as {deviceLink(login.device.key)}. </>}
       <Sentence of={sentences.join(" ")} />
     </p>
   ) : null;
@@ -86,14 +84,17 @@ function Trial(props: Props) {
   const { listener, host, chosen } = props;
   const found = useLogin(props);
   if (found === undefined) return <p aria-busy="true">Loading…</p>;
-  const login = found ?? undefined;
+  const { product, login } = found;
   if (!login && !takesOthers(listener)) {
+    if (chosen)
+      return <p class="muted">This listener accepts no password, certificate or pre-shared key of this device.</p>;
     return (
       <p class="muted">
-        {chosen
-          ? "This device's product has no login by password, certificate or pre-shared key that this listener takes."
-          : "No device was found that logs in here by password, certificate or pre-shared key."}{" "}
-        <a href="#/devices">Add a device</a>, or name one above.
+        {product
+          ? `No device was found in the product ${product.name}.`
+          : "No device was found that can log in here with a password, a certificate or a pre-shared key."}{" "}
+        To get commands to try, <a href="#/devices">add a device</a>
+        {product && ", or name one above"}.
       </p>
     );
   }
@@ -103,18 +104,20 @@ function Trial(props: Props) {
   const lines = linesOf(listener, host, login);
   return (
     <>
-      {login && <p>These commands log in as {deviceLink(login.device.key)}.</p>}
       {lines.length > 0 && <Preparations listener={listener} host={host} login={login} />}
       {lines.map(({ purpose, text }) => (
         <div class="stack tight" role="group" aria-label={purpose}>
           <h3>{purpose}</h3>
-          <Block text={text} />
-          <Copy text={text} />
+          <div class="line">
+            <Block text={text} />
+            <Copy text={text} />
+          </div>
         </div>
       ))}
       {login && !topic && (
         <Notice tone="warn">
-          The permissions of this device and its product suggest no topic that it may publish to at QoS 1.
+          There is no command to publish, because the permissions of {deviceLink(login.device.key)} and its product
+          suggest no topic for QoS 1.
         </Notice>
       )}
       {topic && listener.protocol !== "kafka" && may("subscribe") && (
@@ -150,7 +153,10 @@ function ListenerCard(props: Props) {
           "Reachable from": local && "The node's own machine only",
           Encryption: !local && !isSecure(listener) && "None",
           Login: loginsOf(listener),
-          "Users of": listener.product && <Name of={listener.product} to={`#/products/${listener.product}`} />,
+          "Client certificate": listener.client_certificate === "required" && "Required",
+          "Product of its users": listener.product && (
+            <Name of={listener.product} to={`#/products/${listener.product}`} />
+          ),
         }}
       />
       {content()}
@@ -158,7 +164,7 @@ function ListenerCard(props: Props) {
   );
 }
 
-const DEVICE: Field = { name: "device", label: "Log in as the device", example: "PRODUCT/NAME" };
+const DEVICE: Field = { name: "device", label: "Device to connect", example: "PRODUCT/NAME" };
 
 const nodeChoice = (nodes: { name: string }[]): Field => ({
   name: "node",
@@ -183,16 +189,19 @@ export function Connect() {
       <Loaded from={answer}>
         {() => (
           <>
+            <p class="muted">
+              Clients connect to these listeners.{" "}
+              {node && nodes.length > 1 && (
+                <>
+                  They belong to node <Name of={node.name} />, but a client may use any node.
+                </>
+              )}
+            </p>
             <Filters submit="Show" fields={nodes.length > 1 || wanted ? [DEVICE, nodeChoice(nodes)] : [DEVICE]} />
             <Notice tone="bad">{key && (isKey ? device.error?.message : "Name a device as PRODUCT/NAME.")}</Notice>
             {!node?.listeners.length && (
               <p class="empty">
                 No listener is known. Choose another node, or add one under "listeners" in the configuration.
-              </p>
-            )}
-            {node && nodes.length > 1 && (
-              <p class="muted">
-                These are the listeners of node <Name of={node.name} />. A client may connect to any node.
               </p>
             )}
             <Loaded from={products}>

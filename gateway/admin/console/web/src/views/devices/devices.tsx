@@ -80,6 +80,7 @@ function matchedColumns(devices: Listed[]): Column<Listed>[] {
     path,
     ({ matched }) =>
       matched?.[path] == null ? <span class="muted">none</span> : <Name of={JSON.stringify(matched[path])} />,
+    "wide",
   ]);
 }
 
@@ -96,7 +97,7 @@ function DeviceList({ products }: { products: Product[] }) {
       : "Every device belongs to a product, so create a product first.";
   }
   const fields: (Field | false)[] = [
-    { name: "search", label: "Name or tag contains" },
+    { name: "search", label: "Name or tag" },
     {
       name: "product",
       label: "Product",
@@ -108,16 +109,21 @@ function DeviceList({ products }: { products: Product[] }) {
     SEEN,
     { name: "disabled", label: "Disabled", type: "checkbox" },
   ];
+  const isUnused = !products.length && !isSearch(search) && !list.data?.devices.length;
   return (
     <>
-      <Filters fields={fields.filter((field) => field !== false)} />
-      <small>
-        Tags and the reported state take conditions, separated by commas, such as{" "}
-        <code>firmware=2.*, battery&lt;20</code>.{" "}
-        <Manual page="devices/devices.md#search-and-count">See all conditions.</Manual>
-      </small>
+      {!isUnused && (
+        <>
+          <Filters fields={fields.filter((field) => field !== false)} />
+          <small>
+            Tags and the reported state take conditions, separated by commas, such as{" "}
+            <code>firmware=2.*, battery&lt;20</code>.{" "}
+            <Manual page="devices/devices.md#search-and-count">See all conditions.</Manual>
+          </small>
+        </>
+      )}
       <Card>
-        {!list.error && counts.line}
+        {!list.error && !isUnused && counts.line}
         <Notice>{list.searching && `Searching. ${count(list.data?.examined ?? 0, "device")} so far…`}</Notice>
         <Loaded from={list}>
           {({ devices }) => (
@@ -196,7 +202,9 @@ export function Devices() {
       ]}
       actions={
         <>
-          {may("products") && <Action label="New product" ask={addProduct} />}
+          {may("products") && (
+            <Action label="New product" look={list.data && !products.length ? "primary" : undefined} ask={addProduct} />
+          )}
           {may("devices") && products.length > 0 && (
             <Action label="New device" look="primary" ask={() => addDevice(products, query.product)} />
           )}

@@ -163,7 +163,7 @@ export function Entry({ area, names }: { area: "devices" | "products"; names: st
                 rows={(record.permissions ?? []).map((one, at) => ({ ...one, number: at + 1 }))}
                 empty={area === "devices" ? "It has only those of its product." : "The product gives its devices none."}
                 columns={[
-                  ["Number", ({ number }) => (number === deciding ? <mark>{number}</mark> : number)],
+                  ["Number", ({ number }) => (number === deciding ? <mark class="deciding">{number}</mark> : number)],
                   ["Effect", (one) => <Badge tone={one.effect === "allow" ? "good" : "bad"}>{one.effect}</Badge>],
                   ["Action", (one) => one.action],
                   [

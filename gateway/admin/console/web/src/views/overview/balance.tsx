@@ -38,7 +38,7 @@ export function Balance({ balance, nodes }: Summary) {
         )
       }
     >
-      <div class="columns quarters">
+      <div class="columns fifths">
         {!!lost && (
           <div>
             <h3>

@@ -41,7 +41,7 @@ export function Campuses() {
           ["Role", (side) => side.role],
           ["Generation", (side) => side.generation, "number"],
           ["Heard", (side) => (side.silent_ms === undefined ? "this one" : `${duration(side.silent_ms / 1000)} ago`)],
-          ["In progress", (side) => <Text of={[side.doing, side.trouble].filter(Boolean).join("; ")} />, "wide"],
+          ["In progress", (side) => [side.doing, side.trouble].filter(Boolean).join("; "), "wide"],
         ]}
       />
     </Card>

@@ -129,7 +129,16 @@ function Sets({ nodes, sets }: Summary) {
 export function Cluster() {
   const summary = useWatch<Summary>("/v1/overview");
   return (
-    <View title="Cluster" actions={summary.data?.cluster && <Name of={summary.data.cluster} />}>
+    <View
+      title="Cluster"
+      actions={
+        summary.data?.cluster && (
+          <span class="muted">
+            Name: <Name of={summary.data.cluster} />
+          </span>
+        )
+      }
+    >
       <Loaded from={summary}>
         {(all) => (
           <>

@@ -13,7 +13,7 @@ type Queue = { name: string } & Record<"messages" | "acknowledged" | "dead_lette
 const ROWS_MAX = 5;
 
 const allOf = (items: unknown[] | undefined, to: string) =>
-  !!items?.length && <a href={to}>See all {number(items.length)}</a>;
+  !!items?.length && <a href={to}>See all {items.length > ROWS_MAX && number(items.length)}</a>;
 
 function BusiestRules({ from }: { from: Answer<{ rules: Rule[]; next?: string }> }) {
   const failures = (rule: Rule) => rule.failed + rule.cut;
@@ -23,9 +23,10 @@ function BusiestRules({ from }: { from: Answer<{ rules: Rule[]; next?: string }>
         {({ rules }) => (
           <Table
             rows={[...rules].sort((a, b) => failures(b) - failures(a) || b.matched - a.matched).slice(0, ROWS_MAX)}
+            id={(rule) => rule.id}
             empty="There is no rule yet."
             columns={[
-              ["Rule", (rule) => <Name of={rule.id} />, "wide"],
+              ["Rule", (rule) => <Name of={rule.id} to="#/rules" />, "wide"],
               ["Matched", (rule) => rule.matched, "number"],
               ["Fired", (rule) => rule.passed, "number"],
               ["Failed", (rule) => alarming(failures(rule), "bad"), "number"],
@@ -109,11 +110,11 @@ export function Overview() {
             <Tiles {...all} />
             <Charts
               of={({ received, delivered, refused, dropped, connections }) => ({
-                "Messages a second": { In: received, Out: delivered, Refused: refused, Dropped: dropped },
+                "Messages per second": { In: received, Out: delivered, Refused: refused, Dropped: dropped },
                 "Connected clients": { Clients: connections },
               })}
             />
-            <div class="columns">
+            <div class="columns busiest">
               <BusiestRules from={rules} />
               <LongestQueues />
             </div>

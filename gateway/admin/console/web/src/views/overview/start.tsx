@@ -52,7 +52,7 @@ export function FirstSteps({ hasRule, hasClient }: { hasRule: boolean; hasClient
         </Step>
       </ol>
       <p>
-        <Sentence of="To look around first, run `causeway demo`, which plays a small fleet." />{" "}
+        <Sentence of="To look around first, run `causeway demo`, which simulates a small fleet." />{" "}
         <Manual page="start/tutorial.md">Read the tutorial.</Manual>
       </p>
     </Card>
