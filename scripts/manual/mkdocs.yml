@@ -6,7 +6,7 @@ theme:
   font: false  # The site asks no other host for anything.
   logo: assets/icon.svg
   favicon: assets/icon.svg
-  features: [navigation.top]
+  features: [navigation.top, content.code.copy]
 extra:
   generator: false
 extra_css: [assets/manual.css]

@@ -12,8 +12,8 @@ OUTSIDE = {"README.md": ("start/introduction.md", "Introduction"),
            "CHANGELOG.md": ("reference/changelog.md", "Changelog"),
            "ARCHITECTURE.md": ("internals/architecture.md", "Architecture"),
            "CONTRIBUTING.md": ("internals/contributing.md", "Contributing")}
-SECTIONS = {"start": "Getting started", "concepts": "Concepts", "devices": "Devices", "apps": "Apps", "rules": "Rules",
-            "operate": "Operating", "reference": "Reference", "internals": "Internals"}
+SECTIONS = {"start": "Getting started", "concepts": "Concepts", "devices": "Devices", "apps": "Applications",
+            "rules": "Rules", "operate": "Operations", "reference": "Reference", "internals": "Internals"}
 BELOW_INTERNALS = {"formats": "Formats", "decisions": "Decisions", "bench": "Benchmarks"}
 CODE = r"^ *```(?s:.*?)^ *```|`[^`\n]+`"
 LINK = r"(?P<image>!?)\[(?P<text>(?:[^][`]|`[^`\n]*`)*)\]\((?P<path>[^)\s#]*)(?P<anchor>#[^)\s]*)?\)"
@@ -84,6 +84,13 @@ def source_of(page: str, placed: dict[str, str]) -> str:
     return "\n".join(for_python_markdown(with_site_links(page, (ROOT / page).read_text(encoding="utf-8"), placed)))
 
 
+def label_of(page: str) -> str:
+    """What the navigation calls a page."""
+    if page in OUTSIDE:
+        return OUTSIDE[page][1]
+    return title_of(ROOT / page).replace("`", "").replace("The HTTP API of ", "API: ")
+
+
 def pages_in(folder: str, placed: dict[str, str]) -> list[Any]:
     """In the order in which the folder's README or the manual's index links to them, and then by name."""
     order = [target_of(index, link["path"]) for index in (f"docs/{folder}/README.md", "docs/README.md")
@@ -91,8 +98,7 @@ def pages_in(folder: str, placed: dict[str, str]) -> list[Any]:
     order = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", f"docs/{folder}/README.md", *order]
     own = [page for page, place in placed.items() if place.startswith(f"{folder}/") and place.endswith(".md")]
     own.sort(key=lambda page: (order.index(page) if page in order else len(order), page in OUTSIDE, page))
-    return [{OUTSIDE[page][1] if page in OUTSIDE else title_of(ROOT / page).replace("`", ""): placed[page]}
-            for page in own]
+    return [{label_of(page): placed[page]} for page in own]
 
 
 def navigation(placed: dict[str, str]) -> list[Any]:

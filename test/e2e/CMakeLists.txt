@@ -251,7 +251,7 @@ causeway_e2e(console operating 260 5 ${downloads}/browser --without test_fleet_ 
              --without test_start_)
 causeway_e2e(console_start operating 60 5 SCRIPT console ${downloads}/browser-start test_start_)
 causeway_e2e(console_sinks sinks 60 5 SCRIPT console ${downloads}/browser-sinks test_sinks_)
-causeway_e2e(manual operating 50 4 ${downloads}/browser-manual)
+causeway_e2e(manual operating 30 4 ${downloads}/browser-manual)
 causeway_e2e(console_fleet operating 50 5 SCRIPT console ${downloads}/browser-fleet test_fleet_)
 causeway_e2e(stream_api streams 50 4 THREADS)
 causeway_e2e(node_shares floods 60 4)
