@@ -6,7 +6,8 @@ import unittest
 
 CHECK = pathlib.Path(__file__).resolve().parents[1] / "scripts/checks/docs"
 GOOD = {
-    "docs/invariants.md": "### INV-order\n- Check: `Log::add` in core/log.\n- Test: `Log.Adds`,\n  `sim_late`.\n",
+    "docs/internals/invariants.md":
+        "### INV-order\n- Check: `Log::add` in core/log.\n- Test: `Log.Adds`,\n  `sim_late`.\n",
     "docs/use.md": "# Use\n## Who `may`?\n## Use\n```\n# Shell\n[a](nowhere)\n```\n[a](#use-1) [b](../core/log)\n",
     "docs/decisions/0001-log.md": "[a](../use.md#who-may) [b](https://example.org/x.md) `Log.Adds` certs/ca.crt\n",
     "core/log/log.h": '// INV-order; docs/decisions/0001; docs/use.md, "Who\n// may"; core/log/log.{h,cc}\n',
@@ -55,7 +56,7 @@ class CheckDocs(unittest.TestCase):
 
     def test_an_invariant_needs_a_check_and_a_test_that_exist(self):
         page = "### INV-order\n- Check: `Log::cut` in core/log; `Log::add` in core/log/log.h.\n- Test: `sim_never`.\n"
-        said = self.check(1, {"docs/invariants.md": page + "### INV-wish\nIt holds.\n"})
+        said = self.check(1, {"docs/internals/invariants.md": page + "### INV-wish\nIt holds.\n"})
         for fault in ("Log::cut in core/log", "Log::add in core/log/log.h", "no test sim_never", "INV-wish needs"):
             self.assertIn(fault, said)
 

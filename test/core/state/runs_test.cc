@@ -1,4 +1,5 @@
 // A run does what its messages would do as commands of their own, and is answered in ranges.
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -162,8 +163,13 @@ std::size_t compare_twins(std::uint64_t seed) {
                 ++runs;
                 spread_ranges(out);
             }
-            EXPECT_EQ(to_text(out),
-                      to_text(by_singles.apply(head.time, singles.empty() ? whole : singles)));
+            Outputs expected = by_singles.apply(head.time, singles.empty() ? whole : singles);
+            // Each stream's outputs go to another loop, so the streams have no order.
+            for (Outputs* one : {&out, &expected}) {
+                std::sort(one->streams.begin(), one->streams.end(),
+                          [](const auto& a, const auto& b) { return a.stream < b.stream; });
+            }
+            EXPECT_EQ(to_text(out), to_text(expected));
         }
     }
     EXPECT_TRUE(by_runs.kv.committed() == by_singles.kv.committed());
