@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/seeded_bug.h"
+#include "core/replica/long_call.h"
 
 namespace causeway::replica {
 namespace {
@@ -484,11 +485,21 @@ bool SetState::store_is_due() const {
 }
 
 void SetState::store() {
-    if (machine_ != nullptr) {
-        machine_->commit();
-        stored_at_ = machine_->time();
-        stored_at_cost_ = meter_.spent;
+    if (machine_ == nullptr) {
+        return;
     }
+    if (meter_.on_slice && meter_.spent - stored_at_cost_ >= 4 * state::kSliceCost) {
+        // As in the middle of an entry, a beat then touches nothing that the commit does.
+        std::function<void()> beat = std::exchange(meter_.on_slice, nullptr);
+        before_entry_ = machine_->applied();
+        call_with_beats([this] { machine_->commit(); }, beat);
+        before_entry_.reset();
+        meter_.on_slice = std::move(beat);
+    } else {
+        machine_->commit();
+    }
+    stored_at_ = machine_->time();
+    stored_at_cost_ = meter_.spent;
 }
 
 void SetState::report() {

@@ -550,6 +550,7 @@ ResultCode Publisher::self_publish(const SelfPublish& command) {
         return ResultCode::kNotFound;
     }
     queues_.remove(*queue, command.n, item);
+    context_.spend(item.bytes() / 256);
     peers_.reserves().repay(item.bytes());
     ++context_.counters().self_done;
     if (!item.event.empty()) {

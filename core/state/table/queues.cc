@@ -251,7 +251,7 @@ void Queues::emit(const Event& event, std::string_view holder) {
         return;
     }
     // One message can make an event for each of its copies, and gateways need beats meanwhile.
-    context_.spend(kSliceCost / 2'048);
+    context_.spend(kSliceCost / 2'048 + event.body.size() / 256);
     Queue& self = open(QueueKind::kSelf, "self");
     std::string encoded;
     causeway::encode(event, encoded);
