@@ -229,7 +229,7 @@ causeway_e2e(budgets_one_set floods 30 4 SCRIPT budgets_time test_a_flood_on_a_h
 causeway_e2e(budgets_events floods 120 8 SCRIPT budgets_time test_events_that_wait_for_rules)
 causeway_e2e(budgets_retained floods 30 8 SCRIPT budgets_time test_retained_publishes_that_wait_for_their_owner)
 causeway_e2e(budgets_split floods 20 4 SCRIPT budgets_time test_shared_filters_that_hold_up_a_split)
-causeway_e2e(budgets_waiting_subscribes floods 60 8 SCRIPT budgets_waits test_subscribes_that_wait_for_another_set)
+causeway_e2e(budgets_waiting_subscribes floods 90 8 SCRIPT budgets_waits test_subscribes_that_wait_for_another_set)
 causeway_e2e(budgets_waiting_records floods 60 8 SCRIPT budgets_waits test_records_that_wait_for_their_stream)
 causeway_e2e(budgets_large_events floods 40 8 SCRIPT budgets_waits test_large_events_that_wait_for_rules)
 causeway_e2e(budgets_dropped_events floods 90 8 SCRIPT budgets_waits test_only_the_offenders_events_are_dropped)

@@ -3,13 +3,14 @@
 Usage: budgets_waits_test.py PROGRAM TEST
 """
 import contextlib
+import ctypes
 import struct
 import sys
 
-from budgets import (REFUSED, Device, add_device, add_rules, metric, neighbours_go_on, numbers, repeating, run, scene,
-                     until)
+from budgets import (REFUSED, Device, add_device, add_rules, metric, neighbours_go_on, numbers, operator, repeating,
+                     run, scene, until)
 from budgets_sets_test import INBOX_MAX, LIMITS, leave_sessions
-from fleet import far_from
+from fleet import far_from, hash_function
 from rig.mqtt import packet, text
 from runner import chosen_tests
 
@@ -35,13 +36,16 @@ def put_the_way_behind():
 
 
 def test_subscribes_that_wait_for_another_set():
+    """A connection has at most 64 in flight, whose filters differ in their hash modulo 64 (under_way.h)."""
     _, blue = neighbour()
+    names = [f"{ELSEWHERE}/{n}" for n in range(1000)]
+    filters = {hash_function()(name.encode(), ctypes.c_size_t(len(name))) % 64: name for name in names}.values()
     with blue, contextlib.ExitStack() as stack:
-        phones = [Device("users/ann", near(f"phone{n}-{{}}")) for n in range(17)]
+        phones = [Device("users/ann", near(f"phone{n}-{{}}")) for n in range(260)]
         put_the_way_behind()
         for phone in phones:
             stack.enter_context(phone.socket).sendall(b"".join(
-                packet(0x82, struct.pack(">HB", n, 0) + text(ELSEWHERE) + b"\x21") for n in range(1, 1001)))
+                packet(0x82, struct.pack(">HB", n, 0) + text(one) + b"\x21") for n, one in enumerate(filters, 1)))
         until("a SUBSCRIBE is refused", lambda: metric('limits_reached_total{limit="subscriptions"}'))
         blue.subscribe("blue/+/status")
         neighbours_go_on()
@@ -92,6 +96,9 @@ def test_large_events_that_wait_for_rules():
 
 
 def test_only_the_offenders_events_are_dropped():
+    operator("PUT", "/v1/products/users", {
+        "auth": ["password"], "limits": {"sessions_max": 2000},
+        "permissions": [{"effect": "allow", "action": "both", "topics": ["users/#"]}]})
     push_out_a_large_message(1120)
     assert metric('self_items_total{outcome="dropped"}') > 0
 
