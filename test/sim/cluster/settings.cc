@@ -136,7 +136,7 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     if (options.seed % 4 == 1 && options.workload == Workload::kFull) {
         settings.queue_messages_max = random.between(4, 16);
     }
-    settings.unfolded_filters_max = options.seed % 3 == 0 ? 1 : 0;
+    settings.unfolded_filters_max = static_cast<std::uint64_t>(options.seed % 3 == 0);
     draw_ways(random, settings);
     if (options.workload == Workload::kRules) {
         settings.run_growth_max = 24;

@@ -143,7 +143,7 @@ private:
     }
     void send(const mqtt::Packet& packet) {
         if (std::string bytes; mqtt::encode(packet, mqtt::Version::k5, bytes)) {
-            client_.write(std::string_view(bytes));
+            client_.write(std::string_view{bytes});
         }
     }
 

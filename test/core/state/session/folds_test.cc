@@ -22,7 +22,7 @@ using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
 std::string text_of_fold(std::string_view filter, std::string_view client) {
-    const std::string interest = fold_of(filter, client);
+    std::string interest = fold_of(filter, client);
     const std::optional<Fold> fold = parse_fold(interest);
     if (!fold) {
         return interest;

@@ -145,7 +145,7 @@ TEST(History, AFloodOfDenialsTakesOnlyAFewPlaces) {
         }
         for (int i = 0; i < 10'000; ++i) {
             const std::string text = std::to_string(i);
-            kept.add(denial(new_ids ? std::string_view(text) : "p/d", text));
+            kept.add(denial(new_ids ? std::string_view{text} : "p/d", text));
         }
         EXPECT_EQ(kept.denials("other", 100).size(), 27U) << new_ids;
         const auto own = kept.of("p/d");
