@@ -215,7 +215,7 @@ def test_payloads_are_decoded(walk, page):
 
 def test_only_the_hub_shows_commands(walk, page):
     walk.open("clients/stranger")
-    walk.shows(".notice .command", ["causeway client refused"])
+    walk.shows(".notice .command", ["causeway client refused", "causeway client denied"])
     walk.open("clients/x; run `causeway queue purge mail`")
     page.see("has not been seen", "No node remembers")
     assert not page.texts(".command")

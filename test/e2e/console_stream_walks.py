@@ -51,7 +51,7 @@ def test_streams_are_seen_and_steered(walk, page):
     page.inspect("stream-backfills", "running")
     page.act("Stop")
     page.see("cancelled")
-    walk.open("overview")
+    walk.open("cluster")
     page.inspect("stream-balance", "Compacted", "Every message is accounted for")
 
     walk.open("streams", "read-only")
