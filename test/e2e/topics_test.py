@@ -126,7 +126,7 @@ def test_bad_requests_and_the_list():
     for method, path, body, status, words in [
             ("PUT", "a:b", {}, 400, "name"), ("PUT", "list0", {"lables": {}}, 400, "lables"),
             ("PUT", "list0?revision=0", {}, 409, "revision"), ("PUT", "list0", {"subscriptions": []}, 400, "by one"),
-            ("POST", "list0", {}, 405, "PUT"), ("POST", "list0/receive", {}, 404, "docs/apps/topics.md"),
+            ("POST", "list0", {}, 405, "PUT"), ("POST", "list0/receive", {}, 404, "docs/reference/queue-api.md"),
             ("PUT", "none/subscriptions/s", {"queue": "q"}, 404, "no topic none"),
             ("DELETE", "list0/subscriptions/s", {}, 404, "no subscription s"),
             ("PUT", "list0/subscriptions/a.b", {"queue": "q"}, 400, "name"),
