@@ -160,10 +160,11 @@ TEST_F(Why, TellsOfADenialUntilTheClientConnectsAgain) {
     add(Kind::kConnected, {}, 9, 1);
     deny(9);
     add(Kind::kDisconnected, Cause::kDisconnect, 9, 1);
-    EXPECT_TRUE(says("disconnect",
-                     "DISCONNECT, but its publish to 'a/b' at QoS 1 was denied: permission 2 of "
-                     "product p ('a/#') denies it (9 s ago); use another topic, or change that "
-                     "permission in the product, with `causeway product show p`"));
+    EXPECT_TRUE(
+        says("disconnect",
+             "DISCONNECT, but its publish to 'a/b' at QoS 1 was denied: permission 2 of "
+             "product p ('a/#') denies it (9 s ago); use another topic, or put a permission "
+             "that allows it before that one in the product, with `causeway product show p`"));
     EXPECT_TRUE(explain(known).denial);
     add(Kind::kConnected, {}, 2, 2);
     add(Kind::kDisconnected, Cause::kDisconnect, 1, 2);
