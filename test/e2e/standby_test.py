@@ -309,7 +309,10 @@ def test_what_is_served_meanwhile():
         scene.await_hand_back()
         assert {meter.read(PATIENCE_S)[0] for _ in range(2)} == {PUBREC, SUBACK}
         got = [payload for payload, _ in scene.inbox()]
-        assert got == [f"{meter.key} 1 ", f"{meter.key} 2 ", "exactly once"], got
+        # The QoS 2 publish is in front of the loop's return. So it is first if a node that has just started leads,
+        # and has not heard of the cover yet.
+        held = [f"{meter.key} 1 ", f"{meter.key} 2 "]
+        assert got in ([*held, "exactly once"], ["exactly once", *held]), got
         wait_until("the sink has the third", lambda: len(hook.calls) == 3, PATIENCE_S)
 
 
