@@ -16,13 +16,23 @@ std::size_t start_of_next_level(std::string_view topic, std::size_t at) {
     return std::min(topic.find('/', at), topic.size()) + 1;
 }
 
+bool begins_a_later_level(std::string_view filter, char first) {
+    std::size_t at = 0;
+    do {
+        at = filter.find(first, at + 1);
+    } while (at != std::string_view::npos && filter[at - 1] != '/');
+    return at != std::string_view::npos;
+}
+
 }  // namespace
 
 std::string fold_of(std::string_view filter, std::string_view client_id) {
-    const std::string_view name = device_key(client_id);
-    if (name.empty() || filter.size() > kFoldedFilterBytesMax) {
+    // Every SUBSCRIBE comes here, and the first byte of the name rules out most.
+    if (client_id.empty() || filter.size() > kFoldedFilterBytesMax ||
+        !begins_a_later_level(filter, client_id.front())) {
         return {};
     }
+    const std::string_view name = device_key(client_id);
     const std::size_t levels = name.find('/') == std::string_view::npos ? 1 : 2;
     std::size_t before = 0;
     for (std::size_t at = 0; at < filter.size(); at = start_of_next_level(filter, at), ++before) {
