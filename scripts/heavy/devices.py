@@ -81,11 +81,14 @@ class Devices:
     def _subscriber(self, kind: type[Subscriber], name: str, first: int, topics: str, qos: int) -> Subscriber:
         return kind(name, self.nodes.cluster.addresses(first), self.history, topics, qos, silence_s=SILENCE_S)
 
-    def start(self) -> None:
+    def start(self, sleeper_leaves: bool = True) -> None:
         self.apps.define()
         subscribers = [one.start() for one in (*self.owed, self.sleeper)]
         self.nodes.wait("the subscribers are in", lambda: all(one.subscribed for one in subscribers), 30)
-        self.sleeper.finish()
+        if sleeper_leaves:
+            self.sleeper.finish()
+        else:
+            self.owed[self.sleeper] = self.owed_to_sleeper
         self.site.start()
         for publisher in self.publishers:
             publisher.start()
@@ -125,9 +128,10 @@ class Devices:
         self.apps.running = False
         for publisher in self.publishers:
             publisher.finish(90)
-        woken = self._subscriber(Subscriber, self.sleeper.name, 2, self.sleeper.filter, self.sleeper.qos)
-        woken.began = woken.subscribed = True
-        self.owed[woken.start()] = self.owed_to_sleeper
+        if self.sleeper not in self.owed:
+            woken = self._subscriber(Subscriber, self.sleeper.name, 2, self.sleeper.filter, self.sleeper.qos)
+            woken.began = woken.subscribed = True
+            self.owed[woken.start()] = self.owed_to_sleeper
         for subscriber, publishers in self.owed.items():
             self._collect(subscriber, {number for one in publishers for number in one.acked})
             subscriber.finish()

@@ -123,10 +123,11 @@ class Faults:
     def _pause(self, least_s: float, most_s: float) -> None:
         self.nodes.sleep(self.random.uniform(least_s, most_s))
 
-    def _victim(self) -> Node:
+    def _victim(self, must_end: bool = False) -> Node:
         """Half of the time it is the leader of a set."""
-        leaders = self._leaders()
-        return self.random.choice(leaders if leaders and self.random.random() < 0.5 else self.nodes.all)
+        nodes = self.nodes.killable() if must_end else self.nodes.all
+        leaders = [node for node in self._leaders() if node in nodes]
+        return self.random.choice(leaders if leaders and self.random.random() < 0.5 else nodes)
 
     def _leaders(self) -> list[Node]:
         leading = self._leader_by_set().values()
@@ -147,6 +148,8 @@ class Faults:
     @contextlib.contextmanager
     def _away(self, node: Node, how: str | None = None) -> Iterator[None]:
         how = how or self.random.choice(["kill", "stop", "freeze", "cut"])
+        if node is self.nodes.spared and how != "cut":
+            how = "freeze"
         self.say(f"  {how} node {node.number}")
         with self.nodes.trouble(node):
             if how == "freeze":
@@ -278,7 +281,7 @@ class Faults:
         return caught
 
     def rolling_restart(self, away_s: float = 1) -> None:
-        for node in self.nodes.all:
+        for node in self.nodes.killable():
             self.nodes.command(node, "upgrade", "plan", f"n{node.number}", "--api", node.api, "--wait", self.limit_s)
             with self._away(node, "stop"):
                 self.nodes.sleep(away_s)
@@ -314,9 +317,9 @@ class Faults:
         self._recover()
 
     def kill_all(self) -> None:
-        for node in self.nodes.all:
+        for node in self.nodes.killable():
             self.nodes.kill(node)
-        for node in self.nodes.all:
+        for node in self.nodes.killable():
             self.nodes.start(node)
 
     def full_disk(self) -> None:
@@ -344,7 +347,7 @@ class Faults:
 
     def _damage(self, flip: Callable[[Node], str | None], ends: str) -> bool:
         """`ends` says whether the start "may" or "must" end with status 3, or whether that can come "late"."""
-        node = self._victim()
+        node = self._victim(must_end=True)
         with self.nodes.trouble(node), self.nodes.damage(node):
             with self._away(node, "kill"):
                 # The damage is the only fault: a majority without this node has all that was acknowledged.
@@ -394,13 +397,13 @@ class Faults:
                 self.nodes.start(node)
 
     def missing_volume(self) -> None:
-        self._without_volumes([self._victim()])
+        self._without_volumes([self._victim(must_end=True)])
 
     def missing_majority(self) -> None:
-        self._without_volumes(self.random.sample(self.nodes.all, len(self.nodes.all) // 2 + 1))
+        self._without_volumes(self.random.sample(self.nodes.killable(), len(self.nodes.all) // 2 + 1))
 
     def lost_volume(self) -> None:
-        node = self._victim()
+        node = self._victim(must_end=True)
         self.say(f"  erase the volume of node {node.number}")
         with self.nodes.trouble(node):
             self.nodes.kill(node)

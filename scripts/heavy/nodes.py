@@ -23,10 +23,11 @@ DAMAGED = 3  # the exit status
 class Nodes:
     """Every wait goes through `check`, so a process that ends unasked fails the run at once."""
 
-    def __init__(self, folder: Path, network: Network, sets: int, program: str) -> None:
+    def __init__(self, folder: Path, network: Network, sets: int, program: str, default_limits: bool) -> None:
         self.cluster = Cluster.make(folder / "c", len(network.nodes), sets, program, hosts=network.hosts,
-                                    prefix=network.prefix, overrides=LIMITS)
+                                    prefix=network.prefix, overrides=None if default_limits else LIMITS)
         self.all, self.program = self.cluster.nodes, program
+        self.spared: Node | None = None  # No fault ends its process.
         self.disks: dict[Node, SmallDisk] = {}
         self.processes: dict[Node, subprocess.Popen[bytes]] = {}
         self.damaged: set[Node] = set()  # These may end with DAMAGED.
@@ -61,6 +62,9 @@ class Nodes:
 
     def well(self) -> list[Node]:
         return [node for node in self.all if node in self.processes and node not in self.troubled]
+
+    def killable(self) -> list[Node]:
+        return [node for node in self.all if node is not self.spared]
 
     @contextlib.contextmanager
     def trouble(self, *nodes: Node) -> Iterator[None]:

@@ -48,9 +48,11 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 
 class Run:
+    default_limits = False
+
     def __init__(self, options: argparse.Namespace, folder: Path, network: Network) -> None:
         self.options, self.folder, self.began = options, folder, time.monotonic()
-        self.nodes = Nodes(folder, network, options.sets, options.upgrade_from or options.program)
+        self.nodes = Nodes(folder, network, options.sets, options.upgrade_from or options.program, self.default_limits)
         if not options.upgrade_from:
             self.nodes.cluster.mix_lanes()
         self.devices = Devices(self.nodes, options.rate, options.seed, options.sets + 2 * options.splits)
@@ -96,7 +98,7 @@ class Run:
                 self.devices.start_hoarding()
                 self.faults.play("flood")
             elif self.options.splits:
-                self._torment_with_splits()
+                self._torment_with_splits(self.options.duration)
             else:
                 self._torment()
         finally:
@@ -145,15 +147,16 @@ class Run:
             missing = [kind for kind in kinds if not self.faults.counts[kind]]
             require(not missing, f"floor: these faults never struck: {', '.join(missing)}")
 
-    def _torment_with_splits(self) -> None:
-        """A breach fails the run, but ends it only if the cluster does not recover from it."""
+    def _torment_with_splits(self, splits_s: float) -> None:
+        """The splits are spread over the first `splits_s` seconds. A breach fails the run, but ends it only if the
+        cluster does not recover from it."""
         growth, wanted = self.faults.growth, self.options.splits
         deck = self.faults.deal(self.kinds)
         self.faults.recovery.limit_s = SPLITS_RECOVERY_S
         until = self.began + self.options.duration
         while time.monotonic() < until + (OVERTIME_S if growth.completed() < wanted else 0):
             try:
-                self._play_with_splits(deck)
+                self._play_with_splits(deck, splits_s)
             except Exception as problem:
                 self.breaches.append(text_of(problem))
                 self.say(f"FAIL {self.breaches[-1]}")
@@ -162,10 +165,10 @@ class Run:
         if growth.completed() < wanted:
             self.breaches.append(f"floor: {growth.completed()} splits are complete, and {wanted} are demanded")
 
-    def _play_with_splits(self, deck: Iterator[str]) -> None:
+    def _play_with_splits(self, deck: Iterator[str], splits_s: float) -> None:
         """Every other split gets an aimed fault. Those are short, and so also make up for the time of long ones."""
         growth = self.faults.growth
-        share = min(1, (time.monotonic() - self.began) / max(self.options.duration, 1))
+        share = min(1, (time.monotonic() - self.began) / max(splits_s, 1))
         behind = share * self.options.splits - growth.completed()
         if behind > 0 and (behind > 2 or share == 1 or growth.completed() % 2 == 0):
             self.faults.play("aimed_at_split")
@@ -173,6 +176,14 @@ class Run:
             self.faults.play_in_split(kind)
         else:
             self.faults.play(kind)
+
+    def close(self) -> None:
+        self.devices.abandon()
+        self.records.abandon()
+        if self.spread:
+            self.spread.abandon()
+        self.bulk.stop()
+        self.nodes.close()
 
     def judge(self, finished: bool) -> tuple[list[str], list[str]]:
         """The checker's verdict and its failure. After a run that broke off, subscribers have not collected."""
@@ -192,8 +203,8 @@ def text_of(problem: Exception) -> str:
     return str(problem) if isinstance(problem, Failed) else "".join(traceback.format_exception(problem))
 
 
-def run(options: argparse.Namespace, folder: Path, network: Network) -> Json:
-    one, failures = Run(options, folder, network), []
+def run(options: argparse.Namespace, folder: Path, network: Network, kind: type[Run] = Run) -> Json:
+    one, failures = kind(options, folder, network), []
     try:
         one.perform()
     except Unsupported:
@@ -205,12 +216,7 @@ def run(options: argparse.Namespace, folder: Path, network: Network) -> Json:
         for node in one.nodes.all:
             one.say(f"  node {node.number}: {node.health()}")
     finally:
-        one.devices.abandon()
-        one.records.abandon()
-        if one.spread:
-            one.spread.abandon()
-        one.bulk.stop()
-        one.nodes.close()
+        one.close()
     verdict, broken = one.judge(finished=one.collected)
     failures += one.problems() + broken + one.breaches + one.nodes.findings()[:20]
     return {"seed": options.seed, "seconds": round(one.seconds), "faults": dict(sorted(one.faults.counts.items())),

@@ -5,7 +5,7 @@ import os
 import subprocess
 import time
 from pathlib import Path
-from typing import Iterator, Self
+from typing import Callable, Iterator, Self, Sequence
 
 from rig.cluster import Cluster, Node, own_hosts
 from rig.network_namespaces import Network, network, run
@@ -72,6 +72,22 @@ def edit_configs(cluster: Cluster, section: str, keys: Json) -> None:
         file.write_text(json.dumps(config, indent=2) + "\n")
 
 
+def configure_link(folder: Path, sides: Sequence[Cluster], host_of: Callable[[int, Node], str]) -> None:
+    """Before their start, makes two clusters each other's second campus. `host_of` gets the index of the side."""
+    def address(side: int, node: Node) -> str:
+        return f"{host_of(side, node)}:{7100 + node.number}"
+    certs, program = folder / "link", sides[0].program
+    output_of(program, "cert", "init", "--dir", certs)
+    for side, (name, cluster) in enumerate(zip(NAMES, sides)):
+        output_of(program, "cert", "issue-node", "--name", name, "--dir", certs)
+        for node in cluster.nodes:
+            file = node.folder / "config.json"
+            file.write_text(json.dumps(json.loads(file.read_text()) | {"campus": {
+                "name": name, "bind": address(side, node), "server_reference": f"{cluster.node(1).host}:1883",
+                "peers": [address(1 - side, peer) for peer in sides[1 - side].nodes], "ca": f"{certs}/ca.crt",
+                "certificate": f"{certs}/nodes/{name}.crt", "private_key": f"{certs}/nodes/{name}.key"}}))
+
+
 class Campuses:
     """`with Campuses(...) as both` kills the nodes that run at the end of the block. start() starts them."""
 
@@ -87,21 +103,7 @@ class Campuses:
                     Network.attach(["-n", link.spaces[side]], "eth0", hosts.format(number))
             self.sides.append(Cluster.make(folder / name, nodes, sets, program, rules, overrides, hosts, prefix))
         self.east, self.west = self.sides
-        self._configure_link()
-
-    def _configure_link(self) -> None:
-        def address(side: int, node: Node) -> str:
-            return f"{self.link.address(side) if self.link else node.host}:{7100 + node.number}"
-        certs = self.folder / "link"
-        output_of(self.program, "cert", "init", "--dir", certs)
-        for side, (name, cluster) in enumerate(zip(NAMES, self.sides)):
-            output_of(self.program, "cert", "issue-node", "--name", name, "--dir", certs)
-            for node in cluster.nodes:
-                file = node.folder / "config.json"
-                file.write_text(json.dumps(json.loads(file.read_text()) | {"campus": {
-                    "name": name, "bind": address(side, node), "server_reference": f"{cluster.node(1).host}:1883",
-                    "peers": [address(1 - side, peer) for peer in self.sides[1 - side].nodes], "ca": f"{certs}/ca.crt",
-                    "certificate": f"{certs}/nodes/{name}.crt", "private_key": f"{certs}/nodes/{name}.key"}}))
+        configure_link(folder, self.sides, lambda side, node: link.address(side) if link else node.host)
 
     def __enter__(self) -> Self:
         return self
@@ -131,10 +133,11 @@ class Campuses:
             return next((dict(body) for code, body in answers if code == 200), None)
         return dict(wait_until("the status of a campus", ask, PATIENCE_S, 0.05))
 
-    def do(self, cluster: Cluster, *words: object) -> str:
+    @staticmethod
+    def do(cluster: Cluster, *words: object) -> str:
         """Repeats the command until it is taken, as an operator would while the campuses are not ready for it."""
         until = time.monotonic() + PATIENCE_S
-        while (done := command(self.program, cluster.node(1), *words)).returncode != 0:
+        while (done := command(cluster.program, cluster.node(1), *words)).returncode != 0:
             require(time.monotonic() < until, f"campus {words}: {done.stdout}{done.stderr}")
             time.sleep(0.2)
         return done.stdout
@@ -142,13 +145,14 @@ class Campuses:
     def await_role(self, cluster: Cluster, role: str) -> None:
         wait_until(f"it is {role}", lambda: self.status(cluster)["own"]["role"] == role, PATIENCE_S, 0.05)
 
-    def await_copy(self, second: Cluster) -> None:
+    @classmethod
+    def await_copy(cls, second: Cluster) -> None:
         """It holds all that the other campus has acknowledged until now."""
         begun = time.monotonic()
 
         def has_it() -> bool:
             passed_ms = (time.monotonic() - begun) * 1000
-            status = self.status(second)
+            status = cls.status(second)
             return bool(status["cut"] and not status["own"]["doing"] and status["own"]["role"] == "second"
                         and status["lag_ms"] < passed_ms)
         wait_until("the copy is up to date", has_it, PATIENCE_S, 0.1)

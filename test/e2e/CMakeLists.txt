@@ -323,8 +323,11 @@ causeway_add_test(heavy_splits LONG heavy SECONDS 200 QUARTERS 8
                           --faults short_outage kill_all full_disk)
 causeway_add_test(heavy_spread LONG heavy SECONDS 130 QUARTERS 8
                   COMMAND ${nemesis} --heavy --nodes 3 --sets 4 --duration 60 --spread --faults short_outage kill_all)
+causeway_add_test(heavy_soak LONG heavy SECONDS 140 QUARTERS 8
+                  COMMAND ${nemesis} --soak --duration 60 --splits 1 --faults short_outage kill_all full_disk)
+causeway_add_test(soak_judge LONG heavy COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/soak_judge_test.py)
 # They first measure what the machine takes.
-set_tests_properties(heavy_one_set heavy_four_sets heavy_splits heavy_spread PROPERTIES RUN_SERIAL ON)
+set_tests_properties(heavy_one_set heavy_four_sets heavy_splits heavy_spread heavy_soak PROPERTIES RUN_SERIAL ON)
 
 # Sinks that write to PostgreSQL and MySQL.
 causeway_e2e(sink_postgres_first quick 15 3 THREADS SCRIPT sql_sinks postgres test_the_example_of_the_manual

@@ -224,8 +224,8 @@ def batches_in(records):
 class Wire:
     """One connection to the first address of a rig.kafka.Access."""
 
-    def __init__(self, access, log_in=True):
-        self.socket = socket.create_connection(access.addresses[0], timeout=120)
+    def __init__(self, access, log_in=True, timeout_s=120):
+        self.socket = socket.create_connection(access.addresses[0], timeout=timeout_s)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if access.ca:
             context = ssl.create_default_context(cafile=access.ca)

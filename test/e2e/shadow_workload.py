@@ -77,8 +77,8 @@ def breaches(requests):
 
 
 class ShadowApps:
-    def __init__(self, nodes, sets, history, seed):
-        self.nodes, self.history = nodes, history
+    def __init__(self, nodes, sets, history, seed, pause_s=0.04):
+        self.nodes, self.history, self.pause_s = nodes, history, pause_s
         self.requests = {device: [] for device in names_in_each_set("shadowed/d{}", sets)[:3]}
         self.versions = dict.fromkeys(self.requests, 0)  # the last that any app was told
         self.numbers = itertools.count(1)
@@ -144,7 +144,7 @@ class ShadowApps:
             while self.running:
                 told = self.request(chance.choice(self.nodes), chance.choice(list(self.requests)),
                                     chance.choice([*KINDS[:3], "conditional update"]))
-                time.sleep(chance.uniform(0, 0.04 if told else 0.2))
+                time.sleep(chance.uniform(0, self.pause_s if told else 0.2))
         except Exception:
             self.problem = f"an app of shadows: {traceback.format_exc()}"
 
