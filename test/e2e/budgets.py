@@ -41,18 +41,23 @@ passwords = {}
 used_up = set()
 joins = []
 refusals = []  # Each is given a node, and checks there that a budget is still full.
-scene = types.SimpleNamespace()  # `run` sets cluster, the apps red and blue, and background.
+scene = types.SimpleNamespace()  # `scene_on` sets cluster, the apps red and blue, and background.
 
 
 def until(what, condition):
     return wait_until(what, condition, LIMIT_S, 0.1)
 
 
+def running_nodes():
+    return [node for node in scene.cluster.nodes if node.pid]
+
+
 class Device(contextlib.AbstractContextManager):
     """A client of MQTT 5.0. `code` is that of its CONNACK."""
 
     def __init__(self, key, client=None, expiry_s=0, node=None, source=None):
-        node = node or scene.cluster.nodes[next(numbers) % 3]
+        nodes = [node] if node else running_nodes()
+        node = nodes[next(numbers) % len(nodes)]
         product, _, name = key.partition("/")
         self.socket = socket.create_connection((node.host, USERS if product == "users" else DEVICES), LIMIT_S,
                                                source and (source, 0))
@@ -184,7 +189,8 @@ def add_device(key):
 def add_rules(rules):
     files = [{"name": "rules.json", "text": json.dumps([*RULES, *rules])}]
     version = operator("PUT", "/v1/rules", {"files": files})["active"]
-    until("the rules", lambda: all(one.get("active") == version for one in first_node().read("/v1/rules")["nodes"]))
+    until("the rules", lambda: len(running_nodes()) == sum(
+        one.get("active") == version for one in first_node().read("/v1/rules")["nodes"]))
 
 
 def exhaust(attempt, refusal, threads=16, most=250_000):
@@ -226,8 +232,8 @@ def repeating(action, threads=1):
 
 
 def metric(name):
-    """The sum over the nodes."""
-    return sum(node.metrics().get(f"causeway_{name}", 0) for node in scene.cluster.nodes)
+    """The sum over the nodes that run."""
+    return sum(node.metrics().get(f"causeway_{name}", 0) for node in running_nodes())
 
 
 def is_used_up(budget, owner, largest=None, percent=95):
@@ -275,17 +281,22 @@ def neighbours_go_on(node=None):
     joins.append(scene.background.submit(blue.join, f"{name}-members"))
 
 
-def test_all_holds_without_a_node_and_after_its_return():
+def with_a_node_down(action):
+    """Node 3 misses the action. When it has returned, the neighbours go on through it while node 2 is down."""
     cluster = scene.cluster
     cluster.node(3).kill()
     cluster.wait_serving([1, 2])
-    neighbours_go_on(cluster.node(2))
+    action()
     cluster.heal(LIMIT_S)
     cluster.node(2).kill()
     cluster.wait_serving([1, 3])
     for is_refused in refusals:
         is_refused(cluster.node(3))
     neighbours_go_on(cluster.node(3))
+
+
+def test_all_holds_without_a_node_and_after_its_return():
+    with_a_node_down(lambda: neighbours_go_on(scene.cluster.node(2)))
 
 
 def test_the_neighbour_has_joined_its_groups():
@@ -298,9 +309,8 @@ def with_deaths_last(module):
     return named or [*chosen_tests(module), test_all_holds_without_a_node_and_after_its_return]
 
 
-def make_cluster(limits, adjust):
-    made = LocalCluster.fresh(PROGRAM, sets=2, overrides=STEADY_LEADERS | {"limits": LIMITS | limits})
-    for node in made.nodes:
+def add_doors(cluster, adjust=lambda node, config: None):
+    for node in cluster.nodes:
         config = json.loads((node.folder / "config.json").read_text())
         config["api"]["connections_max"] = API_CONNECTIONS
         door = {"type": "tcp", "plaintext": True}
@@ -309,12 +319,12 @@ def make_cluster(limits, adjust):
                                 door | {"bind": f"{node.host}:{KAFKA}", "protocol": "kafka"}]
         adjust(node, config)
         (node.folder / "config.json").write_text(json.dumps(config))
-    return made
 
 
-def run(cases, limits=None, rules=(), adjust=lambda node, config: None):
-    """`limits` and `rules` add to those above, and `adjust` may change the configuration of each node."""
-    with make_cluster(limits or {}, adjust) as cluster, concurrent.futures.ThreadPoolExecutor(4) as scene.background:
+@contextlib.contextmanager
+def scene_on(cluster, rules=()):
+    """Makes the products, devices, rules and apps in a cluster that serves and has the doors."""
+    with concurrent.futures.ThreadPoolExecutor(4) as scene.background:
         scene.cluster, node = cluster, cluster.node(1)
         until("level 17", lambda: node.get("/v1/usage")[1].get("missing_sets") == [])
         for product in ("red", "blue", "users"):
@@ -325,4 +335,12 @@ def run(cases, limits=None, rules=(), adjust=lambda node, config: None):
             add_device(key)
         add_rules(rules)
         scene.red, scene.blue = App.of(node, "red"), App.of(node, "blue")
+        yield
+
+
+def run(cases, limits=None, rules=(), adjust=lambda node, config: None):
+    """`limits` and `rules` add to those above, and `adjust` may change the configuration of each node."""
+    cluster = LocalCluster.fresh(PROGRAM, sets=2, overrides=STEADY_LEADERS | {"limits": LIMITS | (limits or {})})
+    add_doors(cluster, adjust)
+    with cluster, scene_on(cluster, rules):
         run_tests([*cases, test_the_neighbour_has_joined_its_groups], cluster)

@@ -1,5 +1,5 @@
 """Each limit of the manual has a case that uses it up, a test of the bound that keeps clients below it, or a reason
-why one client harms no other through it. The exceptions are in LESS_EXACT.
+why one client harms no other through it.
 
 A name below is the beginning of one row of docs/reference/limits.md, of docs/internals/bounds.md or of a CoAP limit,
 or a key of docs/reference/configuration.md.
@@ -67,30 +67,23 @@ USED_UP = {
         "test_hints_of_spread_prefixes": "hints | filters of one form | refusals that the owner hands"},
     "budgets_waits_test.py": {
         "test_subscribes_that_wait_for_another_set": "SUBSCRIBEs that wait",
+        "test_clients_that_wait_for_another_set": "clients that wait for another set",
         "test_records_that_wait_for_their_stream": "records that wait for the definition",
         "test_large_events_that_wait_for_rules": "events, wills and later runs",
         "test_only_the_offenders_events_are_dropped": "events that a set keeps"},
     "budgets_core_test.py": {"test_births": "Sparkplug births", "test_producers": "pairs of idempotent"},
     "standby_test.py": {"test_neighbours_go_on_beside_a_device_that_fills_the_way": "limits.ways_bytes_max",
                         "test_a_long_outage_fills_the_partner": "limits.standby_bytes_max"},
-    # These two fill only while the disk stands still.
-    "../cluster/node/batch_reader_test.cc": {"LargeFetchesLeaveRoomForSmallOnes": "fetches that wait"},
-    "../gateway/admin/audit/log_test.cc": {"ACallerThatFillsWhatWaitsIsRefusedAlone": "records that wait for the aud"},
+    "budgets_stalls_test.py": {"test_fetches_that_wait_for_the_disk": "fetches that wait",
+                               "test_records_that_wait_for_the_audit_log": "records that wait for the audit"},
+    "budgets_replays_test.py": {"test_cleared_topics": "cleared retained topics",
+                                "test_entries_with_refusals": "entries with refusals"},
 }
 
 # No client reaches these. The test is of the bound that comes first, and test_the_bounds_come_first has the numbers.
 KEPT_BELOW = {
     "../cluster/sets/way_test.cc": {"SendsAWindowOnceTheReceiverHasAnswered": "frames that a leader"},
     "../gateway/devices/server/lookups_test.cc": {"AnAbandonedLoginKeepsItsHalfOpenPlace": "lookups of devices"},
-}
-
-# One client can fill these, and no case does. Nobody is refused, but docs/internals/fair-shares.md says what is lost.
-LESS_EXACT = {
-    "A connection waits once at a time, so it takes thousands of them while the other set is seconds behind.":
-        "clients that wait for another set",
-    "Only a hub that was promoted or restored remembers them, and only a replay asks.": "cleared retained topics",
-    "Only a hub with a second campus notes them, and it forgets them with each cut that is copied.":
-        "entries with refusals",
 }
 
 HARMLESS = {
@@ -186,7 +179,7 @@ class Budgets(unittest.TestCase):
 
     def test_each_limit_has_one_entry(self):
         left = limits()
-        lists = [names for cases in (*(cases for _, cases in self.FILES), LESS_EXACT, HARMLESS)
+        lists = [names for cases in (*(cases for _, cases in self.FILES), HARMLESS)
                  for names in cases.values()]
         for name in " | ".join(lists).split(" | "):
             found = [name] if name in left else [what for what in left if what.startswith(name)]

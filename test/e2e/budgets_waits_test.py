@@ -1,19 +1,22 @@
 """One client fills what waits inside a set, and its neighbours go on. Each case needs a cluster of its own.
 
-Usage: budgets_waits_test.py PROGRAM TEST
+Usage: budgets_waits_test.py PROGRAM TEST [--node-down]
 """
 import contextlib
 import ctypes
+import itertools
+import socket
 import struct
 import sys
 
-from budgets import (REFUSED, Device, add_device, add_rules, metric, neighbours_go_on, numbers, operator, repeating,
-                     run, scene, until)
+from budgets import (LIMIT_S, REFUSED, USERS, Device, add_device, add_rules, metric, neighbours_go_on, numbers,
+                     operator, passwords, repeating, run, running_nodes, scene, until, with_a_node_down)
 from budgets_sets_test import INBOX_MAX, LIMITS, leave_sessions
-from fleet import far_from, hash_function
-from rig.mqtt import packet, text
-from runner import chosen_tests
+from fleet import far_from, hash_function, set_of
+from node_shares_test import allow_files
+from rig.mqtt import connect_packet, packet, text
 
+WAITING_CLIENTS_MAX = 16_384
 ELSEWHERE = far_from("users/ann", "users/far{}")
 
 
@@ -27,11 +30,17 @@ def neighbour():
     return key, Device(key)
 
 
-def put_the_way_behind():
+def allow_sessions(count):
+    operator("PUT", "/v1/products/users", {
+        "auth": ["password"], "limits": {"sessions_max": count},
+        "permissions": [{"effect": "allow", "action": "both", "topics": ["users/#"]}]})
+
+
+def put_the_way_behind(bursts=16):
     """The other set needs many seconds for these copies. They are too few to brake any publisher."""
     leave_sessions("users/ann", [far_from("users/ann", f"away{n}-{{}}") for n in range(200)], "users/ann/wide")
     with Device("users/ann", near("sender{}")) as sender:
-        for _ in range(16):
+        for _ in range(bursts):
             assert set(sender.publish_all(["users/ann/wide"] * 1000)) == {0}
 
 
@@ -49,6 +58,45 @@ def test_subscribes_that_wait_for_another_set():
         until("a SUBSCRIBE is refused", lambda: metric('limits_reached_total{limit="subscriptions"}'))
         blue.subscribe("blue/+/status")
         neighbours_go_on()
+
+
+def connect_many(stack, clients):
+    """Bare sockets of the user ann, on all nodes. Each gets one small answer at a time, so one read takes it."""
+    links, nodes = [], itertools.cycle(running_nodes())
+    for first in range(0, len(clients), 500):
+        for client in clients[first:first + 500]:
+            links.append(stack.enter_context(socket.create_connection((next(nodes).host, USERS), LIMIT_S)))
+            links[-1].sendall(connect_packet(client, "ann", passwords["users/ann"], keep_alive_s=0))
+        assert {link.recv(4096)[3] for link in links[first:]} == {0}
+    return links
+
+
+def test_clients_that_wait_for_another_set():
+    """An UNSUBSCRIBE waits until the client's home has all that the client has published in the set of the filter.
+
+    That set sends the home one item for each client that waits, and none for a client beyond the limit."""
+    def items_sent():
+        return leader.metrics()['causeway_between_sets_sent_total{outcome="made"}']
+
+    def some_did_not_wait():
+        for phone in phones:
+            phone.sendall(packet(0x32, text("users/ann/x") + b"\0\1\0"))
+        assert {phone.recv(4096)[4] for phone in phones} == {0x10}  # No matching subscribers.
+        put_the_way_behind(next(bursts))
+        before = items_sent()
+        for phone in phones:
+            phone.sendall(packet(0xA2, b"\0\1\0" + text("users/ann/x")))
+        until("the clients wait", lambda: items_sent() - before >= WAITING_CLIENTS_MAX)
+        neighbours_go_on()
+        assert {phone.recv(4096)[-1] for phone in phones} == {0x11}  # No subscription existed.
+        return items_sent() - before < len(phones)
+    bursts = itertools.count(2, 2)  # A faster machine needs a longer backlog.
+    allow_sessions(20_000)
+    leader, home = scene.cluster.leader_of(set_of("users/ann", 2)), set_of(ELSEWHERE, 2)
+    names = (name for n in itertools.count() if set_of(name := f"phone{n}", 2) == home)
+    with contextlib.ExitStack() as stack:
+        phones = connect_many(stack, list(itertools.islice(names, WAITING_CLIENTS_MAX + 600)))
+        until("the limit is crossed", some_did_not_wait)
 
 
 def test_records_that_wait_for_their_stream():
@@ -96,12 +144,20 @@ def test_large_events_that_wait_for_rules():
 
 
 def test_only_the_offenders_events_are_dropped():
-    operator("PUT", "/v1/products/users", {
-        "auth": ["password"], "limits": {"sessions_max": 2000},
-        "permissions": [{"effect": "allow", "action": "both", "topics": ["users/#"]}]})
+    allow_sessions(2000)
     push_out_a_large_message(1120)
     assert metric('self_items_total{outcome="dropped"}') > 0
 
 
+def main(name, flag=None):
+    def test_with_a_node_down():
+        with_a_node_down(case)
+    case, limits = globals()[name], LIMITS | {"streams_bytes_max": 0}
+    if case is test_clients_that_wait_for_another_set:
+        allow_files(18_000)
+        limits |= {"sessions_max": 20_000, "connections_max": 20_000}
+    run([{None: case, "--node-down": test_with_a_node_down}[flag]], limits)
+
+
 if __name__ == "__main__":
-    run(chosen_tests(sys.modules[__name__]), LIMITS | {"streams_bytes_max": 0})
+    main(*sys.argv[2:])

@@ -51,13 +51,21 @@ class Fleet:
     def code_of_next_puback(self):
         return (self.app.expect(PUBACK)[2:3] or b"\0")[0]
 
+    def send_downlinks(self, names):
+        for packet_id, name in enumerate(names, 1):
+            self.app.publish(downlink(name), f"{name} {self.rounds}", packet_id)
+        assert [self.code_of_next_puback() for _ in names] == [0] * len(names)
+
+    def send_unread_round(self):
+        self.rounds += 1
+        for names in batches():
+            self.send_downlinks(names)
+
     def send_round(self):
         """A downlink that came twice or to the wrong device would be read in the place of the next."""
         self.rounds += 1
         for names in batches():
-            for packet_id, name in enumerate(names, 1):
-                self.app.publish(downlink(name), f"{name} {self.rounds}", packet_id)
-            assert [self.code_of_next_puback() for _ in names] == [0] * len(names)
+            self.send_downlinks(names)
             for name in names:
                 payload, packet_id, _, _ = self.wires[name].message()
                 assert payload == f"{name} {self.rounds}", (name, self.rounds, payload)
@@ -65,7 +73,7 @@ class Fleet:
 
 
 def total(cluster, metric):
-    return sum(node.metrics().get(metric, 0) for node in cluster.nodes)
+    return sum(node.metrics().get(metric, 0) for node in cluster.nodes if node.pid)
 
 
 def expect_few_interests(cluster, sets):
@@ -75,11 +83,15 @@ def expect_few_interests(cluster, sets):
     wait_until("the owner holds a fold and a few filters for each other set", holds_few, PATIENCE_S)
 
 
-def test_downlinks_arrive_once_while_the_owner_and_the_homes_split():
+def folding_cluster():
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     overrides = STEADY_LEADERS | {"limits": {"unfolded_filters_max": UNFOLDED_MAX}}
-    with LocalCluster.fresh(PROGRAM, sets=2, overrides=overrides) as cluster, contextlib.ExitStack() as stack:
+    return LocalCluster.fresh(PROGRAM, sets=2, overrides=overrides)
+
+
+def test_downlinks_arrive_once_while_the_owner_and_the_homes_split():
+    with folding_cluster() as cluster, contextlib.ExitStack() as stack:
         fleet = Fleet(cluster.nodes, stack)
         expect_few_interests(cluster, 2)
         fleet.send_round()
@@ -96,6 +108,37 @@ def test_downlinks_arrive_once_while_the_owner_and_the_homes_split():
         wait_until("the folds have ended", lambda: total(cluster, "causeway_interests") == 0, PATIENCE_S)
         fleet.app.publish(stranger, "", 1)
         assert fleet.code_of_next_puback() == 0x10
+
+
+def test_a_node_that_has_missed_the_fold_takes_over():
+    """No device acknowledges a downlink before the end, so each must then get both, in order."""
+    def leads_both_sets():
+        for number in (1, 2):
+            first.post("/v1/cluster/transfer", {"set": number, "node": "n3"})
+        return cluster.leaders() == {1: 3, 2: 3}
+    with folding_cluster() as cluster, contextlib.ExitStack() as stack:
+        first, second, third = cluster.nodes
+        third.kill()
+        cluster.wait_serving([1, 2])
+        fleet = Fleet([first, second], stack)
+        expect_few_interests(cluster, 2)
+        fleet.send_unread_round()
+
+        third.start(PROGRAM)
+        second.kill()
+        wait_until("node 3 leads", leads_both_sets, PATIENCE_S, 0.5)
+        cluster.wait_serving([1, 3], PATIENCE_S)
+        expect_few_interests(cluster, 2)
+        fleet.app = stack.enter_context(contextlib.closing(Wire(third, "later app").accepted()))
+        fleet.send_unread_round()
+
+        for names, node in zip(batches(), itertools.cycle([first, third])):
+            for name in names:
+                fleet.wires[name].close()
+                fleet.wires[name] = stack.enter_context(contextlib.closing(Wire(node, name)))
+            for name in names:
+                assert fleet.wires[name].accepted().present, name
+                assert [fleet.wires[name].message()[0] for _ in range(2)] == [f"{name} 1", f"{name} 2"]
 
 
 if __name__ == "__main__":
