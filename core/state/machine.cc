@@ -92,7 +92,7 @@ void Machine::Parts::apply(const SharedBytes& entry, Outputs& out) {
         while (next_frame(in, command)) {
             apply_command(command);
         }
-        sessions.goodbyes.end_entry();
+        sessions.life.end_entry();
         do {
             queue_service.end_entry();
             keys.end_entry();
@@ -139,8 +139,7 @@ void Machine::Parts::apply_command(std::string_view command) {
         // The command itself may have moved or removed the records of streams.
         stream = streams.find(header.stream);
         if (stream != nullptr) {
-            const bool is_publish = header.kind == CommandKind::kPublish;
-            streams.applied(*stream, header.seq, is_publish ? kept_code(result.code) : result.code,
+            streams.applied(*stream, header.seq, kept_code(context, header.kind, result.code),
                             refused_of);
         }
     } else if (admitted == ResultCode::kDuplicate) {

@@ -25,8 +25,8 @@
 
 namespace causeway::state {
 
-// What a command channel remembers of the result of a publish.
-[[nodiscard]] ResultCode kept_code(ResultCode of_publish);
+// What a command channel remembers of the result of a command.
+[[nodiscard]] ResultCode kept_code(const Context& context, CommandKind kind, ResultCode code);
 
 // Large because it is the one place where all parts of the state are wired together.
 struct Machine::Parts {

@@ -9,9 +9,12 @@
 
 namespace causeway::state {
 
-// A fleet may have thousands of late answers, and each code but kOk is kept in its channel's row.
-ResultCode kept_code(ResultCode of_publish) {
-    return of_publish == ResultCode::kLater ? ResultCode::kOk : of_publish;
+// Each code but kOk is kept in its channel's row, which every commit writes. A fleet may have
+// thousands of late answers, and a storm thousands of stale CLOSEs, whose result nobody reads.
+ResultCode kept_code(const Context& context, CommandKind kind, ResultCode code) {
+    const bool late = kind == CommandKind::kPublish && code == ResultCode::kLater;
+    const bool unread = kind == CommandKind::kClose && context.since(kLevelOfFairWaits);
+    return late || unread ? ResultCode::kOk : code;
 }
 
 // Each message is admitted and performed as a command of its own would be. What is applied for the
@@ -40,7 +43,8 @@ bool Machine::Parts::apply_run(const CommandHeader& header, ByteReader in) {
         if (is_new) {
             std::uint64_t refused_of = 0;
             code = publish_in_order(reader.header(), reader.publish(), *stream, known, refused_of);
-            streams.applied(*stream, seq, kept_code(code), refused_of);
+            streams.applied(*stream, seq, kept_code(context, CommandKind::kPublish, code),
+                            refused_of);
         } else if (code == ResultCode::kDuplicate) {
             code = Streams::earlier_result(*stream, seq);
         }

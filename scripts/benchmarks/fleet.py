@@ -285,7 +285,7 @@ class Fleet:
             up, began = self.publishers(stack), time.monotonic()
             for devices in self.devices:
                 devices.interrupt()
-            wait_until("the fleet is gone", lambda: self.nodes[0].metrics()[ATTACHED] <= 65, LEAVE_LIMIT_S)
+            wait_until("the fleet is gone", lambda: self.nodes[0].metrics()[ATTACHED] <= 65, LEAVE_LIMIT_S, 0.5)
             gone_s = time.monotonic() - began
             report = up.finish()
             wills = self.wills_received(watcher, 0)

@@ -23,7 +23,25 @@ bool Goodbyes::defers(std::uint64_t epoch) {
     return true;
 }
 
-void Goodbyes::end_entry() {
+std::vector<std::uint64_t> Goodbyes::take(std::size_t count) {
+    std::vector<std::uint64_t> taken;
+    while (taken.size() < count && work_.has_quiet() &&
+           work_.front_quiet().kind == WorkItem::Kind::kLeave) {
+        WorkItem leave = work_.front_quiet();
+        work_.pop(leave);
+        ByteReader in(leave.text);
+        while (taken.size() < count && !in.at_end() && !in.failed()) {
+            taken.push_back(in.varint());
+        }
+        if (!in.at_end() && !in.failed()) {
+            leave.text = std::string(in.rest());
+            work_.add(std::move(leave));
+        }
+    }
+    return taken;
+}
+
+std::vector<std::uint64_t> Goodbyes::end_entry() {
     in_entry_ = 0;
     if (!noted_.empty()) {
         WorkItem leave;
@@ -33,6 +51,7 @@ void Goodbyes::end_entry() {
     } else if (epochs_.empty() && epochs_.capacity() != 0) {
         epochs_ = {};
     }
+    return admitted_ == 0 ? std::vector<std::uint64_t>{} : take(std::exchange(admitted_, 0));
 }
 
 }  // namespace causeway::state

@@ -49,6 +49,9 @@ void Groups::flush() {
 }
 
 bool Groups::join(std::string_view filter, const Member& member) {
+    if (member.session != nullptr && member.session->connection.attached) {
+        connected(member.session->epoch);
+    }
     const auto found = by_filter_.find(filter);
     const bool first = found == by_filter_.end();
     std::uint32_t slot = 0;

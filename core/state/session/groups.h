@@ -12,6 +12,7 @@
 #include <vector>
 
 #include <absl/container/btree_map.h>
+#include <absl/container/flat_hash_set.h>
 
 #include "core/state/table/context.h"
 #include "core/state/table/rows.h"
@@ -82,6 +83,12 @@ public:
     // Effect: its row is written with the next commit.
     void mark(Group& group);
 
+    // Call when a member gets a connection, and when any connection ends.
+    void connected(std::uint64_t epoch) { epochs_.insert(epoch); }
+    void disconnected(std::uint64_t epoch) { epochs_.erase(epoch); }
+    // False: this connection is no member's. True may differ between replicas, so check it.
+    [[nodiscard]] bool may_have(std::uint64_t epoch) const { return epochs_.contains(epoch); }
+
 private:
     Context& context_;
     absl::btree_map<std::string, std::uint32_t, std::less<>> by_filter_;
@@ -89,6 +96,7 @@ private:
     std::vector<std::uint32_t> free_;
     absl::btree_map<std::string, GroupRow, std::less<>> loaded_;  // until they join
     std::vector<std::string> dirty_;
+    absl::flat_hash_set<std::uint64_t> epochs_;  // of connections that are or were members
 };
 
 }  // namespace causeway::state

@@ -59,7 +59,7 @@ struct SessionParts {
           late_answers(context, {table, uses.streams, uses.peers, uses.interests, subscriptions}),
           goodbyes(context, uses.work),
           life(context, {table, uses.streams, former_owners, events, wills, store, inboxes, sharing,
-                         subscriptions, users, goodbyes, holders}) {}
+                         subscriptions, users, goodbyes, holders, groups}) {}
     SessionParts(const SessionParts&) = delete;
     SessionParts& operator=(const SessionParts&) = delete;
 

@@ -131,6 +131,7 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
 
 void Sessions::attach(Session& session, const Open& command, StreamId stream) {
     table_.attach(session, stream, command.nonce);
+    goodbyes_.admitted();
     events_.keep_login(session, command);
     if (users_.opened(session, command.opener)) {
         subscriptions_.reindex(session);
@@ -147,6 +148,9 @@ void Sessions::attach(Session& session, const Open& command, StreamId stream) {
     if (session.expiry_s != 0 || session.connection.refuses_when_full) {
         store_.provide(session);
     }
+    if (is_in_a_group(session)) {
+        groups_.connected(session.epoch);
+    }
     sharing_.attached(session);
 }
 
@@ -158,6 +162,7 @@ void Sessions::detach(Session& session, CloseReason reason, SetMs at, std::strin
     }
     events_.detached(session, why);
     table_.detach(session);
+    groups_.disconnected(session.epoch);
     wills_.detached(session, reason, at);
     if (session.expiry_s == 0) {  // [MQTT-3.1.2-23]
         end(session);
@@ -214,6 +219,7 @@ void Sessions::erase_ghost(Session& session) {
     if (!CAUSEWAY_BUG(kGhostWillFires)) {
         wills_.cancel(session);
     }
+    groups_.disconnected(session.epoch);
     end(session);
 }
 
@@ -245,16 +251,29 @@ ResultCode Sessions::set_readable(const Readable& command, StreamId stream) {
     return ResultCode::kOk;
 }
 
+bool Sessions::waits_unseen(std::uint64_t epoch, StreamId stream) {
+    if (goodbyes_.empty() || !context_.since(kLevelOfFairWaits) ||
+        former_owners_.session_of(epoch, stream) != 0) {
+        return false;
+    }
+    const Session* member = groups_.may_have(epoch) ? table_.of_epoch(epoch) : nullptr;
+    return member == nullptr || !is_in_a_group(*member);
+}
+
 // INV-session-end.
 ResultCode Sessions::close(const Close& command, StreamId stream) {
+    const bool may_wait =
+        command.reason == CloseReason::kNormal && !command.session_expiry_interval_s;
+    if (may_wait && waits_unseen(command.epoch, stream) && goodbyes_.defers(command.epoch)) {
+        return ResultCode::kOk;
+    }
     Session* session = table_.owner(command.epoch, stream);
     if (session == nullptr) {
         on_last_word(former_owners_.session_of(command.epoch, stream));
         return ResultCode::kStale;
     }
     // A member of a shared subscription must get nothing more.
-    if (command.reason == CloseReason::kNormal && !command.session_expiry_interval_s &&
-        !is_in_a_group(*session) && goodbyes_.defers(command.epoch)) {
+    if (may_wait && !is_in_a_group(*session) && goodbyes_.defers(command.epoch)) {
         return ResultCode::kOk;
     }
     if (command.session_expiry_interval_s && session->expiry_s != 0) {
@@ -267,15 +286,26 @@ ResultCode Sessions::close(const Close& command, StreamId stream) {
     return ResultCode::kOk;
 }
 
+void Sessions::leave(std::uint64_t epoch) {
+    if (Session* session = table_.of_epoch(epoch)) {
+        detach(*session, CloseReason::kNormal, context_.now(), "normal");
+    }
+    goodbyes_.forget(epoch);
+}
+
+void Sessions::end_entry() {
+    for (const std::uint64_t epoch : goodbyes_.end_entry()) {
+        leave(epoch);
+    }
+}
+
 std::uint32_t Sessions::leave_slice(WorkItem& item, std::uint32_t budget, bool& more) {
+    // Nobody waits for these, so their steps are short: all other commands wait for a step.
+    const std::uint32_t units = context_.since(kLevelOfFairWaits) ? 4 : 1;
     ByteReader in(item.text);
     std::uint32_t done = 0;
-    for (; done < budget && !in.at_end() && !in.failed(); ++done) {
-        const std::uint64_t epoch = in.varint();
-        if (Session* session = table_.of_epoch(epoch)) {
-            detach(*session, CloseReason::kNormal, context_.now(), "normal");
-        }
-        goodbyes_.forget(epoch);
+    for (; done < budget && !in.at_end() && !in.failed(); done += units) {
+        leave(in.varint());
     }
     more = !in.at_end() && !in.failed();
     item.text = std::string(in.rest());

@@ -50,6 +50,7 @@ public:
         Users& users;
         Goodbyes& goodbyes;
         SessionHolders& holders;
+        Groups& groups;
     };
     Sessions(Context& context, const Uses& uses)
         : context_(context),
@@ -64,7 +65,8 @@ public:
           subscriptions_(uses.subscriptions),
           users_(uses.users),
           goodbyes_(uses.goodbyes),
-          holders_(uses.holders) {}
+          holders_(uses.holders),
+          groups_(uses.groups) {}
 
     // Effect: sets the timer of a session that will expire; also for one that was loaded.
     void arm(const Session& session);
@@ -85,6 +87,7 @@ public:
     std::uint32_t detach_slice(WorkItem& item, std::uint32_t budget, bool& more);
     // The same for ending connections whose DISCONNECT has waited.
     std::uint32_t leave_slice(WorkItem& item, std::uint32_t budget, bool& more);
+    void end_entry();
     // A session's timer is due: its will, its end, or neither any more.
     void on_timer(std::uint64_t session_id);
     // Effect: the session waits no more for its former owner: the new one is sent what is left.
@@ -98,6 +101,11 @@ private:
     // Ends what an earlier connection left. Returns the session to go on with; null: it has ended.
     Session* resumable(Session& session, const Open& command);
     void attach(Session& session, const Open& command, StreamId stream);
+    // Whether a DISCONNECT joins those that wait without a look at its session, which would be
+    // most of its cost. If the connection has ended already, the step finds nothing to do.
+    [[nodiscard]] bool waits_unseen(std::uint64_t epoch, StreamId stream);
+    // Ends a connection whose DISCONNECT has waited, if it is still there.
+    void leave(std::uint64_t epoch);
     // Ends the connection; may end the session. `at`: when it was lost.
     void detach(Session& session, CloseReason reason, SetMs at, std::string_view why);
     // Precondition: it is detached.
@@ -119,6 +127,7 @@ private:
     Users& users_;
     Goodbyes& goodbyes_;
     SessionHolders& holders_;
+    Groups& groups_;
 };
 
 }  // namespace causeway::state

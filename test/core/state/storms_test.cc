@@ -161,6 +161,73 @@ TEST_P(Storms, StepsEndTheConnectionsOfAFleetThatDisconnectsAtOnce) {
     EXPECT_EQ(rig.counters().self_made, 0U);
 }
 
+TEST_P(Storms, ASteadyComingAndGoingLeavesNoGrowingBacklogWithoutAnyStep) {
+    set_level(kLevelOfFairWaits);
+    come_and_leave(100);
+    const std::uint64_t waiting = rig.statistics().sessions;
+    for (int i = 0; i < 120; ++i) {
+        const std::uint64_t epoch = rig.open(s, with_will("once" + std::to_string(i))).epoch;
+        rig.close(s, epoch, CloseReason::kNormal);
+    }
+    EXPECT_EQ(rig.statistics().sessions, waiting);
+    EXPECT_EQ(steps_until_done(), 2);
+    EXPECT_EQ(rig.statistics().sessions, 0U);
+    EXPECT_EQ(rig.counters().self_made, 0U);
+}
+
+TEST_P(Storms, AMemberOfASharedSubscriptionLeavesAtOnceAmongAFleet) {
+    set_level(kLevelOfFairWaits);
+    const auto member = [&](std::string_view client) {
+        Open open = with_will(client);
+        open.session_expiry_interval_s = 60;
+        return rig.open(s, open).epoch;
+    };
+    const std::uint64_t joined = member("joins");
+    rig.subscribe(s, joined, "$share/g/t", 1);
+    const std::uint64_t earlier = member("resumes");
+    rig.subscribe(s, earlier, "$share/g/t", 1);
+    rig.close(s, earlier, CloseReason::kNormal);
+    const std::uint64_t resumed = member("resumes");
+    const std::uint64_t former = member("unsubscribes");
+    rig.subscribe(s, former, "$share/g/t", 1);
+    rig.unsubscribe(s, former, "$share/g/t");
+    come_and_leave(1'000);
+    const std::uint64_t attached = rig.statistics().attached;
+    for (const std::uint64_t epoch : {joined, resumed, former}) {
+        EXPECT_EQ(rig.close(s, epoch, CloseReason::kNormal), ResultCode::kOk);
+    }
+    EXPECT_EQ(rig.statistics().attached, attached - 2);
+    rig.settle();
+    EXPECT_EQ(rig.statistics().attached, 0U);
+    EXPECT_EQ(rig.counters().self_made, 0U);
+}
+
+TEST_P(Storms, TheDisconnectOfAConnectionThatWasTakenOverEndsNoOtherAmongAFleet) {
+    set_level(kLevelOfFairWaits);
+    const std::uint64_t taken_over = rig.open(s, "twice", ++nonce);
+    const std::uint64_t owner = rig.open(s, "twice", ++nonce);
+    come_and_leave(1'000);
+    EXPECT_EQ(rig.close(s, taken_over, CloseReason::kNormal), ResultCode::kOk);
+    rig.settle();
+    EXPECT_EQ(rig.statistics().attached, 1U);
+    EXPECT_EQ(rig.close(s, taken_over, CloseReason::kNormal), ResultCode::kStale);
+    EXPECT_EQ(rig.close(s, owner, CloseReason::kNormal), ResultCode::kOk);
+    EXPECT_EQ(rig.statistics().attached, 0U);
+}
+
+TEST_P(Storms, AStaleCloseIsNotRemembered) {
+    const auto repeated = [&](std::uint32_t level) {
+        set_level(level);
+        const std::string close = rig.numbered(s, Close{77, CloseReason::kLost, {}});
+        rig.entry({close});
+        EXPECT_EQ(rig.outputs(s).results.at(0).code, ResultCode::kStale);
+        rig.entry({close});
+        return rig.outputs(s).results.at(0).code;
+    };
+    EXPECT_EQ(repeated(kLevelOfFairWaits - 1), ResultCode::kStale);
+    EXPECT_EQ(repeated(kLevelOfFairWaits), ResultCode::kOk);
+}
+
 TEST_P(Storms, RetainedMessagesPassTheStepsThatEndAFleet) {
     rig.publish("large", std::string(kReplayAtOnceBytes, 'x'), 0, true);
     rig.publish("kept", "1", 0, true);
