@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -88,29 +89,59 @@ std::size_t typos_between(const std::string& typed, const std::string& name) {
     return cost.back().back();
 }
 
-// Returns the commands below `parent` that are nearest to `typed`, each quoted after `path`.
-std::vector<std::string> nearest_commands(const CLI::App& parent, const std::string& path,
-                                          const std::string& typed) {
-    constexpr std::size_t kLettersPerTypo = 3;
+// Collects the suggestions whose names are nearest to what was typed, if any is near enough.
+struct NearestNames {
+    static constexpr std::size_t kLettersPerTypo = 3;
+
+    std::string typed;
     std::size_t fewest = std::max<std::size_t>(1, typed.size() / kLettersPerTypo);
-    std::vector<std::string> nearest;
-    std::vector<std::string> deeper;  // `causeway why` means `causeway client why`.
-    for (const CLI::App* command : commands_below(parent)) {
-        const std::string& name = command->get_name();
+    std::vector<std::string> suggestions{};
+
+    void consider(const std::string& name, std::string suggestion) {
         const bool abbreviated = typed.size() > 1 && name != typed && name.starts_with(typed);
         const std::size_t typos = abbreviated ? 1 : typos_between(typed, name);
         if (typos < fewest) {
             fewest = typos;
-            nearest.clear();
+            suggestions.clear();
         }
         if (typos == fewest) {
-            nearest.push_back(absl::StrCat("`", path, " ", name, "`"));
+            suggestions.push_back(std::move(suggestion));
         }
+    }
+};
+
+// Returns the long flags of `app` and of the subcommands that were typed, without their dashes.
+std::set<std::string> flags_along(const CLI::App& app) {
+    std::set<std::string> names;
+    for (std::vector<const CLI::App*> open{&app}; !open.empty();) {
+        const CLI::App* command = open.back();
+        open.pop_back();
+        for (const CLI::Option* option : command->get_options()) {
+            if (!option->get_group().empty()) {  // CLI11 hides an option without a group.
+                names.insert(option->get_lnames().begin(), option->get_lnames().end());
+            }
+        }
+        const auto below = command->get_subcommands(
+            [](const CLI::App* sub) { return sub->get_name().empty() || sub->parsed(); });
+        open.insert(open.end(), below.begin(), below.end());
+    }
+    return names;
+}
+
+// Returns the commands below `parent` that are nearest to `typed`, each quoted after `path`.
+std::vector<std::string> nearest_commands(const CLI::App& parent, const std::string& path,
+                                          const std::string& typed) {
+    NearestNames nearest{typed};
+    std::vector<std::string> deeper;  // `causeway why` means `causeway client why`.
+    for (const CLI::App* command : commands_below(parent)) {
+        const std::string& name = command->get_name();
+        nearest.consider(name, absl::StrCat("`", path, " ", name, "`"));
         if (command_named(*command, typed) != nullptr) {
             deeper.push_back(absl::StrCat("`", path, " ", name, " ", typed, "`"));
         }
     }
-    return deeper.empty() || (!nearest.empty() && fewest <= 1) ? nearest : deeper;
+    const bool is_close = !nearest.suggestions.empty() && nearest.fewest <= 1;
+    return deeper.empty() || is_close ? nearest.suggestions : deeper;
 }
 
 std::string commands_listing(const CLI::App& parent, const std::string& path) {
@@ -155,6 +186,26 @@ std::string explain_command(const CLI::App& app, std::span<char* const> words) {
         return "";
     }
     return path + ": a subcommand is required\n" + commands_listing(*parent, path);
+}
+
+std::string suggest_flags(const CLI::App& app) {
+    const std::set<std::string> flags = flags_along(app);
+    std::string text;
+    for (const std::string& word : app.remaining(true)) {
+        const std::string typed = first_words(word.substr(0, word.find('=')), kTypedBytesMax);
+        if (!typed.starts_with("--") || flags.contains(typed.substr(2))) {
+            continue;
+        }
+        NearestNames nearest{absl::AsciiStrToLower(typed.substr(2))};
+        for (const std::string& flag : flags) {
+            nearest.consider(flag, "--" + flag);
+        }
+        if (!nearest.suggestions.empty()) {
+            absl::StrAppend(&text, "Did you mean ", absl::StrJoin(nearest.suggestions, " or "),
+                            " instead of ", typed, "?\n");
+        }
+    }
+    return text;
 }
 
 }  // namespace causeway::root

@@ -26,7 +26,11 @@ int report_parse_error(const CLI::App& app, const CLI::ParseError& error,
                        std::span<char* const> words) {
     const std::string why = error.get_exit_code() == 0 ? "" : explain_command(app, words);
     std::cerr << why;
-    return why.empty() && app.exit(error) == 0 ? 0 : 2;
+    if (why.empty() && app.exit(error) == 0) {
+        return 0;
+    }
+    std::cerr << suggest_flags(app);
+    return 2;
 }
 
 }  // namespace
@@ -50,7 +54,7 @@ int run_command_line(int argc, char** argv) {
         "  causeway rules test docs/examples/rules\n"
         "  causeway queue receive alarms\n"
         "  causeway bench pub --port 1883 --connections 64 --qos 1 --duration 10\n"
-        "Each subcommand has its own --help.");
+        "Each subcommand has its own --help. The package has docs/ in /usr/share/doc/causeway.");
     app.fallthrough();  // what says who asks may stand behind any subcommand
     add_access_options(app);
     int exit_code = 0;
