@@ -309,6 +309,40 @@ def test_a_job_stops_by_itself_and_goes_on_when_told():
         assert causeway(hub, "job", "delete", "fw")[0] == 0 and hub.read("/v1/jobs")["jobs"] == []
 
 
+def test_a_search_feeds_a_job_in_which_all_fail():
+    with fleet() as hub:
+        def tag(lines):
+            done = subprocess.run([PROGRAM, "device", "tag", "-", "old=1", "--api", hub.api], input=lines, text=True,
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=120)
+            return done.returncode, done.stdout
+
+        put_device(hub, "d1", tags={"site": "a"})
+        assert causeway(hub, "shadow", "update", "thermo/d1", "--reported", '{"fw": "2.0"}')[0] == 0
+        found = causeway(hub, "device", "list", "thermo", "--reported", "fw<2.1", "--last-seen", "--json")[1]
+        assert tag(found) == (0, "1 device tagged, 0 refused\n")
+        assert hub.read(D1)["tags"] == {"site": "a", "old": "1"}
+        assert causeway(hub, "device", "tag", "thermo/d1", "site=b")[0] == 0
+        code, said = tag(found)  # That line is now stale.
+        assert code == 1 and "thermo/d1: " in said and hub.read(D1)["tags"]["site"] == "b", said
+        code, said = tag('{"product": "thermo", "name": "d2"}\n')
+        assert code == 2 and "line 1 is not from" in said, said
+        assert causeway(hub, "device", "commands", "-")[0] == 2
+
+        device = Device(hub, "d1", "$commands/+/request")
+        assert causeway(hub, "job", "start", "j", "--product", "thermo", "--tag", "old=1", "--command", "c")[0] == 0
+        command = device.heard()[1]["id"]
+        device.say(f"$commands/{command}/running", {"percent": 40})
+        assert '{"percent":40}' in causeway(hub, "device", "commands", "thermo/d1")[1]
+        device.say(f"$commands/{command}/failed")
+        code, said = causeway(hub, "job", "show", "j", "--follow")
+        assert code == 1 and "finished" in said and "no device has succeeded" in said, said
+        assert causeway(hub, "job", "show", "j")[0] == 0
+
+        many = "".join(json.dumps({"product": "thermo", "name": f"m{n}"}) + "\n" for n in range(501))
+        assert hub.send("POST", "/v1/devices/import", many.encode())[1]["done"] == 501
+        assert tag(causeway(hub, "device", "list", "--all", "--json")[1]) == (0, "503 devices tagged, 0 refused\n")
+
+
 def test_the_exchanges_of_tencents_documentation():
     product = "ABCDE12345"
     with fleet(devices=()) as hub:

@@ -115,7 +115,64 @@ int follow_job(const Call& call, Json job) {
         }
     }
     const int code = print_job(call, job);
-    return code == 0 && call.follow && job.at("state") != "finished" ? 1 : code;
+    if (code != 0 || !call.follow) {
+        return code;
+    }
+    if (job.at("state") != "finished") {
+        return 1;
+    }
+    if (job.at("devices").at("succeeded") == 0) {
+        std::cerr << "no device has succeeded: see causeway job devices " << call.name << "\n";
+        return 1;
+    }
+    return 0;
+}
+
+// Turns a device as the API shows it into the one to store, with the tags that `call` asks for.
+void change_tags(const Call& call, Json& device) {
+    // The hub keeps credentials that are not named. `matched` is added by a search.
+    for (const char* key : {"secrets", "passwords", "matched"}) {
+        device.erase(key);
+    }
+    device["tags"].merge_patch(call.body.at("tags"));
+}
+
+// Tags the devices that `device list --json` has written to standard input. Each line has its
+// revision, so a device that has changed since is refused instead of overwritten.
+int tag_listed_devices(const Call& call) {
+    constexpr std::size_t kBatchLinesMax = 500;
+    constexpr std::size_t kBatchBytes = std::size_t{256} << 10;
+    std::uint64_t number = 0;
+    std::uint64_t tagged = 0;
+    for (std::string line; std::cin.peek() != std::char_traits<char>::eof();) {
+        std::string batch;
+        for (std::size_t lines = 0;
+             lines < kBatchLinesMax && batch.size() < kBatchBytes && std::getline(std::cin, line);
+             ++lines) {
+            ++number;
+            Json device = Json::parse(line, nullptr, false);
+            if (!device.is_object() || !device.contains("revision")) {
+                std::cerr << "line " << number << " is not from `causeway device list --json`; "
+                          << display::counted(tagged, "device") << " tagged\n";
+                return 2;
+            }
+            change_tags(call, device);
+            batch += device.dump() + "\n";
+        }
+        const Json answer = ask_api("POST", call.api + "/v1/devices/import?mode=replace", batch);
+        if (answer.is_null()) {
+            std::cerr << display::counted(tagged, "device") << " tagged; repeat both commands\n";
+            return 2;
+        }
+        tagged += answer.at("done").get<std::uint64_t>();
+        for (const Json& failure : answer.value("failures", Json::array())) {
+            std::cerr << cell(failure, "key") << ": " << cell(failure, "error") << "\n";
+        }
+    }
+    (void)call.report({{"done", tagged}, {"failed", number - tagged}},
+                      display::counted(tagged, "device") + " tagged, " +
+                          std::to_string(number - tagged) + " refused");
+    return tagged == number ? 0 : 1;
 }
 
 }  // namespace
@@ -200,13 +257,14 @@ int cancel_command(const Call& call) {
 }
 
 int tag_device(const Call& call) {
+    if (call.name == "-") {
+        return tag_listed_devices(call);
+    }
     Json device = ask_api("GET", url_of(call, ""));
     if (device.is_null()) {
         return 2;
     }
-    device.erase("secrets");  // It keeps those that are not named.
-    device.erase("passwords");
-    device["tags"].merge_patch(call.body.at("tags"));
+    change_tags(call, device);
     return call.report(ask_api("PUT", url_of(call, ""), device.dump()),
                        device["tags"].dump(-1, ' ', true));
 }

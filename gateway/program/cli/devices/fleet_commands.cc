@@ -66,10 +66,15 @@ struct Family {
              bool names_one = true) const {
         const Verb added = queue_cli::add_verb(*app, app->get_name(), verb, help, run, *exit_code);
         if (added.call->kind != "job") {
-            added.app->add_option("DEVICE", added.call->name, "PRODUCT/DEVICE")
+            const bool takes_list = run == tag_device;
+            added.app
+                ->add_option("DEVICE", added.call->name,
+                             takes_list ? "PRODUCT/DEVICE, or - to read `device list --json`"
+                                        : "PRODUCT/DEVICE")
                 ->required()
-                ->check([](const std::string& key) -> std::string {
-                    return auth::parse_device_key(key) ? "" : "a device is named PRODUCT/DEVICE";
+                ->check([takes_list](const std::string& key) -> std::string {
+                    const bool valid = auth::parse_device_key(key) || (takes_list && key == "-");
+                    return valid ? "" : "a device is named PRODUCT/DEVICE";
                 });
         } else if (names_one) {
             added.app->add_option("JOB", added.call->name, "Name of the job")
@@ -116,9 +121,15 @@ void add_call_verbs(const Family& device) {
     calling.option("--id", "id", kWord, "A repeated call with this id is the same command");
     const Verb listing = device.add("commands", "Its open and recent commands", list_commands);
     listing.into(listing.call->filter, "--state", "state", kWord, "Only those, such as pending");
-    device.add("tag", "Change the tags by which jobs and rules know it", tag_device)
-        .option("TAGS", "tags", kTagChanges, "NAME= removes one")
-        ->required();
+    const Verb tagging =
+        device.add("tag", "Change the tags by which jobs and rules know it", tag_device);
+    tagging.option("TAGS", "tags", kTagChanges, "NAME= removes one")->required();
+    tagging.app->footer(
+        "Examples:\n"
+        "  causeway device tag thermo/d1 site=north\n"
+        "  causeway device list thermo --reported fw=2.0 --all --json | causeway device tag - "
+        "old=1\n"
+        "Exit code: 0 done, 1 some listed devices were refused, 2 the request failed.");
     device.add("cancel", "Cancel a command", cancel_command).id("ID", "Of the command")->required();
 }
 
@@ -128,7 +139,8 @@ void add_job_verbs(const Family& job) {
         "  causeway job start fw-2.1 --product thermo --firmware @fw.json --stages 1,10,100\n"
         "  causeway job devices fw-2.1 --state failed\n"
         "More: docs/devices/commands.md.\n"
-        "Exit code: 0 done, 1 a job that was followed did not finish, 2 the request failed.");
+        "Exit code: 0 done; 1 a job that was followed did not finish, or no device succeeded;\n"
+        "2 the request failed.");
     const Verb starting = job.add("start", "Send a command to many devices", start_job);
     starting.option("--product", "product", kWord, "Whose devices");
     starting.option("--tag", "tags", kTags, "Only devices that have it");
