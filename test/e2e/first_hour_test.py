@@ -2,6 +2,7 @@
 
 Usage: first_hour_test.py PATH_OF_CAUSEWAY [CASE...]
 """
+import http.server
 import json
 import os
 import pathlib
@@ -9,6 +10,7 @@ import re
 import signal
 import subprocess
 import sys
+import threading
 
 from hub import Hook, Hub, wait_until
 from local_cluster import LocalCluster
@@ -48,6 +50,36 @@ def test_a_mistyped_command_gets_the_nearest():
         text = run(2, "queue", typed)
         has(text, "causeway queue: unknown command", "\n  receive ")
         assert "Did you mean" not in text and "\x1b" not in text and len(text) < 10_000, text
+
+
+def test_a_mistyped_flag_gets_the_nearest():
+    for typed, meant in (("queue list --jsno", "--json instead of --jsno"), ("status --tokn=secret", "--token instead"),
+                         ("job start fw --prod thermo", "--product instead"), ("device show --jsn", "--json instead")):
+        has(run(2, *typed.split()), f"Did you mean {meant}")
+    for typed in ("queue list --bogus", "queue list --stages", "queue send --api --jsno", "queue list --"):
+        assert "Did you mean" not in run(2, *typed.split(), "--api", "127.0.0.1:1", "a", "b", "c", "d"), typed
+
+
+def test_a_zone_is_asked_for_only_when_it_is_missing():
+    with Hub(PROGRAM) as hub:
+        view = hub.read("/v1/cluster")
+
+    class Api(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.send_response(200)
+            self.end_headers()
+            self.wfile.write(json.dumps(view).encode())
+
+    second = view["nodes"][0] | {"id": 2, "name": "n2"}
+    view["nodes"] = [view["nodes"][0] | {"zone": "a"}, second]
+    view["survives"]["zones"] = [{"zone": "a", "survives": True, "lost_sets": []}]
+    with http.server.HTTPServer(("127.0.0.1", 0), Api) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        for alive, steps, said in ((True, [], "give these nodes a node.zone"), (False, [], "not known yet"),
+                                   (True, ["the zone of n2 is being recorded"], "not known yet")):
+            second["alive"], view["under_way"] = alive, steps
+            has(run(None, "cluster", "status", "--api", f"127.0.0.1:{server.server_port}"), said)
+        server.shutdown()
 
 
 def test_a_missing_subcommand_lists_them():

@@ -230,6 +230,19 @@ def test_the_printed_commands_work_with_other_options():
     type_the_printed_commands("", cluster=True)
 
 
+def test_a_cluster_in_zones_answers_without_its_first_node():
+    with Site() as site:
+        site.init("--zones a,b,c", cluster=True).start()
+        wait_until("each zone can be lost", lambda: re.findall(
+            r"(?m)^(\w) +(n\d) +the cluster goes on$", site.admin("cluster status || true")) == [
+                ("a", "n1"), ("b", "n2"), ("c", "n3")], 90, 0.5)
+        site.stop()
+        assert "any other node" in site.admin("status", 2)
+        other = re.search(r"is down: (export .*)", (site.folder / "hub/env").read_text())[1]
+        wait_until("the second node answers", lambda: "as n2 sees it" in site.sh(
+            f". hub/env; {other}; causeway status || true"), 90, 0.5)
+
+
 def test_wrong_options_leave_nothing():
     with Site() as site:
         for options, words in {
@@ -239,6 +252,8 @@ def test_wrong_options_leave_nothing():
                 "--nodes a,b,c:x": "'c:x' is no address", "--nodes a,b,0.0.0.0": "no address",
                 "--nodes 10.0.0.1,10.0.0.2,10.0.0.300": "no address", "--host 'a\"b'": "not a DNS name",
                 "--bind hub.example.com": "--bind: must be", "--port 8080": "8080", "--port 70000": "--port",
+                "--zones a": "requires --nodes", "--nodes a,b,c --zones x,y": "one zone for each of the 3 nodes",
+                "--nodes a,b,c --zones 'x,y,z\"'": "--zones: 'z",
                 "--sets 65": "--sets", "--certificates --device a:b,a_b": "the certificate of a_b"}.items():
             said = site.sh(f"causeway init hub {options}", 2)
             assert words in said and not (site.folder / "hub").exists(), (options, said)

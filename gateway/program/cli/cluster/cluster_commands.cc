@@ -1,5 +1,6 @@
 // `causeway cluster`: what a cluster does and what an operator asks of it, by the HTTP API of any
 // of its nodes (docs/operate/cluster.md). Only `join` speaks to the nodes themselves.
+#include <algorithm>
 #include <chrono>
 #include <cmath>
 #include <cstdio>
@@ -139,6 +140,18 @@ void print_shares(const Json& view) {
     }
 }
 
+// A zone is unknown until its node has reported it and the control group has recorded it.
+bool awaits_zones(const Json& view) {
+    const auto is_recording = [](const Json& line) {
+        return line.get<std::string>().starts_with("the zone of ");
+    };
+    const auto may_have_one = [](const Json& node) {
+        return !node.contains("zone") && !node.value("alive", true);
+    };
+    return std::any_of(view["under_way"].begin(), view["under_way"].end(), is_recording) ||
+           std::any_of(view["nodes"].begin(), view["nodes"].end(), may_have_one);
+}
+
 void print_survival(const Json& view) {
     if (!view.contains("survives")) {
         return;
@@ -159,7 +172,9 @@ void print_survival(const Json& view) {
             {zone["zone"], nodes_of[zone["zone"]], lost.empty() ? "the cluster goes on" : lost});
     }
     if (rows.size() > 1 && nodes_of.contains("")) {
-        rows.push_back({"-", nodes_of[""], "not known: give these nodes a node.zone"});
+        rows.push_back(
+            {"-", nodes_of[""],
+             awaits_zones(view) ? "not known yet" : "not known: give these nodes a node.zone"});
     }
     if (rows.size() > 1) {
         std::cout << "\n";

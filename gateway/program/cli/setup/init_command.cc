@@ -54,6 +54,8 @@ void add_init_command(CLI::App& app, int& exit_code) {
              "Names and addresses by which clients reach the hub [those of this machine]");
     CLI::Option* nodes = add_list("--nodes", options.nodes,
                                   "Make a cluster: HOST or HOST:PORT of 3 to 7 nodes, with commas");
+    add_list("--zones", options.zones, "The availability zone of each node, with commas")
+        ->needs(nodes);
     command
         ->add_option("--sets", options.sets,
                      "The sets that the hub begins with [as many as fit this machine]")
@@ -79,7 +81,7 @@ void add_init_command(CLI::App& app, int& exit_code) {
         "Examples:\n"
         "  causeway init hub\n"
         "  causeway init hub --certificates --host hub.example.com --device pump1,pump2\n"
-        "  causeway init plant --nodes 10.0.0.1,10.0.0.2,10.0.0.3\n"
+        "  causeway init plant --nodes 10.0.0.1,10.0.0.2,10.0.0.3 --zones a,b,c\n"
         "It prints the first credentials and the next commands, and never overwrites a file.\n"
         "What it writes: docs/start/init.md. Exit code: 0 done, 2 refused.");
     command->callback([arguments, &exit_code] { exit_code = run_init(*arguments); });

@@ -27,7 +27,7 @@ constexpr const char* kInitConfig =
     R"(// Made by `causeway init`. `man causeway.json` and docs/reference/configuration.md describe every key.
 {
   "strict_paths": true,
-  "node": { "id": "<id>", "data_dir": "data" },
+  "node": { "id": "<id>",<zone> "data_dir": "data" },
   // Permissions belong to the products. One that you give to a listener applies to all its clients.
   "listeners": [
 <listeners>
@@ -137,7 +137,12 @@ Result<std::vector<InitNode>> init_nodes(const InitOptions& options) {
         return std::vector<InitNode>{init_node(options, "", {}, options.bind)};
     }
     if (options.nodes.size() < kInitNodesMin || options.nodes.size() > kInitNodesMax) {
-        return fail("--nodes: name 3 to 7 nodes, with commas; fewer cannot bear the loss of one");
+        return fail(
+            "--nodes: name 3 to 7 nodes, with commas; fewer cannot tolerate the loss of one");
+    }
+    if (!options.zones.empty() && options.zones.size() != options.nodes.size()) {
+        return fail(absl::StrCat("--zones: name one zone for each of the ", options.nodes.size(),
+                                 " nodes, in their order; a zone may be repeated"));
     }
     std::vector<InitNode> nodes;
     std::set<std::string> hosts;
@@ -154,6 +159,7 @@ Result<std::vector<InitNode>> init_nodes(const InitOptions& options) {
         const bool shares_machine = init_is_address(host) && io::is_loopback(host);
         const std::string bind = shares_machine ? host : init_is_ipv6(host) ? "::" : "0.0.0.0";
         nodes.push_back(init_node(options, absl::StrCat("n", nodes.size() + 1), *address, bind));
+        nodes.back().zone = options.zones.empty() ? "" : options.zones[nodes.size() - 1];
     }
     return nodes;
 }
@@ -184,6 +190,11 @@ Result<> init_check(const InitOptions& options) {
     }
     if (!init_is_address(options.bind)) {
         return fail("--bind: must be an IP address, such as 0.0.0.0; names go into --host");
+    }
+    for (const std::string& zone : options.zones) {
+        if (auto checked = init_check_names("--zones", {zone}); !checked) {
+            return checked;
+        }
     }
     return init_check_names("--product", {options.product})
         .and_then([&] { return init_check_names("--device", options.devices); })
@@ -295,8 +306,10 @@ std::string init_config_text(const InitPlan& plan, const InitNode& node) {
     if (options.plaintext_port) {
         listeners.push_back(init_listener(options, "tcp", {node.bind, *options.plaintext_port}));
     }
+    const std::string zone = node.zone.empty() ? "" : R"( "zone": ")" + node.zone + "\",";
     return absl::StrReplaceAll(kInitConfig,
                                {{"<id>", node.name.empty() ? "node1" : node.name},
+                                {"<zone>", zone},
                                 {"<listeners>", absl::StrJoin(listeners, ",\n")},
                                 {"<api>", Endpoint{node.bind, options.api_port}.text()},
                                 {"<cluster>", init_cluster(plan, node)}});
@@ -320,10 +333,14 @@ std::string init_bootstrap_text(const InitPlan& plan) {
 }
 
 std::string init_env_text(const InitPlan& plan, const std::string& full_dir) {
-    const Endpoint api{plan.nodes.front().host, plan.options.api_port};
+    std::string apis;
+    for (const InitNode& node : plan.nodes) {
+        absl::StrAppend(
+            &apis, apis.empty() ? "" : "\n# Or, while that node is down: ", "export CAUSEWAY_API=",
+            init_shell_word("https://" + Endpoint{node.host, plan.options.api_port}.text()));
+    }
     return absl::StrCat(
-        "# After `. ./env`, the commands of causeway reach this hub as its first admin.\n",
-        "export CAUSEWAY_API=", init_shell_word("https://" + api.text()),
+        "# After `. ./env`, the commands of causeway reach this hub as its first admin.\n", apis,
         "\nexport CAUSEWAY_API_CA=", init_shell_word(full_dir + "/certs/ca.crt"),
         "\nexport CAUSEWAY_TOKEN=@", init_shell_word(full_dir + "/admin-token"), "\n");
 }

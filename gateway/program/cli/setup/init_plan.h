@@ -18,6 +18,7 @@ struct InitOptions {
     bool certificates = false;
     std::vector<std::string> hosts;  // further names of the server's certificate
     std::vector<std::string> nodes;  // HOST or HOST:PORT; none: one hub alone
+    std::vector<std::string> zones;  // none, or one for each of `nodes`
     std::uint32_t sets = 0;          // 0: as many as fit `processors`
     unsigned processors = 1;
     std::string product = "devices";
@@ -37,6 +38,7 @@ struct InitNode {
     std::string bind;                    // the address of its listeners and its API
     std::string host;                    // by which the printed commands reach it
     std::vector<std::string> certified;  // the names of its server certificate
+    std::string zone{};                  // empty: it has none
 };
 
 struct InitLogin {

@@ -56,7 +56,8 @@ int print_hub_status(const HubStatusArguments& arguments) {
             std::cerr << "`causeway status` needs the role read-only, operator or admin.\n";
         } else if (first.status == 0) {
             std::cerr << "No hub answers. --api or CAUSEWAY_API names another address.\n"
-                         "For a hub that `causeway init DIR` has set up, run `. DIR/env` first.\n";
+                         "For a hub that `causeway init DIR` has set up, run `. DIR/env` first.\n"
+                         "In a cluster, any other node can answer instead.\n";
         }
         return 2;
     }
