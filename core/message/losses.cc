@@ -28,17 +28,18 @@ constexpr std::array<LossWords, kLossCauses> kLossWords{{
     {"way_full", "message", "for the set", "the way between two sets was full",
      "Bring the receiving set back, and see that the sending set has disk space. `causeway cluster "
      "status` shows both."},
-    {"retained_full", "retained message", "of the topic", "there was no room to retain more",
+    {"retained_full", "retained message", "of the topic",
+     "the limit of retained messages was reached",
      "Clear retained messages, or give them more room."},
     {"queue_full", "message", "for the queue", "the queue was full",
      "Start or add consumers, or give the queue more room."},
     {"outbox_full", "message", "for the sink", "the outbox was full",
-     "Mend or resume the sink, or give its outbox more room."},
+     "Fix or resume the sink, or give its outbox more room."},
     {"stream_full", "record", "for the stream", "the stream or the way to it was full",
      "Shorten the retention of streams, or give them more room."},
     {"events_full", "event", "about the client", "too many waited for the rules",
      "Make the rules that read events cheaper, and see that the node has disk space."},
-    {"rule_full", "run", "of the rule", "rules with memory had no room",
+    {"rule_full", "run", "of the rule", "rules with memory were at their limit",
      "Use fewer or cheaper rules with memory, and see that the node has disk space."},
     {"sink_gave_up", "message", "for the sink",
      "the sink gave up and had no queue for dead letters",
@@ -46,8 +47,8 @@ constexpr std::array<LossWords, kLossCauses> kLossWords{{
      "queue. The log says why it gave up."},
     {"unreadable", "item", "from the set", "the receiving set could not read the bytes",
      "This is damage or a defect of the hub. Keep the logs of all nodes, and report it."},
-    {"parking_full", "parked message", "of the queue", "there was no room to park more",
-     "Mend the sink or rule, and redrive or purge its parking queue. Or raise "
+    {"parking_full", "parked message", "of the queue", "the limit of parked messages was reached",
+     "Fix the sink or rule, and redrive or purge its parking queue. Or raise "
      "limits.parked_bytes_max."},
 }};
 

@@ -179,7 +179,7 @@ private:
                          ", so the stream has that name and gets the whole output");
         }
         if (!own["fallback_actions"].empty()) {
-            notes_.cannot("the fallback_actions; a stream that has no room refuses the publish");
+            notes_.cannot("the fallback_actions; a full stream refuses the publish");
         }
         if (!own["local_topic"].empty()) {
             notes_.cannot("the local_topic; add it to the captures of the stream");

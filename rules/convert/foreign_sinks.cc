@@ -158,7 +158,7 @@ void SinkDraft::server() {
 void SinkDraft::secret(const std::string& key, const Block& given) {
     std::string path;
     if (re2::RE2::FullMatch(given.text, "file://(.+)", &path)) {
-        notes_.check("the sink reads " + path + ": copy it to each node, and mend its path");
+        notes_.check("the sink reads " + path + ": copy it to each node, and fix its path");
         members_.object(key, Members().text("file", path));
     } else {
         members_.raw(key, from_environment(id_, key, notes_));

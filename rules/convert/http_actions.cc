@@ -53,7 +53,7 @@ void read_tls_files(const Block& block, ForeignTls& made, Notes& notes) {
                          "the sink's tls");
         } else if (!text.empty()) {
             *path = text;
-            notes.check("the sink reads " + text + ": copy it to each node, and mend its path");
+            notes.check("the sink reads " + text + ": copy it to each node, and fix its path");
         }
     }
     if (const Block& verify = block["verify"]; !verify.empty()) {

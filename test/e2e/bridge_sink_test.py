@@ -191,7 +191,7 @@ def test_what_the_hub_does_not_take():
 
             publish_numbers(broker, lambda n: "far/down/a", range(300))
             said = await_sink(hub, "up", lambda said: said["state"] == "failing")
-            assert "no room" in said["last_error"]["error"], said
+            assert "cannot store" in said["last_error"]["error"], said
             kept = []
             wait_until("all", lambda: kept.extend(hub.drain_queue("kept")) or len(kept) >= 300, 120)
             assert kept == [str(n) for n in range(300)], kept

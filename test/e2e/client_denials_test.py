@@ -243,7 +243,7 @@ def test_refused_publishes_are_told_after_a_normal_disconnect():
     def scene():
         for topic in "ab":
             publish(key, "-i", key, "-V", "mqttv5", "-q", "1", "-r", "-t", f"{key}/{topic}")
-    explained(key, scene, "DISCONNECT, but the hub had no room for", "see causeway usage")
+    explained(key, scene, "DISCONNECT, but the hub was too full for", "see causeway usage")
 
 
 def test_a_password_in_front_of_the_login_service():

@@ -157,7 +157,7 @@ def test_a_hub_alone_checks_quotas_and_names_who_fills_a_budget():
             raised = alarm(hub, "budget_full/retained_messages", "warning")
             assert "owner red" in raised["cause"] and "device d1" in raised["cause"], raised
             assert sum(device.retain(f"red/d1/{number}") < 0x80 for number in range(80, 110)) == 20
-            assert "no room for 10 of its publishes; see causeway usage" in command(hub, "client", "why", "red/d1")
+            assert "too full for 10 of its publishes; see causeway usage" in command(hub, "client", "why", "red/d1")
         alarm(hub, "budget_full/retained_messages", "critical")
         shown = command(hub, "usage")
         assert "100 % in set 1" in shown and "d1 (100)" in shown, shown

@@ -42,7 +42,7 @@ Result<> check_given(const std::vector<std::string>& folders) {
 
 Result<std::shared_ptr<wal::Disk>> lock_data(const std::string& data_dir) {
     if (lacks_data(data_dir)) {
-        return fail(data_dir + " holds no data of a hub: mount its volume, or mend node.data_dir");
+        return fail(data_dir + " holds no data of a hub: mount its volume, or fix node.data_dir");
     }
     if (const auto owned = check_owner(data_dir); !owned) {
         return tl::unexpected(owned.error());

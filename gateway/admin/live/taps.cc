@@ -4,7 +4,7 @@ namespace causeway::live {
 namespace {
 
 constexpr std::string_view kNoLeader =
-    "the subscription waits for a set that has no leader or no room";
+    "the subscription waits for a set that has no leader or is full";
 constexpr std::string_view kNotTaken =
     "the subscription was refused: a set is at a limit or does not answer";
 

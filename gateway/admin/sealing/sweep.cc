@@ -146,7 +146,7 @@ void Sweep::on_result(const CommandTag&, ResultCode code, std::string_view) {
         ++rewritten_;
     } else if (code != ResultCode::kConflict) {
         swept_.fault =
-            "a set has no room for sealed values, which are a little larger: free some of its "
+            "a set is too full for sealed values, which are a little larger: free some of its "
             "disk, or raise limits.records_bytes_max";
     }
     on_answered();

@@ -194,7 +194,7 @@ private:
     [[nodiscard]] std::string denial_in_words(const std::string& client_id) const {
         const std::string count = std::to_string(denial_->count);
         if (denial_->cause == Cause::kNotStored) {
-            return "the hub had no room for " + count + " of its publishes";
+            return "the hub was too full for " + count + " of its publishes";
         }
         std::string text = history::reason(*denial_) + " (";
         if (has_other_id(*denial_, client_id) && !is_translated(*denial_)) {
@@ -224,7 +224,7 @@ private:
         // The counters remain where the history has forgotten, or is of an older node.
         if (live.refused_publishes > live.denied_publishes) {
             return say("connected",
-                       state + ", but the hub had no room for " +
+                       state + ", but the hub was too full for " +
                            std::to_string(live.refused_publishes) + " of its publishes",
                        history::remedy(Cause::kNotStored, {}));
         }

@@ -183,7 +183,7 @@ void TracesApi::put(const Trace& trace, io::HttpResponder responder) {
             starting_ -= trace.running ? 1 : 0;
             io::HttpResponse answer = api::ok(json_of(trace), trace.running ? 201 : 200);
             if (done.outcome.code == control::Code::kTooMany) {
-                answer = api::error(507, "the cluster has no room; delete some tokens or bans");
+                answer = api::error(507, "the control group is full; delete some tokens or bans");
             } else if (!done.ok) {
                 answer = api::error(
                     503, (done.known ? "" : "whether it was done is not known: ") + done.message);

@@ -99,7 +99,7 @@ std::optional<Refusal> refusal_of(const Fate& fate, bool only_reads) {
         case ReasonCode::kImplementationSpecificError:
             return Refusal{404, "the product has not turned shadows or commands on"};
         case ReasonCode::kQuotaExceeded:
-            return Refusal{507, "the hub has no room for the message: try again later"};
+            return Refusal{507, "the hub is too full for the message: try again later"};
         default:
             return Refusal{500, "the hub has refused the message"};
     }

@@ -30,7 +30,7 @@ void syntax_error(Draft& draft, const std::string& file, const Error& error) {
     Place place{file};
     std::string cause = error.message;
     RE2::FullMatch(error.message, "line (\\d+): (.*)", &place.line, &cause);
-    draft.error(place, "It cannot be read: " + cause + ". Mend that, or export it again.");
+    draft.error(place, "It cannot be read: " + cause + ". Fix that, or export it again.");
 }
 
 // {Table, {Group, Name}, Hash, Salt, IsSuperuser}

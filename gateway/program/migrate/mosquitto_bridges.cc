@@ -291,7 +291,7 @@ private:
         if (!topics) {
             draft_.not_carried(setting.place,
                                "The line is not \"topic PATTERN in|out|both QOS LOCAL_PREFIX "
-                               "REMOTE_PREFIX\" with a topic filter on each side. Mend it.");
+                               "REMOTE_PREFIX\" with a topic filter on each side. Fix it.");
             return;
         }
         std::string obstacle = obstacle_of_topics(*topics);

@@ -255,7 +255,7 @@ private:
                 draft_.not_carried(place_, subject_ + "The ACL " +
                                                in_quotes(absl::StrCat(type, " ", topic)) +
                                                " lacks a topic or a known type, so mosquitto skips "
-                                               "it too. Mend or delete it.");
+                                               "it too. Fix or delete it.");
             } else if (const auto filter = filter_of_acl(topic, allow);
                        filter && seen.emplace(type, topic).second) {
                 by_type[type].push_back({*filter, allow,

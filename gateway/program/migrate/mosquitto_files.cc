@@ -31,7 +31,7 @@ std::optional<NamedValue> name_and_value(Draft& draft, const Line& line, const c
     absl::StripAsciiWhitespace(&pair.value);
     if (pair.name.empty() || pair.value.empty()) {
         draft.not_carried(line.place, std::string("The line is not ") + form +
-                                          ", so mosquitto skips it too. Mend or delete it.");
+                                          ", so mosquitto skips it too. Fix or delete it.");
         return std::nullopt;
     }
     return pair;
@@ -192,7 +192,7 @@ Acl read_acl(Draft& draft, const std::vector<Line>& lines) {
         if (!is_among(keyword, "user topic pattern") || rest.empty()) {
             draft.error(line.place,
                         "The line is none of \"user NAME\", \"topic ACCESS TOPIC\" and \"pattern "
-                        "ACCESS TOPIC\". Mend it, or make it a comment with \"#\".");
+                        "ACCESS TOPIC\". Fix it, or make it a comment with \"#\".");
         } else if (keyword == "user") {
             section =
                 &acl.users.try_emplace(rest, Acl::Section{line.place, {}}).first->second.lines;

@@ -192,7 +192,7 @@ void note_untaken(Draft& draft, const Setting& setting) {
             // The line is not shown, since it may be one of a password file.
             draft.not_carried(
                 setting.place,
-                "This is no option of mosquitto 2.0 or 2.1 that is known here. Mend "
+                "This is no option of mosquitto 2.0 or 2.1 that is known here. Fix "
                 "its spelling, or look for its like in docs/reference/configuration.md.");
         }
     } else if (!known->matters) {

@@ -146,7 +146,7 @@ Result<OwnRules::Set> OwnRules::open(bool ran_before) {
         if (auto rest = read_without_links()) {
             spdlog::error(
                 "rules: {}; the set is refused, and used without the folders that links in {} lead "
-                "to: remove those links, or mend what is there",
+                "to: remove those links, or fix what is there",
                 set.error().message, dir_);
             return rest;
         }

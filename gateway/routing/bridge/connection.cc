@@ -121,7 +121,7 @@ Connection::Connection(io::Loop& loop, const rules::DestinationOptions& options,
       waits_since_(loop.now_ms()) {
     const auto address = address_of(options);
     if (!address) {
-        fail("tls: " + address.error().message, "mend the files that 'tls' names");
+        fail("tls: " + address.error().message, "fix the files that 'tls' names");
         return;
     }
     stream_ = io::TcpStream::connect(loop_, *address, *this);

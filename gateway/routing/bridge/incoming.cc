@@ -63,7 +63,7 @@ void Incoming::step(bool wanted) {
     }
     status.connected = subscriptions_ && subscriptions_->answered();
     if (intake_.refused()) {
-        report(rules::to_retry("full: this hub has no room for a message",
+        report(rules::to_retry("full: this hub cannot store a message",
                                "see causeway alarm list; it waits at the other broker"),
                now);
     } else if (subscriptions_ && status.connected) {

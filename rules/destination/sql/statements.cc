@@ -100,7 +100,7 @@ std::optional<std::int64_t> limit_of(SqlDialect dialect, const SqlColumn& column
 SqlFault refusal_of_row(const std::string& message) {
     return {
         "row: " + message,
-        "mend the table or the rule; rows that wait or are parked keep the fields that they have",
+        "fix the table or the rule; rows that wait or are parked keep the fields that they have",
         true};
 }
 

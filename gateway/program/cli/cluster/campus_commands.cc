@@ -329,7 +329,7 @@ std::string replay_line(const CampusArguments& arguments, HttpClient& client, co
     }
     if (!is_replayable(line)) {
         std::cerr << "It is no line of `causeway campus export`, or is not saved as UTF-8.\n";
-        return "Mend it, and go on with " + from_here + ".";
+        return "Fix it, and go on with " + from_here + ".";
     }
     const HttpAnswer answer =
         client.request(line.at("method"), arguments.api + line.at("path").get<std::string>(),

@@ -99,7 +99,7 @@ int finish_migration(const migrate::Migration& made, const MigrateArguments& arg
         std::cerr << (note.kind >= Kind::kNotCarried ? terminal.paint(text, Colour::kRed) : text)
                   << "\n";
     }
-    const auto written = failed ? fail("Nothing was written. Mend the errors, and run this again.")
+    const auto written = failed ? fail("Nothing was written. Fix the errors, and run this again.")
                                 : write_migration(made, arguments);
     if (!written) {
         return print_error(written.error());

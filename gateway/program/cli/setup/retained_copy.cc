@@ -341,7 +341,7 @@ private:
             }
         }
         if (failure != nullptr && !good(*failure)) {
-            return fail("The hub takes no more. Mend that, and run the same command again.");
+            return fail("The hub takes no more. Fix that, and run the same command again.");
         }
         return {};
     }

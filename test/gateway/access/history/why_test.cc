@@ -175,7 +175,7 @@ TEST_F(Why, TellsOfADenialUntilTheClientConnectsAgain) {
 TEST_F(Why, TellsOfRefusedPublishesAfterANormalDisconnect) {
     add(Kind::kDenied, Cause::kNotStored, 5).count = 7;
     add(Kind::kDisconnected, Cause::kDisconnect, 4, 1);
-    EXPECT_TRUE(says("disconnect", "no room for 7 of its publishes; see causeway usage"));
+    EXPECT_TRUE(says("disconnect", "too full for 7 of its publishes; see causeway usage"));
 }
 
 TEST_F(Why, FindsADeviceUnderOtherClientIds) {
