@@ -251,7 +251,9 @@ void print_demo_guide(const DemoFleet& fleet, const std::string& api, const Json
     }
     if (has_examples) {
         next.push_back({"causeway queue receive alarms", "oven-1 above 30 degrees"});
-        std::cout << "The example sink ops-webhook fails unless the script show_hooks runs.\n";
+        std::cout
+            << "The example sink ops-webhook fails, and `causeway status` says so, until you\n"
+               "run scripts/show_hooks or /usr/share/causeway/examples/show_hooks.\n";
     } else {
         std::cout << "The example rules are not active, so they fill no queue. They are in\n"
                      "docs/examples/rules, or /usr/share/causeway/examples/rules.\n";
