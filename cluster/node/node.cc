@@ -228,7 +228,9 @@ void Node::watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocumen
     };
     runtime_->watch([tell = watch_on_loop(loop, std::move(opened)),
                      told = std::optional<std::uint64_t>()](const SharedModel& model) mutable {
-        if (std::exchange(told, model->documents_revision) != model->documents_revision) {
+        // A node with an empty disk does not know yet whether there are documents.
+        if (!model->cluster_id.empty() &&
+            std::exchange(told, model->documents_revision) != model->documents_revision) {
             tell(SharedDocuments(model, &model->documents));
         }
     });

@@ -6,7 +6,7 @@ from rig import kafka
 from rig.cluster import Cluster
 from rig.process import output_of, require, wait_until
 from rig.report import Json
-from soak.client import UNAVAILABLE, Client
+from soak.client import Client
 
 PRODUCT = "soak"
 SECRET = "correct-horse-16"  # the password and the pre-shared key of every device
@@ -69,5 +69,4 @@ class Listeners:
         return context
 
     def api(self) -> Client:
-        """Until a node has heard from the control group, it answers 401 to every token."""
-        return Client(self.nodes, API_PORT, f"Bearer {self.token['token']}", unavailable=(401, *UNAVAILABLE))
+        return Client(self.nodes, API_PORT, f"Bearer {self.token['token']}")

@@ -10,6 +10,7 @@ import shutil
 import subprocess
 import sys
 import time
+import unittest.mock
 
 from fleet import names_in_each_set
 from hub import wait_until
@@ -121,6 +122,29 @@ def test_two_empty_disks_found_no_second_cluster():
             (node.folder / "volume").rename(node.folder / "data")
         cluster.heal()
         expect_inbox(first, ["before"])
+
+
+def test_a_node_with_an_empty_disk_does_not_call_a_token_unknown():
+    with LocalCluster.fresh(PROGRAM, 3, 1, overrides=OVERRIDES) as cluster:
+        node = cluster.nodes[1]
+        code, made = node.post("/v1/tokens", {"role": "read-only"})
+        assert code == 201, made
+
+        def answer(token):
+            with unittest.mock.patch.object(node, "token", return_value=token):
+                return node.get("/v1/clients")[0]
+        for one in cluster.nodes:
+            one.kill()
+        (node.folder / "data").rename(node.folder / "volume")
+        node.start(PROGRAM)
+        wait_until("it waits for the founder", lambda: "waits for n1" in status(node)[1])
+        assert (code := answer(made["token"])) == 503, code
+        node.stop()
+        shutil.rmtree(node.folder / "data")
+        (node.folder / "volume").rename(node.folder / "data")
+        cluster.heal()
+        wait_until("it knows the token", lambda: answer(made["token"]) == 200)
+        assert answer(made["token"] + "x") == 401
 
 
 def test_a_follower_that_lost_its_last_batch_is_refilled():

@@ -154,7 +154,10 @@ tl::expected<access::Principal, Guard::Refusal> Guard::by_token(std::string_view
             });
     }
     const auto tokens = directory_.shared_tokens();
-    if (const access::Token* token = tokens ? tokens->find(text, now_s()) : nullptr) {
+    if (tokens == nullptr) {
+        return tl::unexpected(Refusal{503, "the control group has not spoken yet: try again", ""});
+    }
+    if (const access::Token* token = tokens->find(text, now_s())) {
         return access::principal_of(*token);
     }
     return tl::unexpected(Refusal{401, "the token is not known, revoked or expired", ""});
