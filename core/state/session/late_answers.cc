@@ -197,18 +197,22 @@ void LateAnswers::on_timer(std::uint64_t id) {
         return;
     }
     Session* session = table_.find(waiting->session);
-    if (session != nullptr && still_asks(*waiting, *session)) {
-        // The sets are alive, and work off what another client has sent before it.
-        if (const std::uint64_t items = interests_.items_before(*waiting);
-            items != 0 && items < waiting->items_before) {
+    const bool asks = session != nullptr && still_asks(*waiting, *session);
+    const std::uint64_t items = interests_.items_before(*waiting);
+    // With fewer items, the sets are alive and work off what another client has sent before it.
+    if (waiting->items_before == kNotLookedAt ||
+        (asks && items != 0 && items < waiting->items_before)) {
+        if (asks) {
             context_.out->stream(session->stream)
                 .settled.push_back(Settled{waiting->nonce, waiting->epoch, waiting->seq,
                                            std::string(kStillWaiting)});
-            waiting->items_before = items;
-            waiting->deadline = context_.now() + kSubscribeWaitMs;
-            interests_.wait(std::move(*waiting));
-            return;
         }
+        waiting->items_before = items;
+        waiting->deadline = context_.now() + kSubscribeWaitMs;
+        interests_.wait(std::move(*waiting));
+        return;
+    }
+    if (asks) {
         for (const WaitingFilter& filter : waiting->filters) {
             if (filter.filter.empty() || interests_.applied(filter)) {
                 continue;  // an OPEN is not refused for what it waited for

@@ -97,8 +97,9 @@ ResultCode Subscriptions::subscribe(const Subscribe& command, const CommandHeade
     if (waiting.filters.empty() || CAUSEWAY_BUG(kSubackBeforeInterest)) {
         return ResultCode::kOk;
     }
-    waiting.deadline = context_.now() + kSubscribeWaitMs;
-    waiting.items_before = interests_.items_before(waiting);
+    const bool looks_first = context_.since(kLevelOfFairWaits);
+    waiting.deadline = context_.now() + (looks_first ? kFirstLookMs : kSubscribeWaitMs);
+    waiting.items_before = looks_first ? kNotLookedAt : interests_.items_before(waiting);
     interests_.wait(std::move(waiting));
     return ResultCode::kLater;
 }

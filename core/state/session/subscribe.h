@@ -34,6 +34,13 @@
 
 namespace causeway::state {
 
+// The time of an entry is that of its proposal, and a set that is behind applies it seconds later.
+// So from level 18 on, the wait of a SUBSCRIBE begins with the first step after kFirstLookMs, which
+// is proposed only when the SUBSCRIBE has been applied. Until then it has kNotLookedAt items
+// before.
+inline constexpr SetMs kFirstLookMs = 250;
+inline constexpr std::uint64_t kNotLookedAt = ~std::uint64_t{0};
+
 class Subscriptions {
 public:
     struct Uses {

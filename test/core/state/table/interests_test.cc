@@ -293,6 +293,27 @@ TEST_P(LateAnswer, WaitsForASetThatWorksOffItsBacklog) {
     EXPECT_THAT(settled(), ::testing::ElementsAre(::testing::Field(&Settled::detail, "\1")));
 }
 
+TEST_P(LateAnswer, IsNotRefusedBecauseItsOwnSetWasBehind) {
+    sets.limits(StateLimits{.level = kLevelOfFairWaits});
+    sets.pump();
+    const auto step_after = [&](SetMs ms) {
+        sets.pass_ms(ms);
+        sets.step(1);
+        const std::vector<Settled> got = settled();
+        return got.size() == 1 ? got[0].detail : "none";
+    };
+    // The leader hears of the timer when the entry is applied, 6 s after it was proposed.
+    sets.subscribe(in_1, epoch, in_2 + "/a", 1);
+    EXPECT_EQ(step_after(6'000), kStillWaiting);
+    sets.pump();
+    EXPECT_THAT(settled(), ElementsAre(::testing::Field(&Settled::detail, "\1")));
+
+    sets.subscribe(in_1, epoch, in_2 + "/b", 1);
+    EXPECT_EQ(step_after(250), kStillWaiting);
+    EXPECT_EQ(step_after(4'999), "none");
+    EXPECT_EQ(step_after(1), "\x80");
+}
+
 TEST_P(LateAnswer, OfAnOlderSubscribeLeavesTheNewerOneAlone) {
     sets.subscribe(in_1, epoch, "#", 1);
     sets.pass_ms(3000);
