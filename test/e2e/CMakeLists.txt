@@ -229,18 +229,18 @@ causeway_e2e(budgets_one_set floods 30 4 SCRIPT budgets_time test_a_flood_on_a_h
 causeway_e2e(budgets_events floods 120 8 SCRIPT budgets_time test_events_that_wait_for_rules)
 causeway_e2e(budgets_retained floods 30 8 SCRIPT budgets_time test_retained_publishes_that_wait_for_their_owner)
 causeway_e2e(budgets_split floods 20 4 SCRIPT budgets_time test_shared_filters_that_hold_up_a_split)
-causeway_e2e(budgets_waiting_subscribes floods 90 8 SCRIPT budgets_waits test_subscribes_that_wait_for_another_set)
-causeway_e2e(budgets_waiting_records floods 60 8 SCRIPT budgets_waits test_records_that_wait_for_their_stream)
-causeway_e2e(budgets_large_events floods 40 8 SCRIPT budgets_waits test_large_events_that_wait_for_rules)
-causeway_e2e(budgets_dropped_events floods 90 8 SCRIPT budgets_waits test_only_the_offenders_events_are_dropped)
-causeway_e2e(budgets_waiting_clients floods 60 8 SCRIPT budgets_waits test_clients_that_wait_for_another_set)
+causeway_e2e(budgets_waiting_subscribes waits 90 8 SCRIPT budgets_waits test_subscribes_that_wait_for_another_set)
+causeway_e2e(budgets_waiting_records waits 60 8 SCRIPT budgets_waits test_records_that_wait_for_their_stream)
+causeway_e2e(budgets_large_events waits 40 8 SCRIPT budgets_waits test_large_events_that_wait_for_rules)
+causeway_e2e(budgets_dropped_events waits 90 8 SCRIPT budgets_waits test_only_the_offenders_events_are_dropped)
+causeway_e2e(budgets_waiting_clients waits 60 8 SCRIPT budgets_waits test_clients_that_wait_for_another_set)
 foreach(case subscribes_that_wait_for_another_set records_that_wait_for_their_stream large_events_that_wait_for_rules
              only_the_offenders_events_are_dropped clients_that_wait_for_another_set)
-  causeway_e2e(budgets_node_down_${case} floods 90 8 SCRIPT budgets_waits test_${case} --node-down)
+  causeway_e2e(budgets_node_down_${case} waits 90 8 SCRIPT budgets_waits test_${case} --node-down)
 endforeach()
-causeway_e2e(budgets_stalls floods 40 4)
-causeway_e2e(budgets_cleared floods 90 8 SCRIPT budgets_replays cleared)
-causeway_e2e(budgets_refusals floods 200 6 SCRIPT budgets_replays refusals)
+causeway_e2e(budgets_stalls waits 40 4)
+causeway_e2e(budgets_cleared waits 90 8 SCRIPT budgets_replays cleared)
+causeway_e2e(budgets_refusals waits 200 6 SCRIPT budgets_replays refusals)
 causeway_add_test(budgets_list COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/budgets_list_test.py)
 causeway_e2e(quotas operating 50 4)
 causeway_e2e(observe operating 25 3)
@@ -331,9 +331,9 @@ causeway_add_test(heavy_splits LONG heavy SECONDS 200 QUARTERS 8
                           --faults short_outage kill_all full_disk)
 causeway_add_test(heavy_spread LONG heavy SECONDS 130 QUARTERS 8
                   COMMAND ${nemesis} --heavy --nodes 3 --sets 4 --duration 60 --spread --faults short_outage kill_all)
-causeway_add_test(heavy_soak LONG heavy SECONDS 140 QUARTERS 8
+causeway_add_test(heavy_soak LONG soak SECONDS 140 QUARTERS 8
                   COMMAND ${nemesis} --soak --duration 60 --splits 1 --faults short_outage kill_all full_disk)
-causeway_add_test(soak_judge LONG heavy COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/soak_judge_test.py)
+causeway_add_test(soak_judge LONG soak COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/soak_judge_test.py)
 # They first measure what the machine takes.
 set_tests_properties(heavy_one_set heavy_four_sets heavy_splits heavy_spread heavy_soak PROPERTIES RUN_SERIAL ON)
 
