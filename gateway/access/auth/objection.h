@@ -28,7 +28,7 @@ struct Objection {
     std::uint8_t qos = 0;
     bool retain = false;
 
-    friend auto operator<=>(const Objection&, const Objection&) = default;  // NOLINT(modernize-use-nullptr)
+    auto operator<=>(const Objection&) const = default;  // NOLINT(modernize-use-nullptr)
 };
 
 }  // namespace causeway::auth

@@ -39,7 +39,7 @@ struct Client {
     bool websocket = false;
     Login login = Login::kNone;
 
-    friend auto operator<=>(const Client&, const Client&) = default;  // NOLINT(modernize-use-nullptr)
+    auto operator<=>(const Client&) const = default;  // NOLINT(modernize-use-nullptr)
 };
 
 // One connect, disconnect, refusal or denial. None of its texts may hold a secret.
