@@ -328,7 +328,7 @@ TEST_F(CoreTest, AfterASlowStepTheSessionsOfAFleetThatHasLeftWait) {
     const std::uint64_t noted = sessions();
     log_hangs_ = false;
     run(200);
-    EXPECT_EQ(sessions(), noted - 256);
+    EXPECT_EQ(sessions(), noted - 64);
     run(200);
     EXPECT_EQ(sessions(), 0U) << "quick steps follow each other at once";
 }

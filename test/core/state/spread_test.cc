@@ -763,6 +763,7 @@ TEST_P(Hinting, TheSubackWaitsUntilAllSetsHaveTheHint) {
     EXPECT_EQ(subscribe(4, sets.key_in(kOwner, 1)), ResultCode::kOk) << "of another prefix";
 
     EXPECT_EQ(subscribe(5, prefix + "/#"), ResultCode::kLater);
+    sets.pass_s(1);  // The wait begins with a step.
     sets.pass_s(5);
     EXPECT_EQ(settled.back().detail, "\x80");
     EXPECT_THAT(hints_of(sets.rig(kOwner)), ElementsAre(Pair(topic, 1U)));

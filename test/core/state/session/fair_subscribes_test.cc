@@ -96,7 +96,8 @@ TEST_P(FairSubscribes, AMemberDoesNotAnswerForAMuchLargerOne) {
 
 TEST_P(FairSubscribes, TheShareReturnsWhenTheWaitsEnd) {
     EXPECT_EQ(flood("red/ann"), 90);
-    sets.pass_s(6);
+    sets.pass_s(1);  // The waits begin with a step.
+    sets.pass_s(5);
     EXPECT_EQ(flood("red/ann"), 90);
     sets.pump();
     EXPECT_EQ(flood("red/ann"), 90);

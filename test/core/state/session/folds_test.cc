@@ -209,8 +209,9 @@ TEST_P(Folding, ASubscribeWaitsUntilTheOwnerHasTheFold) {
     };
     EXPECT_EQ(subscribe_new(), ResultCode::kLater);
     EXPECT_EQ(subscribe_new(), ResultCode::kLater);
-    sets.pass_s(6);
-    EXPECT_THAT(answers, ElementsAre("\x80", "\x80"));
+    sets.pass_s(1);  // The wait begins with a step.
+    sets.pass_s(5);
+    EXPECT_THAT(answers, ElementsAre("\xFF", "\xFF", "\x80", "\x80"));
     sets.pump();
     EXPECT_EQ(interests(), 2U);
     EXPECT_EQ(subscribe_new(), ResultCode::kLater);
