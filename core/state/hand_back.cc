@@ -84,6 +84,9 @@ void HandBack::take_publish(GroupId partner, const Publish& publish, bool late) 
     judge(is_superseded(publish) || late || passed);
     steps::arrived(context_, publish.body, partner);
     if (!context_.late) {
+        if (!uses_.refusals.empty() && context_.since(kLevelOfFairWaits)) {
+            uses_.refusals.accepted(publish);
+        }
         uses_.publisher.publish_held(publish);
         return;
     }

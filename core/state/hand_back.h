@@ -25,6 +25,7 @@ public:
         Fences& fences;
         const Retained& retained;
         Spreading& spreading;
+        RefusedPublishes& refusals;
     };
     HandBack(Context& context, const Uses& uses) : context_(context), uses_(uses) {}
 

@@ -79,7 +79,8 @@ struct Machine::Parts {
     Spreading spreading{context, {streams, peers, queues, sessions, refusals, stream_service}};
     HandBack hand_back{
         context,
-        {peers, covering, publisher, queue_service, sessions.table, fences, retained, spreading}};
+        {peers, covering, publisher, queue_service, sessions.table, fences, retained, spreading,
+         refusals}};
     Splitting splitting{context,
                         {streams, work, peers, interests, sessions, queues, queue_service, keys,
                          stream_service, retained, records, shadows}};

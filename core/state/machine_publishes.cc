@@ -114,6 +114,9 @@ ResultCode Machine::Parts::publish_in_order(const CommandHeader& header, const P
         refusals.refused(mark_of(publish));
     } else if (!refusals.empty() &&
                (code == ResultCode::kOk || code == ResultCode::kNoSubscribers)) {
+        if (publish.cover != 0) {
+            spreading.hand_over_refusals(publish, covering.set_of(publish.cover));
+        }
         refusals.accepted(publish);
     }
     if (!for_order) {

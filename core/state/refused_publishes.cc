@@ -64,6 +64,21 @@ std::vector<RefusalMark> RefusedPublishes::newest(std::size_t count) const {
     return marks;
 }
 
+std::vector<RefusalMark> RefusedPublishes::passed_by(const Publish& publish,
+                                                     std::size_t count) const {
+    const PublishMark own = mark_of(publish);
+    std::vector<RefusalMark> marks;
+    auto at = by_flow_.lower_bound({own.flow, ~std::uint64_t{0}});
+    while (marks.size() < count && at != by_flow_.begin() && (--at)->first == own.flow &&
+           !overtaken_.contains(*at)) {
+        if (const RefusedRow& row = rows_.at(at->second); row.packet != own.packet) {
+            marks.push_back({row.packet, row.flow, row.content, true});
+        }
+    }
+    std::ranges::reverse(marks);
+    return marks;
+}
+
 void RefusedPublishes::adopt(const RefusalMark& mark) {
     const auto known = by_packet_.find(mark.packet);
     if (known == by_packet_.end()) {

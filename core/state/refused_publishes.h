@@ -36,6 +36,9 @@ public:
 
     // The newest refusals, the oldest of them first, for the homes of a prefix that is spread.
     [[nodiscard]] std::vector<RefusalMark> newest(std::size_t count) const;
+    // The newest refusals that accepted() will newly overtake, marked as overtaken.
+    [[nodiscard]] std::vector<RefusalMark> passed_by(const Publish& publish,
+                                                     std::size_t count) const;
     // Effect: remembers another set's refusal, unless one of this packet id is known here.
     void adopt(const RefusalMark& mark);
 

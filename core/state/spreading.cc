@@ -200,6 +200,21 @@ void Spreading::close() {
     store();
 }
 
+void Spreading::hand_over_refusals(const Publish& publish, GroupId set) {
+    if (!set || !context_.since(kLevelOfFairWaits) || !uses_.peers.has_room_for_control(set)) {
+        return;
+    }
+    const SpreadNotice notice{SpreadNotice::Kind::kClosing,
+                              row_.done,
+                              {},
+                              uses_.refusals.passed_by(publish, kHandedRefusalsMax)};
+    if (!notice.refusals.empty()) {
+        std::string bytes;
+        encode(notice, bytes);
+        tell(set, bytes);
+    }
+}
+
 void Spreading::reopen() {
     if (row_.phase == SpreadPhase::kClosing) {
         row_.phase = SpreadPhase::kReady;

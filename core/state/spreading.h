@@ -53,6 +53,9 @@ public:
     }
     // Call when the leader has refused a publish, whose topic the log does not have.
     void reopen();
+    // Call before a publish that is held for `set` counts as accepted. Effect: that set hears of
+    // the refusals that it overtakes, like a home at a closing, since it will get their repeats.
+    void hand_over_refusals(const Publish& publish, GroupId set);
     // Call after all parts have appended what they had gathered for other sets.
     void end_entry() {
         if (row_.is_pending()) {

@@ -127,6 +127,33 @@ TEST_P(Covers, HoldUntilTheSetAcknowledgesAndRefuseBehindTheMark) {
     EXPECT_EQ(hold("d"), ResultCode::kMoved) << "it names the cover before";
 }
 
+// The client has lost the refusal with its connection, and repeats the publish at the set.
+TEST_P(Covers, ARefusedPublishThatAHeldOneHasOvertakenIsRefusedAgain) {
+    const std::string body = make_body({}, "first");
+    Publish first;
+    first.client_id = device;
+    first.epoch = epoch;
+    first.topic = topic;
+    first.body = body;
+    first.qos = 1;
+    for (const std::uint32_t refuser : {kPartner, kAway}) {
+        first.packet_id = static_cast<std::uint16_t>(refuser);
+        first.resent = false;
+        const Refused refused{ResultCode::kQuotaExceeded, epoch, 0, publisher_of(first),
+                              mark_of(first)};
+        ASSERT_EQ(sets.run(refuser, refused).code, ResultCode::kQuotaExceeded);
+        begin();
+        Publish second;
+        second.qos = 1;
+        second.packet_id = 9;
+        ASSERT_EQ(hold("second", second), ResultCode::kOk);
+        sets.pump();
+        first.resent = true;
+        EXPECT_EQ(sets.run(kAway, first).code, ResultCode::kQuotaExceeded) << refuser;
+    }
+    EXPECT_THAT(got, ElementsAre("second", "second"));
+}
+
 TEST_P(Covers, NeedTheirLevel) {
     limits.level = kLevelOfCovers - 1;
     sets.limits(limits);
