@@ -77,10 +77,9 @@ struct Machine::Parts {
                          sessions.users, sessions.groups, sessions.fanout, retained}};
     Publisher publisher;
     Spreading spreading{context, {streams, peers, queues, sessions, refusals, stream_service}};
-    HandBack hand_back{
-        context,
-        {peers, covering, publisher, queue_service, sessions.table, fences, retained, spreading,
-         refusals}};
+    HandBack hand_back{context,
+                       {peers, covering, publisher, queue_service, sessions.table, fences, retained,
+                        spreading, refusals}};
     Splitting splitting{context,
                         {streams, work, peers, interests, sessions, queues, queue_service, keys,
                          stream_service, retained, records, shadows}};
