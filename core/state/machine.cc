@@ -534,7 +534,7 @@ void Machine::Parts::step(bool quiet) {
         if (timer.kind == Timer::Kind::kSession) {
             sessions.life.on_timer(timer.id);
         } else if (timer.kind == Timer::Kind::kSubscribe) {
-            sessions.late_answers.on_timer(timer.id);
+            done = sessions.late_answers.on_timer(timer.id);
         } else if (timer.kind == Timer::Kind::kFormerOwner) {
             sessions.life.on_last_word(timer.id);
         } else {

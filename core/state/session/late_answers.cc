@@ -191,10 +191,10 @@ void LateAnswers::settle(const WaitingSubscribe& waiting) {
 
 // What is still not applied everywhere is refused and taken back, unless a newer SUBSCRIBE waits
 // for it, or nobody is there to be told: then the session keeps it, as if the answer had been lost.
-void LateAnswers::on_timer(std::uint64_t id) {
+std::uint32_t LateAnswers::on_timer(std::uint64_t id) {
     std::optional<WaitingSubscribe> waiting = interests_.expired(id);
     if (!waiting) {
-        return;
+        return 1;
     }
     Session* session = table_.find(waiting->session);
     const bool asks = session != nullptr && still_asks(*waiting, *session);
@@ -210,7 +210,9 @@ void LateAnswers::on_timer(std::uint64_t id) {
         waiting->items_before = items;
         waiting->deadline = context_.now() + kSubscribeWaitMs;
         interests_.wait(std::move(*waiting));
-        return;
+        // A gateway closes a client that hears nothing for 10 s. So one step renews all waits, or
+        // those of one client would keep a neighbour's for dozens of steps.
+        return context_.since(kLevelOfFairWaits) ? 0 : 1;
     }
     if (asks) {
         for (const WaitingFilter& filter : waiting->filters) {
@@ -223,6 +225,7 @@ void LateAnswers::on_timer(std::uint64_t id) {
         }
     }
     settle(*waiting);
+    return 1;
 }
 
 }  // namespace causeway::state

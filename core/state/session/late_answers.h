@@ -57,7 +57,8 @@ public:
     // Effect: answers the commands that waited for `set` to apply this set's items up to `upto`.
     void peer_applied(GroupId set, std::uint64_t upto);
     // Call when the wait of the command with this id has timed out.
-    void on_timer(std::uint64_t id);
+    // Returns the units of work that it counts as in a step.
+    std::uint32_t on_timer(std::uint64_t id);
 
 private:
     // Whether the connection that sent the waiting command still owns the session.

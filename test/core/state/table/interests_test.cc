@@ -314,6 +314,17 @@ TEST_P(LateAnswer, IsNotRefusedBecauseItsOwnSetWasBehind) {
     EXPECT_EQ(step_after(1), "\x80");
 }
 
+TEST_P(LateAnswer, OneStepRenewsAllWaits) {
+    sets.limits(StateLimits{.level = kLevelOfFairWaits});
+    sets.pump();
+    for (int i = 0; i < 300; ++i) {
+        sets.subscribe(in_1, epoch, in_2 + "/a", 1);
+    }
+    sets.pass_ms(250);
+    sets.step(1);
+    EXPECT_THAT(settled(), SizeIs(300));
+}
+
 TEST_P(LateAnswer, OfAnOlderSubscribeLeavesTheNewerOneAlone) {
     sets.subscribe(in_1, epoch, "#", 1);
     sets.pass_ms(3000);
