@@ -87,7 +87,7 @@ void SetReplica::propose_items(NodeId from, const wire::PeerItems& items) {
             }
         });
     };
-    arrivals_.take_items(items, number_part, now());
+    arrivals_.take_items(from, items, number_part, now());
 }
 
 }  // namespace causeway::node

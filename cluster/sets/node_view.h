@@ -36,6 +36,9 @@ struct ExchangeLimits {
     // A peer channel with a longer backlog than these brakes the set's publishers.
     std::uint64_t mark_items = 32'768;
     std::uint64_t mark_bytes = 16U << 20;
+    // What a receiver logs ahead of its apply, for each sender. An item costs one, and one more
+    // for each expected copy (publish_costs.h). So a whole window of plain items fits.
+    std::uint64_t unapplied_cost_max = 32'768;
     MonoMs away_ms = 2'000;  // a receiver that acknowledges nothing for so long brakes nobody
 };
 

@@ -100,7 +100,7 @@ bool PeerArrivals::holds(NodeId from, const wire::PeerItems& items) {
     if (!items.ahead) {
         sender.held.clear();  // The sender has gone back, and sends them again.
     }
-    if (!items.ahead || sender.cost < state::kSliceCost) {
+    if (sender.cost < limits_.unapplied_cost_max) {
         return false;
     }
     if (sender.held.size() < kHeldFramesMax) {
@@ -111,26 +111,30 @@ bool PeerArrivals::holds(NodeId from, const wire::PeerItems& items) {
 
 std::vector<PeerArrivals::Held> PeerArrivals::on_part_applied(GroupId sender) {
     Sender& known = senders_[sender];
-    if (known.parts == 0 || --known.parts != 0) {
-        return {};
+    if (!known.parts.empty()) {
+        known.cost -= known.parts.front();
+        known.parts.pop_front();
     }
-    known.cost = 0;
     return std::exchange(known.held, {});
 }
 
 // Nothing else is put into the entry meanwhile, so a part can be added to it after its items were
 // noted.
-void PeerArrivals::take_items(const wire::PeerItems& items, NumberPart number_part, SetMs now) {
+void PeerArrivals::take_items(NodeId from, const wire::PeerItems& items, NumberPart number_part,
+                              SetMs now) {
     Sender& sender = senders_[items.from];
     std::string* entry = &replica_.open_entry(now);
     PeerItems part{items.from, items.first, items.items};
+    std::uint64_t part_cost = 0;
     const auto add_part = [&](std::size_t bytes, std::uint64_t answer_seq) {
         frame_in_place(*entry, [&](std::string& out) {
             encode(CommandHeader{CommandKind::kPeerItems, 0, answer_seq},
                    PeerItems{part.from, part.first, part.items.substr(0, bytes)}, out);
         });
         part.items.remove_prefix(bytes);
-        sender.parts += answer_seq != 0 ? 1 : 0;
+        if (answer_seq != 0) {
+            sender.parts.push_back(std::exchange(part_cost, 0));
+        }
     };
     ByteReader in(items.items);
     std::uint64_t n = 0;
@@ -139,6 +143,13 @@ void PeerArrivals::take_items(const wire::PeerItems& items, NumberPart number_pa
     std::string_view bytes;
     for (std::size_t left = in.rest().size(); next_peer_item(in, n, bytes);
          left = in.rest().size()) {
+        if (sender.cost >= limits_.unapplied_cost_max) {
+            add_part(part.items.size() - left, number_part(feed));
+            sender.held.push_back(
+                {from, wire::PeerItems{items.from, items.to, next, std::string(part.items),
+                                       items.term, items.cover, true}});
+            return;
+        }
         release(sender, n - 1);  // those between were evicted
         if (PeerItem item; n > sender.proposed && decode(bytes, item)) {
             const UnloggedOrder::Key client = UnloggedOrder::key_of(item.client_id);
@@ -154,7 +165,8 @@ void PeerArrivals::take_items(const wire::PeerItems& items, NumberPart number_pa
                    item.kind == PeerItemKind::kObservation || item.kind == PeerItemKind::kShadow;
             const std::uint64_t cost = costs_.of(item.topic);
             replica_.add_cost(cost);
-            sender.cost += cost;
+            sender.cost += 1 + cost;
+            part_cost += 1 + cost;
         }
         release(sender, n);
         next = n + 1;

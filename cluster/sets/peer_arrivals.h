@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <string>
 #include <string_view>
@@ -13,6 +14,7 @@
 
 #include <absl/functional/function_ref.h>
 
+#include "cluster/sets/node_view.h"
 #include "cluster/sets/publish_costs.h"
 #include "cluster/sets/unlogged_order.h"
 #include "cluster/wire/frames.h"
@@ -21,8 +23,9 @@ namespace causeway::node {
 
 class PeerArrivals {
 public:
-    PeerArrivals(replica::Replica& replica, UnloggedOrder& order, const PublishCosts& costs)
-        : replica_(replica), order_(order), costs_(costs) {}
+    PeerArrivals(replica::Replica& replica, UnloggedOrder& order, const PublishCosts& costs,
+                 const ExchangeLimits& limits)
+        : replica_(replica), order_(order), costs_(costs), limits_(limits) {}
 
     // Effect: what waits is dropped, because the replica has begun or ceased to lead.
     void reset();
@@ -34,14 +37,15 @@ public:
     // False: the frame was pipelined, and comes after a lost one or has nothing new. It needs no
     // answer, since a sender that hears nothing goes back to a single frame.
     [[nodiscard]] bool is_due(const wire::PeerItems& items);
-    // Effect: proposes the items. Each part is answered, so that a set which takes long for a frame
-    // does not seem offline. `number_part` gives the number for a part's result, and is told
-    // whether any item so far may lead to items for further sets.
+    // Effect: proposes as many of the items as their cost allows, and holds the rest. Each part is
+    // answered, so that a set which takes long for a frame does not seem offline. `number_part`
+    // gives the number for a part's result, and is told whether any item so far may lead to items
+    // for further sets.
     using NumberPart = absl::FunctionRef<std::uint64_t(bool feed)>;
-    void take_items(const wire::PeerItems& items, NumberPart number_part, SetMs now);
+    void take_items(NodeId from, const wire::PeerItems& items, NumberPart number_part, SetMs now);
 
-    // Items for very many subscribers would keep the set's own clients waiting for a whole window.
-    // So once a sender's unapplied items cost a slice, the frames that it sends ahead wait here.
+    // Every command and every read of the set waits behind the items in its log. So a sender's
+    // frames wait here while its unapplied items cost ExchangeLimits::unapplied_cost_max.
     struct Held {
         NodeId from;
         wire::PeerItems items;
@@ -57,8 +61,8 @@ private:
         std::uint64_t proposed = 0;                    // the last item that this leader knows of
         Term term;                                     // of the leader that sent what waits
         std::map<std::uint64_t, std::string> waiting;  // frames, by the item they come after
-        std::uint64_t parts = 0;                       // proposed and not applied
-        std::uint64_t cost = 0;                        // of the items since there was no such part
+        std::deque<std::uint64_t> parts;               // the cost of each unapplied part
+        std::uint64_t cost = 0;                        // of all these
         std::vector<Held> held;
     };
     // Effect: passes on the QoS 0 publishes that wait for items up to `n`.
@@ -67,6 +71,7 @@ private:
     replica::Replica& replica_;
     UnloggedOrder& order_;
     const PublishCosts& costs_;
+    const ExchangeLimits& limits_;
     std::map<GroupId, Sender> senders_;
     std::size_t waiting_bytes_ = 0;
     bool begun_ = false;

@@ -177,7 +177,7 @@ private:
     SnapshotExchange snapshots_;
     UnloggedOrder order_{replica_, [this](replica::Work work) { give_to_apply(std::move(work)); }};
     PublishCosts costs_;
-    PeerArrivals arrivals_{replica_, order_, costs_};
+    PeerArrivals arrivals_{replica_, order_, costs_, view_.exchange};
     SplitStatus split_;
     CampusSide campus_;
     CoverFence fence_;

@@ -65,6 +65,20 @@ protected:
         }
         send(frames);
     }
+    void send_items(std::uint64_t first, std::uint64_t count, bool ahead) {
+        PeerItem item;
+        item.kind = PeerItemKind::kMessage;
+        item.topic = topic;
+        item.body = body;
+        std::string bytes;
+        encode(item, bytes);
+        std::string items;
+        for (std::uint64_t n = first; n < first + count; ++n) {
+            append_peer_item(n, bytes, items);
+        }
+        wire::Frame frame = wire::PeerItems{kOther, kSet, first, items, Term(5), 0, ahead};
+        core->on_frame(NodeId(2), frame);
+    }
     void expect_bounded_entries() {
         run(100);
         EXPECT_EQ(delivered, kSessions * kMessages);
@@ -114,42 +128,33 @@ TEST_F(WideTopic, ARunAtALeaderThatWasElectedAgain) {
 }
 
 TEST_F(WideTopic, ItemsOfAnotherSet) {
-    PeerItem item;
-    item.kind = PeerItemKind::kMessage;
-    item.topic = topic;
-    item.body = body;
-    std::string bytes;
-    encode(item, bytes);
-    std::string items;
-    for (std::uint64_t n = 1; n <= kMessages; ++n) {
-        append_peer_item(n, bytes, items);
-    }
-    wire::Frame frame = wire::PeerItems{kOther, kSet, 1, items, Term(5)};
-    core->on_frame(NodeId(2), frame);
-    expect_bounded_entries();
+    send_items(1, kMessages, false);
+    run(100);
+    EXPECT_EQ(delivered, kSessions * kMessages);
+    EXPECT_EQ(most_in_entry, state::kSliceCost / 2);
     EXPECT_GT(acks_sent_, 1) << "the sender hears of progress within the frame";
 }
 
 TEST_F(WideTopic, TheSetsOwnClientsPassTheFramesThatAnotherSetSendsAhead) {
     constexpr std::uint64_t kFrameItems = 70;
-    PeerItem item;
-    item.kind = PeerItemKind::kMessage;
-    item.topic = topic;
-    item.body = body;
-    std::string bytes;
-    encode(item, bytes);
     for (std::uint64_t first = 1; first <= 4 * kFrameItems; first += kFrameItems) {
-        std::string items;
-        for (std::uint64_t n = first; n < first + kFrameItems; ++n) {
-            append_peer_item(n, bytes, items);
-        }
-        wire::Frame frame = wire::PeerItems{kOther, kSet, first, items, Term(5), 0, first != 1};
-        core->on_frame(NodeId(2), frame);
+        send_items(first, kFrameItems, first != 1);
     }
     publish_all(topic + "/other");
     run(100);
-    EXPECT_EQ(delivered_at_answer, kSessions * kFrameItems);
+    EXPECT_EQ(delivered_at_answer, state::kSliceCost / 2);
     EXPECT_EQ(delivered, 4 * kSessions * kFrameItems);
+}
+
+// A sender that hears nothing for 300 ms sends a frame again, with further items at its end.
+TEST_F(WideTopic, TheSetsOwnClientsPassTheFramesThatAnotherSetRepeats) {
+    for (std::uint64_t items = 100; items <= 300; items += 100) {
+        send_items(1, items, false);
+    }
+    publish_all(topic + "/other");
+    run(100);
+    EXPECT_EQ(delivered_at_answer, state::kSliceCost / 2);
+    EXPECT_EQ(delivered, 300 * kSessions);
 }
 
 TEST_F(WideTopic, OtherTopicsStillShareOneEntry) {

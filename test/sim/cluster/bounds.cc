@@ -121,7 +121,8 @@ std::string Bounds::text() const {
         ", beat ", streams.batcher.beat_ms, ", frame ", streams.frame_bytes, ", exchange ",
         exchange.batch_bytes, ", its window ", exchange.window_frames, " or ",
         exchange.window_bytes, ", mark ", exchange.mark_items, " or ", exchange.mark_bytes,
-        ", payloads up to ", payloads.bytes_max(), " in one of ", payloads.long_one_in);
+        ", unapplied cost ", exchange.unapplied_cost_max, ", payloads up to ", payloads.bytes_max(),
+        " in one of ", payloads.long_one_in);
 }
 
 Bounds draw_bounds(Random& random, bool light, std::size_t command_bytes) {
@@ -152,6 +153,7 @@ Bounds draw_bounds(Random& random, bool light, std::size_t command_bytes) {
     shrink(random, bounds.exchange.mark_items, 2, 64);
     shrink(random, bounds.exchange.mark_bytes, 256, 8 * high);
     shrink(random, bounds.exchange.away_ms, 512, 2048);
+    shrink(random, bounds.exchange.unapplied_cost_max, 2, 64);
     bounds.payloads = draw_payloads(random, high, bounds);
     draw_log(random, command_bytes, bounds);
     if (random.chance(2, 3)) {
