@@ -17,13 +17,19 @@ std::string why_not_a_prefix(std::string_view prefix) {
         return "a prefix has no wildcard: name the first two levels of the topics, such as "
                "acme/dallas";
     }
-    if (key != prefix) {
-        return "a prefix is only the first two levels of the topics: use " + std::string(key);
-    }
     const std::string_view first = prefix.substr(0, prefix.find('/'));
     if (first == "$share" || first == "$queue" || first == "$SYS") {
         return "no client publishes under " + std::string(first) +
                ": name the first two levels of the devices' topics";
+    }
+    if (key != prefix) {
+        std::string why = "a prefix is only the first two levels of the topics: use ";
+        why += key;
+        if (first.empty()) {
+            why += " if they begin with a slash, and otherwise ";
+            why += device_key(prefix.substr(1));
+        }
+        return why;
     }
     return {};
 }

@@ -189,7 +189,7 @@ def test_the_work_goes_to_the_homes_and_stays_there():
         hub.start()
         assert [(one["prefix"], one["state"], one["owner"]) for one in hub.read(PATH)["prefixes"]] == [
             (PREFIX, "spread", set_of(PREFIX, SETS))]
-        cli(hub, "cluster", "spread", says=PREFIX)
+        assert "A hint stands for plain subscriptions" in cli(hub, "cluster", "spread", says=PREFIX)
         assert sets_that_log(hub) == homes(SETS)
         publish(connect(hub, AWAY), f"{PREFIX}/7/note", "the hint has lasted")
         assert Wire(hub, "app").accepted().message()[0] == "the hint has lasted"
@@ -338,7 +338,11 @@ def test_an_alarm_names_the_busy_prefix():
         raised = wait_until("the alarm", lambda: alarm(node, "busy_prefix"), PATIENCE_S, 0.2)
         assert raised["id"] == "busy_prefix/" + PREFIX.replace("/", "%2F"), raised
         assert f"causeway cluster spread {PREFIX}" in raised["remedy"] and not listed(node), raised
-        spread(node)
+        busy = f"% of its messages, under {PREFIX}."
+        cli(node, "cluster", "spread", says=busy)
+        mistyped = cli(node, "cluster", "spread", PREFIX.upper(), "--yes", says=busy)
+        assert f"No set is busy with {PREFIX.upper()} now" in mistyped, mistyped
+        assert "No set is busy" not in cli(node, "cluster", "spread", PREFIX, "--yes", says=busy)
         wait_until("the alarm clears", lambda: not alarm(node, "busy_prefix"), PATIENCE_S, 0.2)
 
 

@@ -169,6 +169,9 @@ Answer:
   giving_up.
 - `summary`, `waits_for`, `gave_up`, `advice`: Text for people. `gave_up` says why the last try
   ended, and `advice` says which sets are near a limit.
+- `busy_prefixes`: The topic prefixes that are not spread, and under which a `set` has just taken at
+  least 200 messages a second and most of its messages, or 2,000 a second from 64 clients. Messages
+  at QoS 2 do not count.
 
 # GET /v1/cluster/grow/plan
 Shows the splits that growth would make, and changes nothing.

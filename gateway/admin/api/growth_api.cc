@@ -48,6 +48,24 @@ std::string sets_text(std::uint32_t sets) {
     return absl::StrCat(sets, sets == 1 ? " set" : " sets");
 }
 
+Json busy_prefixes_json(const node::ClusterView& view) {
+    Json list = Json::array();
+    for (const auto& [id, report] : view.reports) {
+        for (const node::GroupReport& set : report.groups) {
+            if (&set != node::leading(view.reports, set.group)) {
+                continue;
+            }
+            for (const node::PrefixLoad& load : set.prefixes) {
+                list.push_back(Json{{"prefix", load.prefix},
+                                    {"set", set.group.value()},
+                                    {"per_s", load.per_s},
+                                    {"percent", load.percent}});
+            }
+        }
+    }
+    return list;
+}
+
 Json growth_json(const node::ClusterView& view) {
     const node::GrowthProgress now = node::growth_of(view.model, view.reports);
     Json json{{"sets", now.sets},
@@ -62,7 +80,8 @@ Json growth_json(const node::ClusterView& view) {
               {"split", nullptr},
               {"waits_for", Json::array()},
               {"gave_up", now.gave_up},
-              {"advice", Json::array()}};
+              {"advice", Json::array()},
+              {"busy_prefixes", busy_prefixes_json(view)}};
     if (view.model.growth.split.child) {
         json["split"] = {{"parent", now.parent.value()},
                          {"child", now.child.value()},
@@ -247,7 +266,8 @@ void add_growth_routes(Routes& routes, node::Node& node) {
     routes.add("reference/cluster-api.md", {
         {"GET /v1/cluster/grow", kReader, with_node(get_growth), "Show growth",
          "{sets!:int target!:int growing!:bool failed!:bool summary! bytes_per_s!:int "
-         "left_bytes!:int left_s!:int blocked!:bool split!:any waits_for!:[text] gave_up! advice!:[text]}"},
+         "left_bytes!:int left_s!:int blocked!:bool split!:any waits_for!:[text] gave_up! advice!:[text] "
+         "busy_prefixes!:[{prefix! set!:int per_s!:int percent!:int}]}"},
         {"GET /v1/cluster/grow/plan?sets!:1..256 bytes_per_s:int", kReader,
          with_node(get_growth_plan), "Plan growth",
          "{sets!:int target!:int splits!:[{parent!:int child!:int slots!:int bytes!:int}] "

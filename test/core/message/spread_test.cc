@@ -32,7 +32,9 @@ TEST(Prefix, WhatIsNoneIsToldWithItsRemedy) {
     for (const char* bad : {"acme/dallas/", "acme/dallas/press", "acme/dallas/#"}) {
         EXPECT_THAT(why_not_a_prefix(bad), testing::EndsWith("use acme/dallas")) << bad;
     }
-    for (const char* bad : {"$share/g", "$queue/q", "$SYS"}) {
+    EXPECT_THAT(why_not_a_prefix("/dt/meters/7"),
+                testing::EndsWith("use /dt if they begin with a slash, and otherwise dt/meters"));
+    for (const char* bad : {"$share/g", "$share/g/acme/dallas", "$queue/q", "$SYS"}) {
         EXPECT_THAT(why_not_a_prefix(bad), HasSubstr("no client publishes under $")) << bad;
     }
 }

@@ -2,6 +2,7 @@
 // the HTTP API of any node (docs/decisions/0070-spread-prefixes.md).
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <iostream>
 #include <memory>
@@ -31,10 +32,16 @@ constexpr auto kSpreadTell = std::chrono::seconds(2);
 constexpr std::size_t kSpreadHintsShown = 3;
 
 constexpr const char* kWhatSpreadingChanges =
-    "  - Order then holds for each client id, and no longer for each topic.\n"
+    "  - Order then holds for each client id, and no longer for each topic. A queue keeps a\n"
+    "    client's order only if it is an ordered queue.\n"
     "  - It cannot be undone.\n"
     "  - Retained messages and plain subscriptions still pass one set. Apps that take all of it\n"
     "    should use $share, rules, queues or streams.\n";
+
+constexpr const char* kWhatAHintIs =
+    "A hint stands for plain subscriptions, and what matches it still passes the owner. An app "
+    "that\n"
+    "takes a fleet's messages avoids that with $share.\n";
 
 struct SpreadArguments {
     std::string api = kDefaultApi;
@@ -83,6 +90,21 @@ std::string spread_hints_text(const Json& hints) {
     return shown.empty() ? "-" : absl::StrJoin(shown, ", ");
 }
 
+// Empty also if the hub does not answer, or is too old to say.
+Json busy_prefixes(const SpreadArguments& arguments) {
+    const Json growth =
+        Json::parse(send_request("GET", arguments.api + "/v1/cluster/grow").body, nullptr, false);
+    return growth.is_object() ? growth.value("busy_prefixes", Json::array()) : Json::array();
+}
+
+void print_busy_prefixes(const Json& busy, std::ostream& out) {
+    for (const Json& one : busy) {
+        out << "Set " << one.at("set") << " takes " << one.at("per_s") << " messages a second, or "
+            << one.at("percent") << " % of its messages, under "
+            << shell_word(one.at("prefix").get<std::string>()) << ".\n";
+    }
+}
+
 int show_spread(const SpreadArguments& arguments, const Json& list) {
     if (arguments.json) {
         return print_answer(list);
@@ -92,28 +114,39 @@ int show_spread(const SpreadArguments& arguments, const Json& list) {
     }
     if (list.at("prefixes").empty()) {
         std::cout << (list.at("missing_sets").empty() ? "no prefix is spread\n" : "");
+        print_busy_prefixes(busy_prefixes(arguments), std::cout);
         return 0;
     }
     display::Rows rows{{"PREFIX", "STATE", "OWNER", "WIDEST HINTS"}};
     std::string waits;
+    bool has_hints = false;
     for (const Json& entry : list.at("prefixes")) {
         rows.push_back({shell_word(entry.at("prefix").get<std::string>()),
                         entry.at("state").get<std::string>(), "set " + entry.at("owner").dump(),
                         spread_hints_text(entry.at("hints"))});
+        has_hints = has_hints || !entry.at("hints").empty();
         if (waits.empty() && !entry.at("waits_for").empty()) {
             waits = rows.back().front() + ": " + spread_waits_text(entry) + "\n";
         }
     }
     display::print_rows(rows);
-    std::cout << waits;
+    std::cout << waits << (has_hints ? kWhatAHintIs : "");
+    print_busy_prefixes(busy_prefixes(arguments), std::cout);
     return 0;
 }
 
 // Effect: says what changes, and asks if a person is there. False: the answer is no.
 bool agrees_to_spread(const SpreadArguments& arguments, const std::string& prefix) {
-    (arguments.json ? std::cerr : std::cout)
-        << "What clients publish under " << shell_word(prefix) << " will be spread over all sets.\n"
-        << kWhatSpreadingChanges << std::flush;
+    std::ostream& out = arguments.json ? std::cerr : std::cout;
+    out << "What clients publish under " << shell_word(prefix) << " will be spread over all sets.\n"
+        << kWhatSpreadingChanges;
+    const Json busy = busy_prefixes(arguments);
+    print_busy_prefixes(busy, out);
+    if (std::ranges::none_of(busy, [&](const Json& one) { return one.at("prefix") == prefix; })) {
+        out << "No set is busy with " << shell_word(prefix)
+            << " now, so check its spelling. Upper and lower case differ.\n";
+    }
+    out << std::flush;
     if (arguments.yes || ::isatty(STDIN_FILENO) != 1) {
         return true;
     }
@@ -162,7 +195,7 @@ tl::expected<Json, int> follow_spread(const SpreadArguments& arguments, const st
 // Such topics exist, but a slip is more likely, and it could not be undone. Empty: no doubt.
 std::string doubt_about_prefix(std::string_view prefix) {
     if (prefix.find('/') == std::string_view::npos || prefix.ends_with('/')) {
-        return "covers no topic with a second level behind it: name both, such as acme/dallas";
+        return "is only one level of the topics: name the first two, such as acme/dallas";
     }
     if (prefix.ends_with("/*")) {
         return "has a *, which is no wildcard here: spread each second level by itself";
