@@ -18,7 +18,7 @@ struct StreamService::Parts {
     Context& context;
     Peers& peers;
     StreamTotalsRow totals;
-    std::string stored_totals;  // A set that never had streams has no such row.
+    std::string stored_totals;  // Totals that have their initial values have no row.
     StreamDefinitions definitions{context};
     Producers producers{context};
     StreamBytes stream_bytes{context, definitions, totals};
@@ -159,10 +159,18 @@ void StreamService::flush() {
     p.partitions.flush();
     std::string row;
     RowCodec<StreamTotalsRow>::write(p.totals, row);
-    if (row != p.stored_totals) {
-        p.context.kv.put(key_of(Table::kStreamTotals), row);
-        p.stored_totals = std::move(row);
+    if (row == p.stored_totals) {
+        return;
     }
+    // A replica that commits less often may never see totals that have returned to their start.
+    std::string initial;
+    RowCodec<StreamTotalsRow>::write({}, initial);
+    if (row == initial) {
+        p.context.kv.erase(key_of(Table::kStreamTotals));
+    } else {
+        p.context.kv.put(key_of(Table::kStreamTotals), row);
+    }
+    p.stored_totals = std::move(row);
 }
 
 void StreamService::begin_entry() { parts_->partitions.plan_owed_leaps(); }

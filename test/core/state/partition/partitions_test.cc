@@ -9,6 +9,7 @@
 #include "core/state/partition/intake.h"
 #include "core/state/partition/leaps.h"
 #include "core/state/reconcile.h"
+#include "core/state/table/tables.h"
 #include "core/streaming/query.h"
 #include "test/core/state/sets.h"
 
@@ -315,6 +316,23 @@ TEST_P(RecordStream, AFullSetHasAllSetsRefuseButTakesWhatIsOnItsWay) {
     route(2, 0, "b");
     sets.pump();
     EXPECT_THAT(records(), ElementsAre("1:on its way", "2:b"));
+}
+
+// Replicas commit at different entries, and their tables must be equal all the same.
+TEST_P(RecordStream, ASetThatWasFullLeavesNoRowInASetWithoutRecords) {
+    const auto has_totals = [this] {
+        return sets.rig(2).kv().committed().contains(key_of(Table::kStreamTotals));
+    };
+    define();
+    append(batch_of({std::string(1'000, 'x')}));
+    StateLimits on_a_full_disk{.streams_bytes_max = 1'000};
+    on_a_full_disk.disk_low = true;
+    limit(on_a_full_disk);
+    sets.pump();
+    EXPECT_TRUE(has_totals());
+    limit({});
+    sets.pump();
+    EXPECT_FALSE(has_totals());
 }
 
 TEST_P(RecordStream, RecordsAreRefusedWhenTheWayToAnotherSetIsFull) {
