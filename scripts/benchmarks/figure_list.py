@@ -16,7 +16,7 @@ class Measurement(NamedTuple):
     about: str  # the page says this above the command
     command: str  # of scripts/bench, without the options for peers
     read: Callable[[Json], dict[str, Row]]
-    peers: str = ""  # "brokers", "mosquitto" or "queues"
+    peers: str = ""  # "brokers", "mosquitto", "queues" or "replicating"
     runs: int = 1  # for a mode that has no rounds of its own
 
 
@@ -28,11 +28,29 @@ def alone(label: str, *values: float) -> Row:
     return Row(label, [[value] for value in values])
 
 
+def fleet(found: Json) -> dict[str, Row]:
+    rows = {}
+    for sets, rate in ((4, 1000), (4, 5000), (4, 0), (16, 5000), (16, 0)):
+        case = f"{sets} sets, " + (f"{rate:,} a second" if rate else "full load")
+        labels = {"per_s": "messages a second"} if rate == 0 else {
+            "puback_p99_ms": "ms to the PUBACK, 99th percentile",
+            "app_p99_ms": "ms from device to app, 99th percentile", "disk_bytes": "bytes to the disks a message"}
+        for key, label in (labels | {"cpu_us": "µs of processor time a message"}).items():
+            rows[f"{sets}-{rate}-{key}"] = sides(f"{case}: {label}", found["rounds"][f"fleet, {case}"], key)
+    return rows
+
+
+def replicated(found: Json) -> dict[str, Row]:
+    [rounds] = found["rounds"].values()
+    return {"rate": sides("messages a second", rounds, "per_s"),
+            "p99": sides("ms from device to app, 99th percentile", rounds, "app_p99_ms")}
+
+
 def messages(found: Json) -> dict[str, Row]:
     loads = found["rounds"]
-    return {"qos1": sides("QoS 1, 64 publishers with one message under way each: PUBACKs a second",
+    return {"qos1": sides("QoS 1, 64 publishers with one message in flight each: PUBACKs a second",
                           loads["qos1"], "per_s"),
-            "qos1-20": sides("the same with 20 under way each", loads["qos1-20"], "per_s"),
+            "qos1-20": sides("the same with 20 in flight each", loads["qos1-20"], "per_s"),
             "qos0": sides("QoS 0, 8 publishers: messages read a second", loads["qos0"], "per_s"),
             "fan-out": sides("QoS 1, one publisher to 1,000 subscribers: deliveries a second",
                              loads["fanout-qos1"], "per_s"),
@@ -146,6 +164,16 @@ def keys(found: Json) -> dict[str, Row]:
 
 # In the order of the page and of the run. What matters least is last, where the end of the budget would meet it.
 MEASUREMENTS = {
+    "fleet": Measurement(
+        "A fleet on three nodes",
+        "3,000 devices send 200 bytes at QoS 1, and a shared subscription of eight persistent sessions takes all of "
+        "it. The costs are those of all three nodes ([method](cluster.md#what-a-fleet-costs)).",
+        "telemetry --rates 1000,5000,0 --sets 4,16 --rounds 5 --duration 3", fleet),
+    "replicated": Measurement(
+        "Beside brokers that replicate",
+        "300 devices send 200 bytes at QoS 1 to three nodes, and one persistent session takes all of it. Each broker "
+        "keeps three replicas and fsyncs before a PUBACK ([method](cluster.md#a-fleet-beside-brokers-that-replicate)).",
+        "telemetry --loads app --devices 300 --rates 0 --rounds 5 --duration 3", replicated, "replicating"),
     "messages": Measurement(
         "Messages on one node",
         "Payloads have 64 bytes. Causeway has a QoS 1 message on the disk before it answers, and the other brokers "
@@ -175,7 +203,7 @@ MEASUREMENTS = {
         "connect --connections 5000 --duration 1 --rounds 3", connect, "mosquitto"),
     "cluster": Measurement(
         "Three nodes at their full rate",
-        "64 publishers send 64 bytes at QoS 1, with one message under way each. The cluster has four sets, and all "
+        "64 publishers send 64 bytes at QoS 1, with one message in flight each. The cluster has four sets, and all "
         "nodes share this machine and its disk ([method](cluster.md#rate-and-latency)).",
         "cluster --sets 4 --where same --rounds 3 --duration 2", cluster),
     "cluster-latency": Measurement(

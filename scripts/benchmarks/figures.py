@@ -2,14 +2,14 @@
 
   scripts/bench figures
   scripts/bench figures --only failover,storm
-  scripts/bench figures --peer-path ~/flashmq/build/flashmq --budget 900
+  scripts/bench figures --peer-path ~/flashmq/build/flashmq --budget 3600
 
 Each measurement is a run of another mode. Its result and what it printed are kept below --results, in a folder for
 this program and machine, so a page never mixes builds. A measurement that fails keeps its last result there, if it has
 one, and the others go on. The pages are written from all results in that folder.
 
-mosquitto must be installed. FlashMQ, NanoMQ, RabbitMQ, NATS and Redis take part if they are installed or named, and
-then need a larger --budget. `queues` and `backlog` need the Go packages that docs/bench/queues.md lists.
+mosquitto must be installed. FlashMQ, NanoMQ, RabbitMQ, NATS and Redis take part if they are installed or named.
+The chart needs NATS 2.10 or RabbitMQ 3.12. `queues` and `backlog` need the Go packages that docs/bench/queues.md lists.
 """
 import argparse
 import hashlib
@@ -31,6 +31,7 @@ from rig.report import Json
 
 PAGES = {"docs/bench/README.md": figure_page.page, "README.md": figure_page.headlines}
 PRODUCT = ("cluster", "core", "gateway", "rules")
+REPLICATES_FROM = {"nats": [2, 10], "rabbitmq": [3, 12]}
 BUDGET_SHARE_MAX = 1 / 3  # for one measurement, so that one that hangs leaves time for others
 
 
@@ -41,7 +42,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     which.add_argument("--only", type=arguments.some_of(*MEASUREMENTS), metavar="NAME",
                        help=f"measure only these again, with commas between them: {', '.join(MEASUREMENTS)}")
     which.add_argument("--pages-only", action="store_true", help="measure nothing, and write the results that are kept")
-    parser.add_argument("--budget", type=arguments.count, default=900, help="seconds, after which measuring stops")
+    parser.add_argument("--budget", type=arguments.count, default=2400, help="seconds, after which measuring stops")
     parser.add_argument("--results", type=Path, default=arguments.ROOT / "build/figures", help="where results are kept")
     parser.add_argument("--pages", type=arguments.folder, default=arguments.ROOT, help="the checkout that is written")
     peer_brokers.add_peer_path(parser)
@@ -93,18 +94,22 @@ def broker_peers(options: argparse.Namespace, only_mosquitto: bool) -> tuple[lis
     return ["--against", ",".join(versions), *words], versions
 
 
-def queue_peers(options: argparse.Namespace) -> tuple[list[str], dict[str, str]]:
+def server_peers(options: argparse.Namespace, replicating: bool) -> tuple[list[str], dict[str, str]]:
+    """As broker_peers(). With `replicating`, only those that replicate and fsync an MQTT message take part."""
     words, versions = [], {}
     for system, usual_path in queues.PEERS.items():
         program = queues.program_of(system, options)
-        named = program != usual_path
-        if named or os.path.exists(program):
-            if system != "rabbitmq":
-                said = machine.first_line(program, "--version")
-            else:  # it has no such option
-                said = "" if named else machine.first_line("dpkg-query", "-W", "rabbitmq-server")
-            versions[system] = version_number(said)
-            words += [f"--{system}-server", program] if named else []
+        if program == usual_path and not os.path.exists(program):
+            continue
+        ctl = str(Path(program).with_name("rabbitmqctl"))
+        ask = (ctl, "version") if system == "rabbitmq" else (program, "--version")
+        version = version_number(machine.first_line(*ask))
+        numbers = [int(number) for number in re.findall(r"\d+", version)]
+        if not replicating or (system in REPLICATES_FROM and numbers >= REPLICATES_FROM[system]):
+            versions[system] = version
+            words += [f"--{system}-server", program] if replicating or program != usual_path else []
+    if replicating:
+        return ["--against", ",".join(versions), *words] if versions else [], versions
     return ["--systems", ",".join(["causeway", *versions]), *words], versions
 
 
@@ -124,15 +129,18 @@ def run_mode(words: list[str], log: Path, end: float) -> None:
 def measure(name: str, options: argparse.Namespace, folder: Path, kept: Path, end: float) -> None:
     require(time.monotonic() < end, "--budget is spent")
     measurement = MEASUREMENTS[name]
-    for_peers, versions = (([], {}) if not measurement.peers else queue_peers(options) if measurement.peers == "queues"
-                           else broker_peers(options, measurement.peers == "mosquitto"))
+    kind = measurement.peers
+    for_peers, versions = (server_peers(options, kind == "replicating") if kind in ("queues", "replicating") else
+                           broker_peers(options, kind == "mosquitto") if kind else ([], {}))
     words, output, runs = measurement.command.split() + for_peers, folder / f"{name}.json", []
     for _ in range(measurement.runs):
         run_mode([*words, "--program", options.program, "--work-dir", str(folder), "--output", str(output)],
                  kept / f"{name}.log", end)
         found = json.loads(output.read_text())
         runs.append(found if isinstance(found, dict) else {"lines": found})
-    result = {"command": shlex.join(["scripts/bench", *words]), "peers": versions, "runs": runs}
+    shown = ["PATH" if re.fullmatch(r"--\w+-(server|path)", before) else word  # Paths are those of this machine.
+             for before, word in zip(["", *words], words)]
+    result = {"command": shlex.join(["scripts/bench", *shown]), "peers": versions, "runs": runs}
     try:
         figure_page.section(name, result)
     except ZeroDivisionError:
@@ -166,6 +174,8 @@ def run(options: argparse.Namespace, folder: Path) -> None:
     for page, part in PAGES.items():
         path = options.pages / page
         path.write_text(figure_page.rewritten(path.read_text(), part(facts, results), page))
+    if figure_page.has_chart(results):
+        (options.pages / "docs/bench" / figure_page.CHART).write_text(figure_page.chart(facts, results))
     print(f"{'in all':<16}{time.monotonic() - began:5.0f} s; wrote {' and '.join(PAGES)}")
     again = [name for name in MEASUREMENTS if name in failed or name not in results]
     require(not again, f"not all is measured: run again with --only {','.join(again)}")

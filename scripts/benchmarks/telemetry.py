@@ -2,7 +2,7 @@
 
   scripts/bench telemetry --rates 1000,5000,0 --sets 4,16 --against /usr/bin/causeway
   scripts/bench telemetry --loads app --devices 300 --rates 0 --against nats --nats-server ~/go/bin/nats-server
-  scripts/bench telemetry --loads app --devices 300 --rates 0 --against rabbitmq --rabbitmq-server PATH
+  scripts/bench telemetry --loads app --devices 300 --rates 0 --against nats,rabbitmq --rabbitmq-server PATH
 
   fleet    --devices send 200 bytes to a shared subscription of 8 persistent sessions
   app      they send to one persistent session with a wildcard
@@ -63,7 +63,7 @@ def numbers(text: str) -> list[int]:
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     arguments.add_program(parser)
-    parser.add_argument("--against", help="B: a program, a commit to be built, nats or rabbitmq")
+    parser.add_argument("--against", help="B: a program, a commit to be built, nats, rabbitmq or nats,rabbitmq")
     parser.add_argument("--nats-server", type=arguments.program, default="nats-server", help="2.10 or later")
     parser.add_argument("--rabbitmq-server", default="rabbitmq-server", help="3.12 or later, with epmd on the PATH")
     parser.add_argument("--loads", type=arguments.some_of(*LOADS), default="fleet", help="see above")
@@ -149,15 +149,18 @@ def measure(servers: Servers, shape: Shape, rate: int, options: argparse.Namespa
 def run(options: argparse.Namespace, folder: Path) -> None:
     if machine.file_system(folder) == "tmpfs":
         raise arguments.WrongUsage("--work-dir is on tmpfs, where an fsync costs nothing: name a folder on a disk")
-    if options.against in PEERS and (options.tls or options.rule):
+    peers = (options.against or "").split(",")
+    peers = peers if set(peers) <= set(PEERS) else []
+    if peers and (options.tls or options.rule):
         raise arguments.WrongUsage("--tls and --rule are only for builds of Causeway")
-    if options.against == "rabbitmq" and list(options.loads) != ["app"]:
+    if "rabbitmq" in peers and list(options.loads) != ["app"]:
         raise arguments.WrongUsage("RabbitMQ keeps only persistent sessions in quorum queues, and has no shared "
                                    "subscriptions: add --loads app")
-    sides = [options.program]
-    if options.against:
-        sides.append(options.against if options.against in PEERS else commits.program_of(options.against))
-    facts = machine.surroundings(folder) | dict(zip("AB", sides))
+    sides = [options.program, *peers]
+    if options.against and not peers:
+        sides.append(commits.program_of(options.against))
+    names = dict(zip("ABC", sides))
+    facts = machine.surroundings(folder) | names
     machine.show(facts)
     rows, results = [], {}
     for load, sets, rate in itertools.product(options.loads, options.sets, options.rates):
@@ -173,5 +176,5 @@ def run(options: argparse.Namespace, folder: Path) -> None:
         arguments.write_json(options, {"surroundings": facts, "rounds": results})
         rows += [[case if key == "per_s" else "", label, *comparison(means(rounds, key, 1), form)]
                  for key, (label, form) in FIGURES.items()]
-    print("\n" + table(["load", "median (least to most)", *(["A", "B", "A / B"] if options.against else ["A"])], rows),
+    print("\n" + table(["load", "median (least to most)", *names, *(["A / B"] if len(names) == 2 else [])], rows),
           end="")

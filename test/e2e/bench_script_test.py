@@ -8,6 +8,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from xml.etree import ElementTree
 
 from local_cluster import ROOT
 from benchmarks import figure_list, figure_page, machine, overload, peers, threads
@@ -241,6 +242,8 @@ def test_the_pages_are_rewritten_from_the_kept_results_of_one_program():
         return {"command": "scripts/bench memory", "peers": {"mosquitto": "9.9"},
                 "runs": [{"rounds": {"memory": sides}}]}
     canned = {"memory": memory((1000, 500), (2000, 4000), (9000, 3000)), "memory-tls": memory((7000, 1), (7000, 0)),
+              "replicated": {"command": "scripts/bench telemetry", "peers": {"nats": "2.99"}, "runs": [{"rounds": {
+                  "app": [[{"per_s": rate, "app_p99_ms": 1} for rate in one] for one in ((280, 60), (300, 90))]}}]},
               "registry": {"command": "scripts/bench registry", "peers": {},
                            "runs": [{"devices_per_s": rate, "lookup_p50_ms": 1} for rate in (30, 10, 20)]}}
     with tempfile.TemporaryDirectory() as name:
@@ -259,15 +262,20 @@ def test_the_pages_are_rewritten_from_the_kept_results_of_one_program():
         def write(*words):
             return script("bench", "figures", "--pages-only", "--program", program, "--results", folder,
                           "--pages", folder, "--work-dir", folder, *words, status=1)
-        assert "--only messages,memory-certificate,handshake," in write("--commit=abc123")
+        assert "--only fleet,messages,memory-certificate,handshake," in write("--commit=abc123")
         text = page.read_text()
-        for wanted in ("causeway 0.0.1, from commit abc123", "only peer is mosquitto 9.9", "no result: `messages`",
+        for wanted in ("causeway 0.0.1, from commit abc123", "are NATS 2.99, mosquitto 9.9", "no result: `fleet`",
                        "    scripts/bench memory\n", "| devices imported a second | 20 (10 to 30) |",
                        "| 2,000 (1,000 to 9,000) | 3,000 (500 to 4,000) | 2.00 (0.500 to 3.00) |", "| none |"):
             assert wanted in text, (wanted, text)
         assert text.startswith("before\n") and text.endswith("after\n") and "stale" not in text, text
         assert "2,000 bytes of memory, and 7,000 under TLS" in readme.read_text()
         assert "taken with causeway 0.0.1" in readme.read_text()
+        assert "(docs/bench/replicated.svg)" in readme.read_text() and "(replicated.svg)" in text
+        chart = ElementTree.parse(page.with_name("replicated.svg"))
+        ours, theirs = (int(bar.get("width")) for bar in chart.findall("{*}rect[@x]"))
+        assert abs(ours / theirs - 290 / 75) < 0.05, (ours, theirs)
+        assert [one.text for one in chart.findall("{*}text")][2:] == ["Causeway 0.0.1", "290", "NATS 2.99", "75.0"]
         write()
         assert page.read_text() == text
         program.write_text("#!/bin/sh\necho causeway 0.0.2\n")
