@@ -170,11 +170,11 @@ private:
 
     void check_order(const Event& event, const MessageFacts& message) {
         const OrderKey key{{message.publisher, message.topic}, {message.qos, event.who}};
-        // A copy that is delivered at QoS 0 passes an inbox (docs/concepts/guarantees.md,
-        // "Overtaken"). So a delivery above QoS 0 is in order with those of its kind only.
-        auto& of_all = newest_[key];
-        auto& newest = event.qos == 0 ? of_all : newest_above_qos0_[key];
-        if (message.place < newest.first) {
+        const auto [newest, first] = newest_.try_emplace(key, message.place, event.id);
+        if (first) {
+            return;
+        }
+        if (message.place < newest->second.first) {
             // A subscription that began between two sendings gets the second of them alone. The
             // first row of docs/concepts/guarantees.md, "Repeated", and that on a standby allow the
             // second.
@@ -184,19 +184,18 @@ private:
             }
             // So does a subscription at QoS 0 whose copy of the first sending was dropped, if the
             // later message was not acknowledged when the publisher repeated the earlier one.
-            const MessageFacts& later = messages_.at(newest.second);
+            const MessageFacts& later = messages_.at(newest->second.second);
             if (message.times_sent > 1 && event.qos == 0 && message.qos == 1 &&
                 (!later.acknowledged || later.acknowledged_place > message.last_sent_place)) {
                 return;
             }
             violate(Rule::kOrder,
                     describe(message, event.id) + " reaches " + text(event.who) + " after " +
-                        std::to_string(newest.second) + ", which was sent later",
+                        std::to_string(newest->second.second) + ", which was sent later",
                     message.times_sent > 1 ? event.id : 0);
             return;
         }
-        newest = {message.place, event.id};
-        of_all = std::max(of_all, newest);
+        newest->second = {message.place, event.id};
     }
 
     // The oldest subscription for the topic that holds now.
@@ -298,7 +297,6 @@ private:
     absl::flat_hash_set<Taken> delivered_;
     absl::flat_hash_set<Taken> stored_;
     absl::flat_hash_map<OrderKey, std::pair<std::uint64_t, std::uint64_t>> newest_;
-    absl::flat_hash_map<OrderKey, std::pair<std::uint64_t, std::uint64_t>> newest_above_qos0_;
     absl::flat_hash_map<Name, std::vector<std::pair<std::uint64_t, std::uint64_t>>> by_topic_;
 };
 

@@ -141,27 +141,6 @@ TEST(DeliveryCheck, SwappedOrderFails) {
     expect_only(s, Rule::kOrder);
 }
 
-TEST(DeliveryCheck, OnlyACopyAtQos0PassesCopiesAboveQos0) {
-    using Deliveries = std::vector<std::pair<std::uint64_t, std::uint8_t>>;  // id and QoS
-    const auto out_of_order = [](const Deliveries& deliveries) {
-        Story s;
-        s.subscribed("app", "a", 1);
-        s.subscribed("app", "#", 0);
-        for (std::uint64_t id = 1; id <= deliveries.size(); ++id) {
-            s.published("dev", "a", id);
-        }
-        for (const auto& [id, qos] : deliveries) {
-            s.delivered("app", "a", id, qos);
-        }
-        return check_deliveries(s.history).count(Rule::kOrder);
-    };
-    EXPECT_EQ(out_of_order({{3, 0}, {1, 1}, {2, 1}}), 0U);
-    EXPECT_EQ(out_of_order({{3, 0}, {2, 1}, {1, 1}}), 1U);
-    EXPECT_EQ(out_of_order({{2, 1}, {1, 0}}), 1U);
-    EXPECT_EQ(out_of_order({{2, 0}, {1, 0}}), 1U);
-    EXPECT_EQ(out_of_order({{3, 0}, {1, 1}, {2, 0}}), 1U);
-}
-
 TEST(DeliveryCheck, OrderHoldsPerPublisherTopicAndQosOnly) {
     Story s;
     s.subscribed("app", "#");
