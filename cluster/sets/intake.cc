@@ -439,15 +439,19 @@ void Intake::take_unlogged(ByteReader& unlogged, std::string_view next) {
 // What is owed to a queue or sink is logged, and subscribers do not wait for that. What is retained
 // they get from the log, unless that has no room for it.
 void Intake::route_unlogged(std::string_view command) {
-    ByteReader fields(command);
     CommandHeader header;
     Publish publish;
-    if (!decode_header(fields, header) || !decode(fields, publish)) {
+    if (!decode_without_tags(command, header, publish)) {
+        return;
+    }
+    const bool for_rules = is_for_rules(router(), publish);
+    if (ByteReader fields(command); (for_rules || publish.retain) &&
+                                    !(decode_header(fields, header) && decode(fields, publish))) {
         return;
     }
     prefixes_.count(publish);
     outputs_.clear();
-    if (is_for_rules(router(), publish)) {
+    if (for_rules) {
         publish.rule_version = router().route(publish, set_.now(), outputs_);
         set_.declarations().prepare_streams();
     }

@@ -32,7 +32,9 @@ enum class Refuse : std::uint8_t {
     return !in.at_end() && static_cast<std::uint8_t>(in.rest().front()) < 0x80 ? in.u8()
                                                                                : in.varint();
 }
-inline std::string_view take_string(ByteReader& in) { return in.raw(take_varint(in)); }
+[[gnu::always_inline]] inline std::string_view take_string(ByteReader& in) {
+    return in.raw(take_varint(in));
+}
 
 template <Refuse Refuses>
 class Reader {

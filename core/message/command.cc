@@ -80,6 +80,15 @@ bool decode(ByteReader& in, Publish& out) {
     return read_command(in, out);
 }
 
+[[gnu::flatten]] bool decode_without_tags(std::string_view command, CommandHeader& header,
+                                          Publish& out) {
+    ByteReader in(command);
+    flat::Reader<flat::Refuse::kOverflow> reader(in);
+    fields(reader, header);
+    fields_before_tags(reader, out);
+    return !in.failed();
+}
+
 void encode(const CommandHeader& header, const PublishRun& command, std::string& out) {
     write_command(header, command, out);
 }

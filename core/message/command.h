@@ -499,6 +499,9 @@ bool decode(ByteReader& in, Hello& out);
 bool decode(ByteReader& in, Open& out);
 bool decode(ByteReader& in, Close& out);
 bool decode(ByteReader& in, Publish& out);
+// The header and a publish up to its tags, at a fraction of the cost. The members that tags would
+// fill stay as they are. At QoS 0 a gateway adds no tag but the one for the router.
+bool decode_without_tags(std::string_view command, CommandHeader& header, Publish& out);
 bool decode(ByteReader& in, Release& out);
 bool decode(ByteReader& in, Subscribe& out);
 bool decode(ByteReader& in, Unsubscribe& out);

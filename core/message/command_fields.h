@@ -27,7 +27,7 @@ void fields(auto& a, flat::Is<EntryHead> auto& v) {
     a.fixed("set time in ms", v.time);
 }
 
-void fields(auto& a, flat::Is<CommandHeader> auto& v) {
+[[gnu::flatten]] void fields(auto& a, flat::Is<CommandHeader> auto& v) {
     a.fixed("kind", v.kind);
     a.varint("stream", v.stream);
     a.varint("seq", v.seq);
@@ -212,7 +212,7 @@ auto holder_tag(auto& holder) {
                      [&holder](auto& in) { in.rest("holder, from level 17", holder); });
 }
 
-void fields_before_tags(auto& a, flat::Is<Publish> auto& v) {
+[[gnu::flatten]] void fields_before_tags(auto& a, flat::Is<Publish> auto& v) {
     a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("retain", v.retain),
              flat::bits<0x08>("outputs only", v.outputs_only),
              flat::bits<0x10>("subscribers get it all the same, from level 6", v.qos0.live),

@@ -282,7 +282,8 @@ std::size_t SetState::publish_unlogged(std::string_view command, const Unlogged&
     CommandHeader header;
     Publish publish;
     std::size_t bytes = command.size();
-    if (!decode_header(fields, header) || !decode(fields, publish)) {
+    if (from.stream != 0 ? !decode_without_tags(command, header, publish)
+                         : !decode_header(fields, header) || !decode(fields, publish)) {
         return bytes;
     }
     // It was routed before a leap, and would pass the commands that its loop now sends again.
