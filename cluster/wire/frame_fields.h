@@ -101,7 +101,8 @@ void fields(auto& a, flat::Is<Delivery> auto& v) {
     a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("retain", v.retain),
              flat::bits<0x08>("dup", v.dup), flat::bits<0x10>("release", v.release),
              flat::bits<0x20>("paced, from level 6", v.paced),
-             flat::bits<0x40>("ends a page, from level 6", v.ends_page));
+             flat::bits<0x40>("ends a page, from level 6", v.ends_page),
+             flat::bits<0x80>("keeps its place, from level 19", v.keeps_place));
     a.check("QoS ≤ 2", v.qos <= 2);
     a.list("subscription identifiers", v.subscription_ids, flat::kAnyCount);
 }

@@ -31,8 +31,9 @@ struct Message {
 struct Delivery {
     std::uint64_t nonce = 0;  // the connection, as named in its Open
     std::uint64_t epoch = 0;
-    std::uint64_t n =
-        0;  // inbox number; 0: no inbox (QoS 0, or a session that ends with its connection)
+    // Its number in the inbox; 0: it has bypassed the inbox, or there is none. The gateway itself
+    // acknowledges a number at QoS 0.
+    std::uint64_t n = 0;
     std::uint32_t message = 0;  // index into StreamOutputs::messages; not for a release
     std::uint8_t qos = 0;
     bool retain = false;
@@ -42,6 +43,7 @@ struct Delivery {
     // It is of a page: the core bounds these, so none is dropped for a client that is slow.
     bool paced = false;
     bool ends_page = false;  // no more of them come until NextPage
+    bool keeps_place = false;  // at QoS 0: it must not pass deliveries that the gateway holds
 };
 
 // Another connection took the session over: DISCONNECT 0x8E and close («MQTT 5.0 §3.1.4» 3).

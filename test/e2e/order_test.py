@@ -7,7 +7,7 @@ import sys
 
 from fleet import names_in_each_set
 from local_cluster import STEADY_LEADERS, LocalCluster
-from raw_client import PUBLISH, SUBSCRIBE, packet, text
+from raw_client import PUBACK, PUBLISH, SUBACK, SUBSCRIBE, packet, text
 from runner import chosen_tests, run_tests
 from wire import Wire
 
@@ -87,6 +87,38 @@ def test_a_long_burst_of_mixed_qos_keeps_its_order():
                 mixer.socket.sendall(b"".join(
                     publish(topic, b"%d" % i, qos, packet_id=1 + i % 250) for i, qos in enumerate(kinds)))
                 assert [int(watcher.message()[0]) for _ in kinds] == list(range(len(kinds))), topic
+
+
+def test_a_backlog_comes_first_after_its_subscription_is_lowered_to_qos_0():
+    """The backlog is larger than what a set pushes at once, so a part waits in the gateway and a part in the inbox."""
+    old, count, padding = 300, 600, " " * 10_000
+    for number, topic in enumerate(names_in_each_set("lowered/{}", SETS)):
+        is_clean = number % 2 == 0
+        reader = Wire(cluster.nodes[-1], f"lowerer-{number}", clean=True, expiry=0 if is_clean else 60).accepted()
+        with contextlib.closing(reader), client("source") as source:
+            def send(numbers):
+                for i in numbers:
+                    source.publish(topic, f"{i}{padding}", i + 1)
+                for _ in numbers:
+                    next_of(source, PUBACK)
+
+            reader.subscribe(topic, 1)
+            send(range(old))
+            reader.socket.sendall(subscribe(topic))
+            early = []
+            while (got := reader.read())[0] != SUBACK:
+                early.append(got[1][2 + len(topic):])
+            send(range(old, count))
+            numbers = [int(rest[3:]) for rest in early]
+            for rest in early:
+                reader.send(PUBACK, int.from_bytes(rest[:2], "big"))
+            while len(numbers) < count:
+                payload, packet_id, qos, _ = reader.message()
+                numbers.append(int(payload))
+                assert qos == 0 or numbers[-1] < old, numbers[-1]
+                if qos:
+                    reader.send(PUBACK, packet_id)
+            assert numbers == list(range(count)), topic
 
 
 if __name__ == "__main__":

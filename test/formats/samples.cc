@@ -261,6 +261,13 @@ void add_sessions(Samples& all) {
     state::Session logged_in = session(true, false);
     logged_in.login.has_row = true;
     plain(all, "row/session_login", std::move(logged_in));
+    for (const bool has_inbox : {false, true}) {
+        state::Session lowered = session(true, false);
+        lowered.lowered = true;
+        lowered.inbox = has_inbox ? std::make_unique<state::Inbox>() : nullptr;
+        plain(all, has_inbox ? "row/session_lowered_inbox" : "row/session_lowered",
+              std::move(lowered));
+    }
     plain(all, "row/login", state::LoginRow{"user", "127.0.0.1"});
     plain(all, "row/subscription", state::Subscription{"", 300, 1, true, false, 0});
     plain(all, "row/subscription_waiting", state::Subscription{"", 0, 2, false, true, 300});

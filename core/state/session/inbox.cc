@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <limits>
 #include <string>
 #include <utility>
 
@@ -26,12 +25,7 @@ constexpr std::uint64_t kDeliveryBytes = 24;  // on a link, about; a subscriptio
 constexpr std::uint64_t kHeldBytes = 160;     // a delivery that waits in a gateway, about
 // A session gets an inbox when one entry has sent it so much. Its gateway would ask too late.
 constexpr std::uint64_t kBurstBytes = 128U << 10;
-// Messages that make way for one: a lowered limit leaves thousands, and one command does no
-// unbounded work.
-constexpr std::size_t kEvictedMax = 256;
-// Reasons of message/dropped.
-constexpr std::string_view kExpired = "expired";
-constexpr std::string_view kInboxFull = "inbox_full";
+constexpr std::string_view kExpired = "expired";  // a reason of message/dropped
 
 ItemMessage message_of(const Outgoing& message) {
     return ItemMessage{message.topic, message.client_id, message.body, message.expires_at};
@@ -82,9 +76,34 @@ void Inboxes::deliver(const Outgoing& message, const Recipient& to, std::uint64_
             std::string again;  // This wake-up stands for any that it pushes out.
             append(*to.session, WakeUp(device).message(), *woken, 0, again);
         }
+    } else if (to.session->lowered && to.qos == 0 && message.qos != 0 && !to.paced &&
+               !may_be_request(message)) {
+        deliver_lowered(*to.session, message, to);
     } else {
         push_direct(*to.session, message, to);
     }
+}
+
+// INV-inbox-order. The copy takes only from the first half of the inbox's room, because the rest
+// belongs to copies that may not be dropped.
+void Inboxes::deliver_lowered(Session& session, const Outgoing& message, const Recipient& to) {
+    const Inbox* inbox = session.inbox.get();
+    if (inbox == nullptr || inbox->cursor == inbox->tail || !session.connection.attached) {
+        push_direct(session, message, to, true);
+        return;
+    }
+    const InboxStore::Room room = store_.room(session);
+    if (room.messages <= inbox->messages + std::uint64_t{1} ||
+        room.bytes <= inbox->bytes + 2 * (kHeldBytes + message_of(message).bytes())) {
+        ++context_.out->unlogged_dropped;
+        steps::dropped(context_, message.body, steps::subscriber(session.client_id),
+                       "it is wanted only at QoS 0, and the inbox is half full");
+        return;
+    }
+    Recipient own = to;
+    own.group = {};  // No other member gets it if this one leaves.
+    std::string woken_for;
+    append(session, message, own, 0, woken_for);
 }
 
 void Inboxes::watch_burst(const Outgoing& message, const Recipient& to) {
@@ -106,7 +125,7 @@ void Inboxes::deliver_all(const Outgoing& message, const std::vector<Recipient>&
     for (const Recipient& to : recipients) {
         copies += to.durable() ? 1 : 0;
     }
-    // make_room() knows a request only by an item that holds its own message.
+    // Evictions knows a request only by an item that holds its own message.
     const bool shares = copies > 1 && !(may_be_request(message) && context_.since(kLevelOfOffers));
     const std::uint64_t body_id = shares ? items_.put_body(message_of(message), copies) : 0;
     for (const Recipient& to : recipients) {
@@ -124,8 +143,13 @@ void Inboxes::deliver_retained(Session& session, const Outgoing& message,
     if (subscription.identifier != 0) {
         to.ids.push_back(subscription.identifier);
     }
-    if (!withholds(message, to)) {
+    if (withholds(message, to)) {
+        return;
+    }
+    if (to.durable()) {
         deliver(message, to);
+    } else {
+        push_direct(session, message, to);
     }
 }
 
@@ -150,7 +174,8 @@ void Inboxes::deliver_retained_from_peer(std::uint64_t session_id, std::string_v
     }
 }
 
-void Inboxes::push_direct(Session& session, const Outgoing& message, const Recipient& to) {
+void Inboxes::push_direct(Session& session, const Outgoing& message, const Recipient& to,
+                          bool keeps_place) {
     if (!session.connection.attached || !streams_.alive(session.stream)) {
         steps::dropped(context_, message.body, steps::subscriber(session.client_id),
                        "not connected, and this message is not kept for it");
@@ -161,6 +186,7 @@ void Inboxes::push_direct(Session& session, const Outgoing& message, const Recip
     delivery.qos = to.qos;
     delivery.retain = to.retain;
     delivery.subscription_ids = to.ids;
+    delivery.keeps_place = keeps_place;
     context_.pushes.bytes += pushed_bytes(delivery);
     if (to.paced) {
         const bool was_full = page_is_full(session);
@@ -219,7 +245,7 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
         if (const auto room = store_.room(session); room.messages <= 1 || room.bytes <= bytes) {
             context_.pushes.filled_inboxes.insert(session.id);
         }
-    } else if (!always_fits && !make_room(session, bytes, item.from_event, woken_for)) {
+    } else if (!always_fits && !evictions_.make_room(session, bytes, item.from_event, woken_for)) {
         events_.copy(EventKind::kMessageDropped, session, item, message_of(message), kInboxFull);
         steps::dropped(context_, message.body, steps::subscriber(session.client_id),
                        "its inbox is full");
@@ -251,65 +277,6 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
     delivery.subscription_ids = to.ids;
     context_.pushes.bytes += pushed_bytes(delivery);
     events_.copy(EventKind::kMessageDelivered, session, item, message_of(message), {});
-}
-
-// True when the inbox can take a message of so many bytes, after evicting the oldest waiting ones.
-bool Inboxes::make_room(Session& session, std::uint64_t bytes, bool for_event,
-                        std::string& woken_for) {
-    Inbox& inbox = *session.inbox;
-    const InboxStore::Room capacity = store_.capacity(session);
-    // What is in flight stays. Nothing makes way for a message that has no room beside it.
-    if (inbox.in_flight.size() >= capacity.messages ||
-        inbox.in_flight_bytes + bytes > capacity.bytes) {
-        return false;
-    }
-    struct Oldest {
-        std::uint64_t n;
-        std::uint64_t body_id;
-        std::uint64_t bytes;
-        bool traced;
-    };
-    const std::size_t evicted_max =
-        context_.since(1) ? kEvictedMax : std::numeric_limits<std::size_t>::max();
-    std::vector<Oldest> oldest;
-    std::uint64_t freed = 0;
-    const auto fits = [&] {
-        return inbox.messages + 1 <= capacity.messages + oldest.size() &&
-               inbox.bytes + bytes <= capacity.bytes + freed;
-    };
-    if (fits()) {
-        return true;
-    }
-    store_.scan_oldest(session, [&](std::uint64_t n, std::string_view record) {
-        Item item;
-        if (decode(record, item) && !item.received) {
-            oldest.push_back(
-                Oldest{n, item.body_id, held_bytes(item, record), steps::is_traced(item)});
-            freed += oldest.back().bytes;
-            if (woken_for.empty() && item.body_id == 0 && may_be_request(item.message)) {
-                woken_for = own_device(context_, users_, session, item.message.topic);
-            }
-        }
-        return !fits() && oldest.size() < evicted_max;
-    });
-    const bool fitting = fits();
-    if (!fitting && oldest.size() < evicted_max) {
-        return false;  // nothing more that can be read
-    }
-    for (const Oldest& item : oldest) {
-        // Else one event could be the end of a whole inbox, message by message.
-        if (!for_event) {
-            events_.copy(EventKind::kMessageDropped, session, item.n, kInboxFull);
-        }
-        if (item.traced) {
-            steps::removed(context_, items_, session, item.n,
-                           "its inbox is full, and this was the oldest");
-        }
-        store_.erase(session, item.n, item.body_id, item.bytes);
-        inbox.cursor = item.n;
-    }
-    notices_.count(session, static_cast<std::uint32_t>(oldest.size()));
-    return fitting || freed >= bytes;  // above a lowered limit it may only become less
 }
 
 // Walks the inbox again for a new connection: PUBREL for what was received, then, by pump(), the
@@ -443,8 +410,9 @@ bool Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view r
     const bool expired =
         // [MQTT-4.3.3-7]
         n > inbox.pushed && message.expires_at != 0 && message.expires_at <= context_.now();
-    if (!found || expired) {
-        if (found) {
+    const bool spent = item.qos == 0 && n <= inbox.pushed;  // at most once [MQTT-4.3.1-1]
+    if (!found || expired || spent) {
+        if (found && expired) {
             events_.copy(EventKind::kMessageDropped, session, item, message, kExpired);
             steps::note(context_, message.body, steps::Kind::kExpired,
                         steps::subscriber(session.client_id), "in its inbox");
@@ -530,33 +498,40 @@ std::uint32_t Inboxes::remove_acknowledged(Session& session, std::span<const Ack
     Inbox& inbox = *session.inbox;
     auto& in_flight = inbox.in_flight;
     const bool was_full = inbox.messages > session.connection.receive_maximum;
-    std::size_t at_qos1 = 0;
+    constexpr std::uint8_t kRemoved = 0xFF;  // a mark, so that the list is moved only once
+    std::size_t below_qos2 = 0;
     auto end = in_flight.begin();
     for (const AckRange& range : ranges) {
         auto at = in_flight_at(session, range.first);
         for (; at != in_flight.end() && at->n <= range.last; ++at) {
-            if (at->qos == 0) {
+            if (at->qos == kRemoved) {
                 continue;
             }
-            DropNotices::confirmed(inbox, at->n);
-            events_.copy(EventKind::kMessageAcked, session, at->n, {});
+            if (at->qos != 0) {  // else the gateway has acknowledged it, and not the client
+                DropNotices::confirmed(inbox, at->n);
+                events_.copy(EventKind::kMessageAcked, session, at->n, {});
+            }
             store_.erase(session, at->n, at->body_id, at->bytes);
             inbox.in_flight_bytes -= at->bytes;
-            at_qos1 += at->qos == 1 ? 1 : 0;
-            at->qos = 0;  // This marks it, so that the rest of the list is moved only once.
+            below_qos2 += at->qos < 2 ? 1 : 0;
+            at->qos = kRemoved;
         }
         end = std::max(end, at);
     }
-    const auto kept =
-        std::remove_if(in_flight.begin(), end, [](const InFlight& item) { return item.qos == 0; });
+    const auto kept = std::remove_if(in_flight.begin(), end,
+                                     [](const InFlight& item) { return item.qos == kRemoved; });
     const auto freed = static_cast<std::uint32_t>(end - kept);
     in_flight.erase(kept, end);
     context_.counters().inbox.acknowledged += freed;
     if (inbox.messages == 0 && in_flight.capacity() > kPumpSlice) {
         in_flight.shrink_to_fit();
     }
+    if (session.lowered && !has_backlog(session)) {
+        session.lowered = false;
+        table_.mark(session);
+    }
     if (was_full && context_.since(kLevelOfBackpressure)) {
-        push_window::widen(session, at_qos1, context_.now());
+        push_window::widen(session, below_qos2, context_.now());
     }
     return freed;
 }

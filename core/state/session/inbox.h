@@ -10,11 +10,11 @@
 // - No item is pushed while a whole window (push_window.h) or 2 MiB are in flight. That bounds what
 //   a gateway holds for the connection.
 // - Once a session has an inbox, nothing above QoS 0 bypasses it.
+// - While a session is `lowered`, a copy at QoS 0 of a message above QoS 0 passes no other copy. It
+//   becomes an item if others wait, is pushed at most once, and evicts nothing.
 // - No item is pushed while the session waits for the CLOSE of its former owner.
 // - An item that was pushed before carries DUP and does not expire.
 // - Only the paced delivery that fills a page of retained messages is flagged as doing so.
-// - A full inbox evicts its oldest waiting items, and never those in flight. From level 16 on, a
-//   wake-up for all requests of a device does not count.
 #pragma once
 
 #include <cstdint>
@@ -25,6 +25,7 @@
 
 #include "core/state/session/drop_notices.h"
 #include "core/state/session/events.h"
+#include "core/state/session/evictions.h"
 #include "core/state/session/former_owners.h"
 #include "core/state/session/inbox_store.h"
 #include "core/state/session/recipient.h"
@@ -62,7 +63,8 @@ public:
           events_(uses.events),
           store_(uses.store),
           notices_(uses.notices),
-          users_(uses.users) {}
+          users_(uses.users),
+          evictions_(context, uses.items, uses.events, uses.store, uses.notices, uses.users) {}
 
     // Effect: reads the inbox of a session that was loaded. False: a row is damaged.
     bool load(Session& session);
@@ -113,11 +115,11 @@ private:
     [[nodiscard]] Session* receiver(std::uint64_t epoch, StreamId stream);
     // Gives the session an inbox if this entry has sent it much without one.
     void watch_burst(const Outgoing& message, const Recipient& to);
-    void push_direct(Session& session, const Outgoing& message, const Recipient& to);
+    void push_direct(Session& session, const Outgoing& message, const Recipient& to,
+                     bool keeps_place = false);
+    void deliver_lowered(Session& session, const Outgoing& message, const Recipient& to);
     void append(Session& session, const Outgoing& message, const Recipient& to,
                 std::uint64_t body_id, std::string& woken_for);
-    // `woken_for` gets the session's device if a command request for it was evicted.
-    bool make_room(Session& session, std::uint64_t bytes, bool for_event, std::string& woken_for);
     // Removes the items in flight that these ranges name, and returns how many they were.
     std::uint32_t remove_acknowledged(Session& session, std::span<const AckRange> ranges);
     // Pushes `count` waiting items at once, whether or not the work list is pushing too.
@@ -141,6 +143,7 @@ private:
     InboxStore& store_;
     DropNotices& notices_;
     const Users& users_;
+    Evictions evictions_;
     std::vector<std::uint64_t> caught_up_;
 };
 

@@ -47,8 +47,8 @@ inline std::size_t size(const Context& context, const Session& session) {
            (ahead < kAheadMin ? 0 : std::min(ahead, kAheadMax));
 }
 
-// Effect: the window widens, because the client has acknowledged `count` items at QoS 1. That of a
-// consumer of queues does not, since a gateway leases their messages only while it holds nothing.
+// Effect: the window widens, because the client has acknowledged `count` items below QoS 2. That of
+// a consumer of queues does not, since a gateway leases their messages only while it holds nothing.
 inline void widen(Session& session, std::size_t count, SetMs now) {
     if (count == 0 || has_filter_under(session, kQueuePrefix)) {
         return;
@@ -63,7 +63,7 @@ inline void widen(Session& session, std::size_t count, SetMs now) {
 // message's expiry, and binds one at QoS 2 to its session, so neither kind goes ahead.
 inline bool admit(Session& session, std::uint8_t qos, SetMs expires_at) {
     if (session.inbox->in_flight.size() < session.connection.receive_maximum ||
-        (qos == 1 && expires_at == 0)) {
+        (qos < 2 && expires_at == 0)) {
         return true;
     }
     session.pace = {};

@@ -43,21 +43,21 @@ void SessionTable::flush() {
     std::string value;
     for (const std::uint64_t id : dirty_) {
         Session* session = stored(id);
-        if (session == nullptr || !session->dirty) {
+        if (session == nullptr || !session->rows.dirty) {
             continue;
         }
         value.clear();
         encode(*session, value);
         context_.kv.put(key_of(Table::kSession, id), value);
-        session->dirty = false;
+        session->rows.dirty = false;
         lists_.update(*session);
     }
     dirty_.clear();
 }
 
 void SessionTable::mark(Session& session) {
-    if (!session.dirty) {
-        session.dirty = true;
+    if (!session.rows.dirty) {
+        session.rows.dirty = true;
         dirty_.push_back(session.id);
     }
 }

@@ -125,6 +125,9 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
     if (!is_new) {  // [MQTT-3.8.4-3]
         // Not unsubscribe_one(): other sets need not hear of it.
         index_.unlink(session, request.filter);
+        if (request.qos == 0) {
+            note_lowering(session, *same);
+        }
     }
     Subscription subscription{std::string(request.filter),
                               request.identifier,
@@ -201,6 +204,13 @@ AskedSets Subscriptions::tell(const Session& session, const Subscription& held, 
     return on;
 }
 
+void Subscriptions::note_lowering(Session& session, const Subscription& held) {
+    if (held.qos != 0 && has_backlog(session) && context_.since(kLevelOfLoweredQos)) {
+        session.lowered = true;
+        table_.mark(session);
+    }
+}
+
 void Subscriptions::write(const Session& session, const Subscription& subscription) {
     std::string value;
     encode(subscription, value);
@@ -272,6 +282,7 @@ bool Subscriptions::remove(Session& session, std::string_view filter) {
     if (held == session.subscriptions.end()) {
         return false;
     }
+    note_lowering(session, *held);
     unsubscribe_one(session, held);
     events_.subscription(EventKind::kSessionUnsubscribed, session, filter, 0);
     return true;
@@ -294,6 +305,7 @@ void Subscriptions::confirm(Session& session, std::string_view filter, std::uint
 void Subscriptions::take_back(Session& session, std::string_view filter, std::uint64_t waiting) {
     const Subscription* held = subscription_of(session, filter);
     if (held != nullptr && held->waiting == waiting) {
+        note_lowering(session, *held);
         unsubscribe_one(session, session.subscriptions.find(filter));
     }
 }

@@ -106,6 +106,8 @@ private:
     AskedSets tell(const Session& session, const Subscription& held, bool across, bool alone);
     // Returns the items that ask other sets.
     AskedSets ask_retained(const Session& session, const SubscriptionRequest& request);
+    // Call before `held` ends, or is replaced by a subscription at QoS 0.
+    void note_lowering(Session& session, const Subscription& held);
     void write(const Session& session, const Subscription& subscription);
     void unsubscribe_one(Session& session, SubscriptionSet::iterator at);
 

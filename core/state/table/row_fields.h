@@ -153,17 +153,21 @@ void fields(auto& a, flat::Is<Session> auto& v) {
     a.list("QoS 2 packet ids received and not released", v.incoming, flat::kAnyCount,
            [&](auto& id) { a.fixed("", id); });
     a.when("has begun a page", has_page, [&] { a.varint("bytes of the page", v.page_bytes); });
-    a.when("has inbox", has_inbox, [&] {
-        const bool more = v.connection.refuses_when_full || v.pace.credit != 0;
-        a.trailing("any were dropped, or more follows", v.inbox->dropped != 0 || more, [&] {
-            a.varint("messages dropped for want of room", v.inbox->dropped);
-            a.varint("of them told", v.inbox->told);
-            a.varint("told before which n (its lower half)", v.inbox->told_before);
-            a.trailing("it refuses or has a pace, from level 13", more, [&] {
-                a.boolean("its full inbox refuses", v.connection.refuses_when_full);
-                a.trailing("it has a pace", v.pace.credit != 0, [&] {
-                    a.varint("credit, in eighths of an item ahead", v.pace.credit);
-                    a.fixed("its set time, in units of 250 ms (the lower half)", v.pace.period);
+    Inbox none;  // A session that has lowered a subscription may have no inbox.
+    Inbox& inbox = v.inbox ? *v.inbox : none;
+    const bool has_pace = v.pace.credit != 0 || v.lowered;
+    const bool more = v.lowered || (has_inbox && (v.connection.refuses_when_full || has_pace));
+    a.trailing("its inbox dropped any, or more follows", inbox.dropped != 0 || more, [&] {
+        a.varint("messages dropped for want of room", inbox.dropped);
+        a.varint("of them told", inbox.told);
+        a.varint("told before which n (its lower half)", inbox.told_before);
+        a.trailing("its inbox refuses, or more follows, from level 13", more, [&] {
+            a.boolean("its full inbox refuses", v.connection.refuses_when_full);
+            a.trailing("it has a pace, or more follows", has_pace, [&] {
+                a.varint("credit, in eighths of an item ahead", v.pace.credit);
+                a.fixed("its set time, in units of 250 ms (the lower half)", v.pace.period);
+                a.trailing("it is true, from level 19", v.lowered, [&] {
+                    a.boolean("it has lowered a subscription behind a backlog", v.lowered);
                 });
             });
         });

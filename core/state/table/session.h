@@ -5,12 +5,12 @@
 // It is one record so that a part needs no map of its own, which would cost every session memory
 // and every message a lookup. Any part may read a field, but only one changes it, and that part's
 // header has the invariants:
-//   SessionTable   id, client_id, epoch, stream, nonce, connection.attached, dirty, listed
+//   SessionTable   id, client_id, epoch, stream, nonce, connection.attached, rows.dirty, listed
 //   Sessions       expiry_s, expires_at, receive_maximum, present, refuses_when_full
 //   Users          of_device, has_user, filtered
 //   SessionHolders holder, has_holder
 //   Wills          will, will_at
-//   Subscriptions  subscriptions
+//   Subscriptions  subscriptions; lowered, which Inboxes clears
 //   Incoming       incoming
 //   InboxStore     inbox, and in it tail, messages, bytes, gap, gap_end, replay_waits
 //   Replays        page_bytes, to which Inboxes adds
@@ -123,8 +123,10 @@ struct Session {
         bool direct = false;             // it was sent something at QoS 1 or 2 past an inbox
         bool refuses_when_full = false;  // as Opener has it; such a session has an inbox
     } connection{};
-    bool dirty = false;
+    // It has ended or lowered a subscription above QoS 0, and copies from before may still wait.
+    bool lowered = false;
     struct {
+        bool dirty : 1 = false;     // its record is to be written
         bool has_user : 1 = false;  // these two: by its row in Table::kUser
         bool filtered : 1 = false;
         bool has_holder : 1 = false;  // it has a row in Table::kHolder
@@ -158,6 +160,12 @@ inline std::vector<InFlight>::iterator in_flight_at(Session& session, std::uint6
 inline std::size_t sent_count(const Session& session) {
     return std::min<std::size_t>(session.inbox->in_flight.size(),
                                  session.connection.receive_maximum);
+}
+
+// False: its client has acknowledged every copy above QoS 0. Of those that have bypassed the inbox,
+// only the gateway knows that.
+inline bool has_backlog(const Session& session) {
+    return session.connection.direct || (session.inbox && session.inbox->messages != 0);
 }
 
 // Retained messages and backlogs that pass the inbox go in pages of about this size.

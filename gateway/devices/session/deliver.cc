@@ -101,13 +101,16 @@ void Outbound::ask_for_inbox(const Context& c, const Message& message, Effects& 
 }
 
 // It does not pass what waits only for the window of bytes, such as an older retained message of
-// its topic. The client has not asked for that window.
+// its topic. The client has not asked for that window. One of the inbox is never dropped, since the
+// core bounds those.
 void Outbound::deliver_qos0(Context& c, const Delivery& delivery, const Message& message,
                             const Arrival& arrival, Effects& out) {
     HeldBack* held = c.rare ? c.rare->held.get() : nullptr;
-    const bool waits = held != nullptr && (held->lacks_bytes || held->qos0_count != 0);
-    if (arrival.output_full ||
-        (waits && !delivery.paced && held->bytes > c.limits->waiting_bytes_max / 4 * 3)) {
+    const bool waits = held != nullptr && (held->lacks_bytes || held->qos0_count != 0 ||
+                                           delivery.keeps_place || delivery.n != 0);
+    if (delivery.n == 0 &&
+        (arrival.output_full ||
+         (waits && !delivery.paced && held->bytes > c.limits->waiting_bytes_max / 4 * 3))) {
         ++c.counters->deliveries_dropped_full;
         ++c.tally.dropped_qos0;
         if (!arrival.output_full) {
@@ -120,6 +123,9 @@ void Outbound::deliver_qos0(Context& c, const Delivery& delivery, const Message&
         send_held(c, arrival.now, out);
     } else {
         write_publish(c, delivery, 0, message, arrival.set_now, out);
+        if (delivery.n != 0) {
+            acknowledge(c, delivery.n, out);
+        }
     }
 }
 
@@ -321,20 +327,18 @@ void Outbound::send_waited(Context& c, const Held& one, MonoMs now, Effects& out
     // [MQTT-3.3.2-5], but what was sent once is completed.
     const bool expired =
         !one.delivery.dup && one.message.expires_at != 0 && one.message.expires_at <= set_now;
-    if (!denied && !expired) {
-        if (one.delivery.qos == 0) {
-            write_publish(c, one.delivery, 0, one.message, set_now, out);
-        } else {
-            send_numbered(c, one.delivery, one.message, {set_now, now, false}, out);
-        }
-        return;
-    }
-    ++(denied ? c.counters->denied.deliveries : c.counters->deliveries_expired);
     if (denied) {
+        ++c.counters->denied.deliveries;
         trace_loss(c, one.message.body.view(), kMayNotReceive, out);
-    } else {
+    } else if (expired) {
+        ++c.counters->deliveries_expired;
         trace_loss(c, one.message.body.view(), "while the client's window was full", out,
                    trace::StepKind::kExpired);
+    } else if (one.delivery.qos == 0) {
+        write_publish(c, one.delivery, 0, one.message, set_now, out);
+    } else {
+        send_numbered(c, one.delivery, one.message, {set_now, now, false}, out);
+        return;
     }
     if (one.delivery.n != 0) {
         acknowledge(c, one.delivery.n, out);

@@ -6,7 +6,7 @@ target_include_directories(state_rig PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(state_rig PUBLIC core_state GTest::gmock)
 
 causeway_test(core_state_test SECONDS 45
-  SOURCES bytes_test.cc session/catching_up_test.cc session/events_test.cc table/front_test.cc session/inbox_test.cc publish_test.cc table/queues_test.cc records_test.cc session/room_test.cc session/sessions_test.cc table/streams_test.cc
+  SOURCES bytes_test.cc session/catching_up_test.cc session/events_test.cc table/front_test.cc session/inbox_test.cc session/lowered_test.cc publish_test.cc table/queues_test.cc records_test.cc session/room_test.cc session/sessions_test.cc table/streams_test.cc
           table/outbox_test.cc queue/parking_test.cc session/share_test.cc shadow_search_test.cc steering_test.cc steps_test.cc storms_test.cc session/subscribe_test.cc
   DEPS core_state state_rig)
 causeway_test(core_state_random_test OPTIMIZED SECONDS 15

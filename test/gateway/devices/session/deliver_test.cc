@@ -260,6 +260,35 @@ TEST_P(DeliverEachVersion, ASlowClientLosesQos0WithACount) {
     EXPECT_EQ(device.end, End::kNone);
 }
 
+TEST_P(DeliverEachVersion, Qos0OfAnInboxIsNotDroppedAndIsAcknowledgedWhenWritten) {
+    device.output_full = true;
+    device.deliver("a", 0, 4);
+    EXPECT_EQ(taken_id(), 0);
+    EXPECT_THAT(device.take_acknowledged(), ElementsAre(4));
+}
+
+TEST_P(DeliverEachVersion, Qos0OfALoweredSubscriptionWaitsBehindWhatIsHeld) {
+    for (const bool of_inbox : {true, false}) {
+        Device slow;
+        slow.online(GetParam());
+        slow.limits.inflight_max = 1;
+        slow.deliver("a", 1, 1, "first");
+        slow.deliver("a", 1, 2, "second");
+        Delivery lowered;
+        lowered.epoch = slow.epoch;
+        lowered.n = of_inbox ? 3 : 0;
+        lowered.keeps_place = !of_inbox;
+        slow.deliver(lowered, message_of("a", "third"));
+        EXPECT_EQ(slow.take<mqtt::Publish>().payload, "first");
+        EXPECT_TRUE(slow.quiet());
+        EXPECT_THAT(slow.take_acknowledged(), IsEmpty());
+        slow.packet(mqtt::Puback{1, {}, {}});
+        EXPECT_EQ(slow.take<mqtt::Publish>().payload, "second");
+        EXPECT_EQ(slow.take<mqtt::Publish>().payload, "third");
+        EXPECT_EQ(slow.take_acknowledged().back(), of_inbox ? 3U : 1U);
+    }
+}
+
 TEST_P(DeliverEachVersion, ASlowClientWithAnInboxStays) {
     device.output_full = true;
     device.deliver("a", 1, 4);

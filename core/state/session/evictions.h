@@ -1,0 +1,44 @@
+// Makes room in a full inbox by dropping its oldest waiting items, and never those in flight. From
+// level 16 on, a wake-up for all requests of a device does not count. Apply thread only.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "core/state/session/drop_notices.h"
+#include "core/state/session/events.h"
+#include "core/state/session/inbox_store.h"
+#include "core/state/session/users.h"
+#include "core/state/table/context.h"
+#include "core/state/table/item.h"
+
+namespace causeway::state {
+
+inline constexpr std::string_view kInboxFull = "inbox_full";  // a reason of message/dropped
+
+class Evictions {
+public:
+    Evictions(Context& context, Items& items, Events& events, InboxStore& store,
+              DropNotices& notices, const Users& users)
+        : context_(context),
+          items_(items),
+          events_(events),
+          store_(store),
+          notices_(notices),
+          users_(users) {}
+
+    // True: the inbox can now take a message of so many bytes. `woken_for` gets the session's
+    // device if a command request for it was evicted.
+    bool make_room(Session& session, std::uint64_t bytes, bool for_event, std::string& woken_for);
+
+private:
+    Context& context_;
+    Items& items_;
+    Events& events_;
+    InboxStore& store_;
+    DropNotices& notices_;
+    const Users& users_;
+};
+
+}  // namespace causeway::state
