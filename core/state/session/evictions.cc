@@ -30,6 +30,7 @@ bool Evictions::make_room(Session& session, std::uint64_t bytes, bool for_event,
         std::uint64_t body_id;
         std::uint64_t bytes;
         bool traced;
+        bool at_qos0;
     };
     const std::size_t evicted_max =
         context_.since(1) ? kEvictedMax : std::numeric_limits<std::size_t>::max();
@@ -45,8 +46,8 @@ bool Evictions::make_room(Session& session, std::uint64_t bytes, bool for_event,
     store_.scan_oldest(session, [&](std::uint64_t n, std::string_view record) {
         Item item;
         if (decode(record, item) && !item.received) {
-            oldest.push_back(
-                Oldest{n, item.body_id, held_bytes(item, record), steps::is_traced(item)});
+            oldest.push_back(Oldest{n, item.body_id, held_bytes(item, record),
+                                    steps::is_traced(item), item.qos == 0});
             freed += oldest.back().bytes;
             if (woken_for.empty() && item.body_id == 0 && may_be_request(item.message)) {
                 woken_for = own_device(context_, users_, session, item.message.topic);
@@ -67,7 +68,7 @@ bool Evictions::make_room(Session& session, std::uint64_t bytes, bool for_event,
             steps::removed(context_, items_, session, item.n,
                            "its inbox is full, and this was the oldest");
         }
-        store_.erase(session, item.n, item.body_id, item.bytes);
+        store_.erase(session, item.n, item.body_id, item.bytes, item.at_qos0);
         inbox.cursor = item.n;
     }
     notices_.count(session, static_cast<std::uint32_t>(oldest.size()));

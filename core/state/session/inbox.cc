@@ -84,20 +84,18 @@ void Inboxes::deliver(const Outgoing& message, const Recipient& to, std::uint64_
     }
 }
 
-// INV-inbox-order. The copy takes only from the first half of the inbox's room, because the rest
-// belongs to copies that may not be dropped.
+// INV-inbox-order. While a former owner is awaited, what is in flight has yet to be sent again.
 void Inboxes::deliver_lowered(Session& session, const Outgoing& message, const Recipient& to) {
     const Inbox* inbox = session.inbox.get();
-    if (inbox == nullptr || inbox->cursor == inbox->tail || !session.connection.attached) {
+    if (inbox == nullptr || !session.connection.attached ||
+        (inbox->cursor == inbox->tail && !former_owners_.awaited(session.id))) {
         push_direct(session, message, to, true);
         return;
     }
-    const InboxStore::Room room = store_.room(session);
-    if (room.messages <= inbox->messages + std::uint64_t{1} ||
-        room.bytes <= inbox->bytes + 2 * (kHeldBytes + message_of(message).bytes())) {
+    if (!store_.fits_at_qos0(session, message_of(message).bytes())) {
         ++context_.out->unlogged_dropped;
         steps::dropped(context_, message.body, steps::subscriber(session.client_id),
-                       "it is wanted only at QoS 0, and the inbox is half full");
+                       "it is wanted only at QoS 0, and too many such messages wait");
         return;
     }
     Recipient own = to;
@@ -239,9 +237,9 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
     ++context_.counters().inbox.made;
     const bool is_own_request =
         is_request && !own_device(context_, users_, session, message.topic).empty();
-    const bool always_fits = is_free || store_.is_far_from_full(inbox, bytes) ||
+    const bool always_fits = is_free || to.qos == 0 || store_.is_far_from_full(inbox, bytes) ||
                              store_.fits_beyond_limits(session, bytes, is_own_request);
-    if (session.connection.refuses_when_full) {
+    if (session.connection.refuses_when_full && to.qos != 0) {
         if (const auto room = store_.room(session); room.messages <= 1 || room.bytes <= bytes) {
             context_.pushes.filled_inboxes.insert(session.id);
         }
@@ -253,7 +251,7 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
         items_.release_body(body_id);
         return;
     }
-    const std::uint64_t n = store_.append(session, record, bytes, is_wake_up);
+    const std::uint64_t n = store_.append(session, record, bytes, is_wake_up, to.qos);
     steps::note(context_, message.body, steps::Kind::kStored, steps::subscriber(session.client_id),
                 to.group);
     if (inbox.cursor + 1 != n || !window_open(session) ||
@@ -417,8 +415,8 @@ bool Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view r
             steps::note(context_, message.body, steps::Kind::kExpired,
                         steps::subscriber(session.client_id), "in its inbox");
         }
-        store_.erase(session, n, item.body_id, held_bytes(item, record));
-        ++context_.counters().inbox.expired;
+        store_.erase(session, n, item.body_id, held_bytes(item, record), item.qos == 0);
+        ++(spent ? context_.counters().inbox.acknowledged : context_.counters().inbox.expired);
         return true;
     }
     if (!push_window::admit(session, item.qos, message.expires_at)) {
@@ -511,7 +509,7 @@ std::uint32_t Inboxes::remove_acknowledged(Session& session, std::span<const Ack
                 DropNotices::confirmed(inbox, at->n);
                 events_.copy(EventKind::kMessageAcked, session, at->n, {});
             }
-            store_.erase(session, at->n, at->body_id, at->bytes);
+            store_.erase(session, at->n, at->body_id, at->bytes, at->qos == 0);
             inbox.in_flight_bytes -= at->bytes;
             below_qos2 += at->qos < 2 ? 1 : 0;
             at->qos = kRemoved;

@@ -11,7 +11,7 @@
 //   a gateway holds for the connection.
 // - Once a session has an inbox, nothing above QoS 0 bypasses it.
 // - While a session is `lowered`, a copy at QoS 0 of a message above QoS 0 passes no other copy. It
-//   becomes an item if others wait, is pushed at most once, and evicts nothing.
+//   becomes an item if others wait, is pushed at most once, and takes no other item's room.
 // - No item is pushed while the session waits for the CLOSE of its former owner.
 // - An item that was pushed before carries DUP and does not expire.
 // - Only the paced delivery that fills a page of retained messages is flagged as doing so.

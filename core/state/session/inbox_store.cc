@@ -60,7 +60,7 @@ bool is_behind(const Context& context, const Session& session) {
 }  // namespace
 
 void InboxStore::loaded(Session& session, std::uint64_t n, const Item& item, std::uint32_t bytes) {
-    add_item(session, bytes);
+    add_item(session, bytes, item.qos);
     if (item.body_id != 0) {
         items_.count_body(item.body_id);
     } else if (may_be_request(item.message) &&
@@ -121,6 +121,7 @@ void InboxStore::abandon(Session& session) {
     if (session.inbox) {
         wake_ups_.erase(wake_ups_.lower_bound({session.id, 0}),
                         wake_ups_.lower_bound({session.id + 1, 0}));
+        at_qos0_.erase(session.id);
         inboxes_messages_ -= session.inbox->messages;
         take_bytes(session, session.inbox->bytes);
     }
@@ -172,18 +173,23 @@ void InboxStore::take_bytes(Session& session, std::uint64_t bytes) {
     inboxes_bytes_ -= taken;
 }
 
-void InboxStore::add_item(Session& session, std::uint64_t bytes) {
+void InboxStore::add_item(Session& session, std::uint64_t bytes, std::uint8_t qos) {
+    if (qos == 0) {
+        Room& held = at_qos0_[session.id];
+        ++held.messages;
+        held.bytes += bytes;
+    }
     ++session.inbox->messages;
     ++inboxes_messages_;
     add_bytes(session, bytes);
 }
 
 std::uint64_t InboxStore::append(Session& session, std::string_view record, std::uint32_t bytes,
-                                 bool is_wake_up) {
+                                 bool is_wake_up, std::uint8_t qos) {
     Inbox& inbox = *session.inbox;
     const std::uint64_t n = ++inbox.tail;  // [MQTT-4.6.0-5] [MQTT-4.6.0-6]
     context_.kv.append(ItemKey(session.id, n).view(), record);
-    add_item(session, bytes);
+    add_item(session, bytes, qos);
     if (is_wake_up) {
         wake_ups_[{session.id, n}] = bytes;
     }
@@ -216,8 +222,15 @@ std::uint32_t InboxStore::keep_marker(Session& session, const InFlight& item) {
 }
 
 void InboxStore::erase(Session& session, std::uint64_t n, std::uint64_t body_id,
-                       std::uint64_t bytes) {
+                       std::uint64_t bytes, bool at_qos0) {
     Inbox& inbox = *session.inbox;
+    if (at_qos0) {
+        Room& held = at_qos0_[session.id];
+        held.bytes -= bytes;
+        if (--held.messages == 0) {
+            at_qos0_.erase(session.id);
+        }
+    }
     items_.erase(session.id, n);
     items_.release_body(body_id);
     if (!wake_ups_.empty()) {
@@ -303,8 +316,21 @@ std::uint64_t InboxStore::full_percent(std::uint64_t messages, std::uint64_t byt
                      percent_full(messages, limits.inbox.messages_max)});
 }
 
+InboxStore::Room InboxStore::held_at_qos0(const Session& session) const {
+    const auto found = at_qos0_.find(session.id);
+    return found == at_qos0_.end() ? Room{} : found->second;
+}
+
+bool InboxStore::fits_at_qos0(const Session& session, std::uint64_t bytes) const {
+    const Room held = held_at_qos0(session);
+    return held.messages < context_.meta.limits.inbox.messages_max / 8 &&
+           held.bytes + bytes <= bytes_allowed(session) / 8;
+}
+
 InboxStore::Room InboxStore::capacity(const Session& session) const {
-    Room all{context_.meta.limits.inbox.messages_max, bytes_allowed(session)};
+    Room all = held_at_qos0(session);
+    all.messages += context_.meta.limits.inbox.messages_max;
+    all.bytes += bytes_allowed(session);
     if (!wake_ups_.empty() && context_.since(kLevelOfFreeWakeUps)) {
         for (auto at = wake_ups_.lower_bound({session.id, 0});
              at != wake_ups_.end() && at->first.first == session.id; ++at) {

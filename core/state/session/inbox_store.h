@@ -46,12 +46,13 @@ public:
 
     // Returns the number of the new item. `bytes`: its held_bytes().
     std::uint64_t append(Session& session, std::string_view record, std::uint32_t bytes,
-                         bool is_wake_up);
+                         bool is_wake_up, std::uint8_t qos);
     // Whether the last item is a WakeUp with this topic, and has not been pushed.
     [[nodiscard]] bool ends_with_wake_up(const Session& session, std::string_view topic) const;
     // Effect: replaces the item by a marker that PUBREC was applied. Returns the marker's bytes.
     std::uint32_t keep_marker(Session& session, const InFlight& item);
-    void erase(Session& session, std::uint64_t n, std::uint64_t body_id, std::uint64_t bytes);
+    void erase(Session& session, std::uint64_t n, std::uint64_t body_id, std::uint64_t bytes,
+               bool at_qos0 = false);
     // Visits the items after the number `after`, as Items::scan() does.
     void scan(const Session& session, std::uint64_t after, Items::Visitor visitor) const;
     // The same after the cursor, for a visitor that mostly stops at the first.
@@ -65,7 +66,8 @@ public:
         std::uint64_t messages = 0;
         std::uint64_t bytes = 0;
     };
-    // What the session's inbox may hold now. From level 16 on its wake-ups come on top.
+    // What the session's inbox may hold now. Its items at QoS 0 come on top, and from level 16 on
+    // so do its wake-ups.
     [[nodiscard]] Room capacity(const Session& session) const;
     // True: a message of so many bytes fits. False: capacity() decides.
     [[nodiscard]] bool is_far_from_full(const Inbox& inbox, std::uint64_t bytes) const {
@@ -77,6 +79,8 @@ public:
     // device.
     [[nodiscard]] bool fits_beyond_limits(const Session& session, std::uint64_t bytes,
                                           bool is_own_request) const;
+    // Whether one more item at QoS 0 fits. Those may have an eighth of the limits, on top of them.
+    [[nodiscard]] bool fits_at_qos0(const Session& session, std::uint64_t bytes) const;
     // What the session's inbox can take without dropping anything.
     [[nodiscard]] Room room(const Session& session) const;
     // Whether the session's inbox is too full for more retained messages.
@@ -98,7 +102,8 @@ private:
     [[nodiscard]] std::uint64_t bytes_allowed(const Session& session) const;
     void add_bytes(Session& session, std::uint64_t bytes);
     void take_bytes(Session& session, std::uint64_t bytes);
-    void add_item(Session& session, std::uint64_t bytes);
+    void add_item(Session& session, std::uint64_t bytes, std::uint8_t qos);
+    [[nodiscard]] Room held_at_qos0(const Session& session) const;
 
     Context& context_;
     SessionTable& table_;
@@ -106,6 +111,8 @@ private:
     WorkList& work_;
     // The bytes of each wake-up, by its session's id and its number.
     absl::btree_map<std::pair<std::uint64_t, std::uint64_t>, std::uint32_t> wake_ups_;
+    // What the items at QoS 0 take together, by the id of each session that has any.
+    absl::btree_map<std::uint64_t, Room> at_qos0_;
     std::uint64_t inboxes_messages_ = 0;
     std::uint64_t inboxes_bytes_ = 0;
 };

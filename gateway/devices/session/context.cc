@@ -10,10 +10,11 @@ using mqtt::ReasonCode;
 using mqtt::Version;
 
 bool Extras::idle() const {
-    return aliases.empty() && sent_aliases.empty() && held == nullptr && subscribes.empty() &&
-           unsubscribes.empty() && consumer == nullptr && shared.empty() && receiving.empty() &&
-           assigned_client_id.empty() && auth_method.empty() && exchange == nullptr &&
-           paid.latest_ns() == 0 && traced.empty() && dropped_will == nullptr;
+    return unread.empty() && aliases.empty() && sent_aliases.empty() && held == nullptr &&
+           subscribes.empty() && unsubscribes.empty() && consumer == nullptr && shared.empty() &&
+           receiving.empty() && assigned_client_id.empty() && auth_method.empty() &&
+           exchange == nullptr && paid.latest_ns() == 0 && traced.empty() &&
+           dropped_will == nullptr;
 }
 
 Extras& Context::extras() {

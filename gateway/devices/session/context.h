@@ -123,6 +123,7 @@ struct Extras {
     std::vector<std::string> aliases;       // the client's topic aliases, by alias - 1
     std::vector<std::string> sent_aliases;  // the hub's topic aliases for the client
     std::unique_ptr<HeldBack> held;         // null: nothing waits
+    std::vector<std::uint64_t> unread;      // inbox numbers at QoS 0 that found the output full
     std::vector<PendingFilters> subscribes;
     std::vector<PendingFilters> unsubscribes;
     std::unique_ptr<Consumer> consumer;

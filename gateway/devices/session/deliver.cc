@@ -3,6 +3,7 @@
 // session with an inbox, the connection's own for one without. If a session gets its inbox later,
 // the inbox's numbers continue the connection's own. No other gateway will see such a session.
 #include <algorithm>
+#include <utility>
 
 #include "core/base/seeded_bug.h"
 #include "core/message/body.h"
@@ -101,10 +102,13 @@ void Outbound::ask_for_inbox(const Context& c, const Message& message, Effects& 
 }
 
 // It does not pass what waits only for the window of bytes, such as an older retained message of
-// its topic. The client has not asked for that window. One of the inbox is never dropped, since the
-// core bounds those.
+// its topic. The client has not asked for that window. One of the inbox is never dropped. While
+// the output is full it stays unacknowledged instead, which closes the core's window.
 void Outbound::deliver_qos0(Context& c, const Delivery& delivery, const Message& message,
                             const Arrival& arrival, Effects& out) {
+    if (c.rare && !c.rare->unread.empty() && !arrival.output_full && !delivery.paced) {
+        on_drained(c, out);  // Under a flood of QoS 0 the output never runs empty.
+    }
     HeldBack* held = c.rare ? c.rare->held.get() : nullptr;
     const bool waits = held != nullptr && (held->lacks_bytes || held->qos0_count != 0 ||
                                            delivery.keeps_place || delivery.n != 0);
@@ -123,9 +127,21 @@ void Outbound::deliver_qos0(Context& c, const Delivery& delivery, const Message&
         send_held(c, arrival.now, out);
     } else {
         write_publish(c, delivery, 0, message, arrival.set_now, out);
-        if (delivery.n != 0) {
+        if (delivery.n != 0 && !arrival.output_full) {
             acknowledge(c, delivery.n, out);
+        } else if (delivery.n != 0) {
+            c.extras().unread.push_back(delivery.n);
+            c.turn.end_page();  // The driver then watches the output.
         }
+    }
+}
+
+void Outbound::on_drained(Context& c, Effects& out) {
+    if (c.rare) {
+        for (const std::uint64_t n : std::exchange(c.rare->unread, {})) {
+            acknowledge(c, n, out);
+        }
+        c.drop_idle_extras();
     }
 }
 

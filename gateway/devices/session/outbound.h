@@ -51,6 +51,8 @@ public:
     void noted(Context& c, std::uint64_t n, ResultCode code, Effects& out);
     // The device's set has answered the query for the first held placeholder (offers.h).
     void offered(Context& c, std::string_view detail, MonoMs now, Effects& out);
+    // The output has room again.
+    void on_drained(Context& c, Effects& out);
     void limit_inflight(Context& c, std::uint32_t bytes_max);
     void allow_aliases(std::uint16_t count) { client_alias_maximum_ = count; }
     void end() { in_flight_ = {}; }

@@ -208,6 +208,7 @@ bool Turn::ask_next_page(Context& c, std::size_t unsent_bytes, Effects& out) {
         return false;
     }
     page_ended_ = false;
+    c.outbound.on_drained(c, out);
     c.submit(make_token(Ticket::kNextPage, 0), NextPage{c.epoch}, {}, out);
     return true;
 }

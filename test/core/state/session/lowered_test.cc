@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gmock/gmock.h>
@@ -111,16 +112,41 @@ TEST_P(Lowered, ACopyIsPushedAtMostOnceAndNotKeptWhileOffline) {  // [MQTT-4.3.1
     EXPECT_THAT(rig.delivered(stream), ElementsAre("1 n4 q0 t=4"));
 }
 
-TEST_P(Lowered, CopiesLeaveHalfOfTheInboxAndEvictNothing) {
+TEST_P(Lowered, CopiesHaveAnEighthOnTopOfTheInboxsLimit) {
     fall_behind();
-    set_limits(kLevel, 10);
+    set_limits(kLevel, 40);
     rig.subscribe(stream, epoch, "t", 0);
     for (int i = 0; i < 20; ++i) {
         EXPECT_THAT(publish("more"), IsEmpty());
     }
     EXPECT_EQ(rig.out().unlogged_dropped, 1U);
-    EXPECT_EQ(rig.statistics().inbox_messages, 5U);
+    EXPECT_EQ(rig.statistics().inbox_messages, 2U + 5U);
+    rig.subscribe(stream, epoch, "u", 1);
+    for (int i = 0; i < 38; ++i) {
+        rig.publish("u", "kept");
+    }
     EXPECT_EQ(rig.counters().inbox.evicted, 0U);
+    for (std::uint64_t n = 1; n <= 7; ++n) {
+        acknowledge(n);
+    }
+    for (int i = 0; i < 3; ++i) {
+        rig.publish("u", "beyond");
+    }
+    EXPECT_EQ(rig.statistics().inbox_messages, 40U) << "their room has gone with them";
+}
+
+TEST_P(Lowered, ACopyWaitsWhileTheFormerOwnerMayStillAcknowledge) {
+    set_limits(kLevel);
+    connect(10);
+    rig.subscribe(stream, epoch, "t", 1);
+    publish("1");
+    rig.subscribe(stream, epoch, "t", 0);
+    const StreamId former = std::exchange(stream, rig.hello(2));
+    const std::uint64_t former_epoch = epoch;
+    connect(10);
+    EXPECT_THAT(publish("2"), IsEmpty());
+    rig.close(former, former_epoch);
+    EXPECT_THAT(rig.delivered(stream), ElementsAre("1 n1 q1 t=1 dup", "1 n2 q0 t=2"));
 }
 
 TEST_P(Lowered, WithoutAnInboxTheGatewayKeepsTheOrder) {

@@ -260,11 +260,23 @@ TEST_P(DeliverEachVersion, ASlowClientLosesQos0WithACount) {
     EXPECT_EQ(device.end, End::kNone);
 }
 
-TEST_P(DeliverEachVersion, Qos0OfAnInboxIsNotDroppedAndIsAcknowledgedWhenWritten) {
+TEST_P(DeliverEachVersion, Qos0OfAnInboxIsAcknowledgedOnlyWhileTheClientReads) {
+    device.deliver("a", 0, 3);
+    EXPECT_EQ(taken_id(), 0);
+    EXPECT_THAT(device.take_acknowledged(), ElementsAre(3));
     device.output_full = true;
     device.deliver("a", 0, 4);
-    EXPECT_EQ(taken_id(), 0);
-    EXPECT_THAT(device.take_acknowledged(), ElementsAre(4));
+    EXPECT_EQ(taken_id(), 0) << "it is not dropped";
+    EXPECT_THAT(device.take_acknowledged(), IsEmpty());
+    Effects out;
+    EXPECT_FALSE(device.session.ask_next_page(8U << 20, out));
+    ASSERT_TRUE(device.session.ask_next_page(0, out));
+    ASSERT_EQ(out.acknowledged.size(), 1U);
+    EXPECT_EQ(out.acknowledged[0].range.first, 4U);
+    device.deliver("a", 0, 5);
+    device.output_full = false;
+    device.deliver("flood", 0);
+    EXPECT_THAT(device.take_acknowledged(), ElementsAre(5));
 }
 
 TEST_P(DeliverEachVersion, Qos0OfALoweredSubscriptionWaitsBehindWhatIsHeld) {
