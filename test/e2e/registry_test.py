@@ -563,9 +563,10 @@ def test_a_device_registers_once():
     assert register(node(1), "none", "b1", secret)[0] == 401
     assert register(node(1), "bulb", "b1", secret, at=time.time() - 3600)[0] == 401
     assert register(node(1), "bulb", "b1", secret, host="other.example")[0] == 401
-    status, answer = register(node(1), "bulb", "b1", secret, nonce="7")
+    signed_at = time.time()  # With another timestamp, the second request would be no replay.
+    status, answer = register(node(1), "bulb", "b1", secret, nonce="7", at=signed_at)
     assert status == 201 and len(answer["secret"]) >= 32, (status, answer)
-    assert register(node(1), "bulb", "b1", secret, nonce="7")[0] == 401, "replayed"
+    assert register(node(1), "bulb", "b1", secret, nonce="7", at=signed_at)[0] == 401, "replayed"
     assert register(node(2), "bulb", "b1", secret)[0] == 409, "once, on whichever node"
     assert answer["secret"] not in json.dumps(good(node(1), "GET", "/v1/devices/bulb/b1"))
     # Created, if the product says so; and an operator's word goes first.
