@@ -111,9 +111,7 @@ public:
             return;
         }
         if (passed_ == sets_.size()) {
-            request_->perform(id_, shadow::SteerJob{JobAction::kStart}, [self](shadow::Answer job) {
-                self->request_->answer({self->status_, std::move(job.json)});
-            });
+            start();
             return;
         }
         api.sets.submitter.records()->read(sets_[passed_], page_,
@@ -125,6 +123,14 @@ private:
         return device.enabled && std::ranges::count_if(device.tags, [this](const auto& tag) {
                                      return tags_.value(tag.first, Json()) == tag.second;
                                  }) == std::ssize(tags_);
+    }
+
+    // A job that is past choosing stays as it is, and is shown.
+    void start() {
+        request_->perform(id_, shadow::SteerJob{JobAction::kStart},
+                          [self = shared_from_this()](shadow::Answer job) {
+                              self->request_->answer({self->status_, std::move(job.json)});
+                          });
     }
 
     // It is most likely a mistake, which must neither pass for success nor use up the name.
@@ -165,9 +171,12 @@ private:
             go_on();
         } else {
             has_devices_ = true;
-            request_->perform(
-                id_, std::move(chosen),
-                [self = shared_from_this()](const shadow::Answer&) { self->go_on(); });
+            // A conflict means that another request has ended the choosing, such as an earlier try.
+            request_->takes_conflict = true;
+            request_->perform(id_, std::move(chosen),
+                              [self = shared_from_this()](const shadow::Answer& answer) {
+                                  answer.status == 409 ? self->start() : self->go_on();
+                              });
         }
     }
 

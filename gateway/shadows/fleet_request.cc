@@ -110,7 +110,8 @@ bool FleetRequest::take(Called<shadow::Answer> given, Then& then) {
     }
     if (!given) {
         refuse(Error::of(given.error(), kLevelOfShadows));
-    } else if (then == nullptr || given->status >= 400) {
+    } else if (then == nullptr ||
+               (given->status >= 400 && !(given->status == 409 && takes_conflict))) {
         answer(std::move(*given));
     } else {
         then(std::move(*given));

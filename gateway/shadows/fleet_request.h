@@ -42,6 +42,7 @@ public:
     FleetApi& api;
     std::string subject;                                     // as in shadow::Request
     std::vector<std::pair<std::string, std::string>> notes;  // of a success, for the audit log
+    bool takes_conflict = false;  // An answer with 409 goes to `then`, too.
 
 private:
     void submit(std::string command, bool takes_space, Then then);

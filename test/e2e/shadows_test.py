@@ -231,6 +231,18 @@ def test_a_paused_job_is_kept_from_devices_that_return():
         wait_until("both are counted", lambda: hub.read("/v1/jobs/j")["devices"]["cancelled"] == 2)
 
 
+def test_a_job_that_is_started_twice_at_once_is_one_job():
+    with fleet() as hub, concurrent.futures.ThreadPoolExecutor(8) as pool:
+        for path in (f"/v1/jobs/j{number}" for number in range(20)):
+            def start(try_number, path=path):
+                time.sleep(try_number / 1000)  # Each try meets another step of the first.
+                return hub.send("PUT", path, {"product": "thermo", "command": "update"})
+            answers = list(pool.map(start, range(8)))
+            assert sorted(status for status, _ in answers) == [200] * 7 + [201], answers
+            assert {(job["state"], job["devices"]["all"]) for _, job in answers} == {("running", 2)}, answers
+            assert hub.post(f"{path}/cancel", {})[0] == 200
+
+
 def test_who_waits_for_an_outcome_hears_of_a_stop():
     with fleet() as hub, concurrent.futures.ThreadPoolExecutor(1) as pool:
         calling = pool.submit(hub.post, f"{D1}/commands", {"name": "c", "id": "c", "wait_s": 30})
