@@ -87,7 +87,11 @@ void Control::on_tick() {
 
 void Control::end_turn() {
     group_.drain();
-    settle_awaited();
+    // A leader has all that was committed once it has applied its own log.
+    const auto needed = group_.serving() ? std::optional(group_.replica()->raft().log().last())
+                        : leader()       ? std::optional(behind_)
+                                         : std::nullopt;
+    waits_.settle(needed, [this](NodeId from) { fetch(from); });
 }
 
 // A later level comes into force only when every node has marked it. The first is in force at once.

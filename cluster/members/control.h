@@ -24,6 +24,7 @@
 #include "cluster/members/control_leader.h"
 #include "cluster/members/founding.h"
 #include "cluster/members/split_coordinator.h"
+#include "cluster/members/state_waits.h"
 #include "cluster/sets/core.h"
 
 namespace causeway::node {
@@ -71,6 +72,7 @@ public:
     [[nodiscard]] ControlGroup& group() { return group_; }
     [[nodiscard]] Calls& calls() { return calls_; }
     [[nodiscard]] Founding& founding() { return founding_; }
+    [[nodiscard]] StateWaits& waits() { return waits_; }
     [[nodiscard]] const control::Model& model() const { return group_.model(); }
     // Effect: what the disk held is known, and who may lead is settled. Once, before any event.
     void begin();
@@ -87,7 +89,7 @@ public:
     // Nothing waits for a tick, so one with each ping is enough.
     [[nodiscard]] bool rests() const {
         return group_.replica() == nullptr && calls_.empty() && proposals_.empty() &&
-               awaited_.empty();
+               waits_.empty();
     }
     // Effect: `take` gets what this node says of itself, once its lanes have answered.
     void own_report(absl::AnyInvocable<void(NodeReport)> take);
@@ -149,13 +151,6 @@ private:
         MonoMs until = 0;
         bool under_way = false;
     };
-    // Somebody waits until the state here has reached `index`, as that of `from` has.
-    struct Awaited {
-        Index index;
-        NodeId from;
-        MonoMs since = 0;
-        absl::AnyInvocable<void(bool known)> done;
-    };
 
     [[nodiscard]] MonoMs now() const { return clock_.mono_ms(); }
     [[nodiscard]] std::uint32_t level_of(NodeId node) const;
@@ -175,8 +170,6 @@ private:
     void decide(const control::Command& command, ControlGroup::Done done);
     void spread(Index index, absl::AnyInvocable<void()> done);
     void on_await(std::uint64_t connection, NodeId from, const wire::Call& call);
-    void await(Index index, NodeId from, absl::AnyInvocable<void(bool known)> done);
-    void settle_awaited();
     void on_join(std::uint64_t connection, std::string_view name, std::uint64_t uuid,
                  const wire::Call& call);
     void reply(std::uint64_t connection, std::uint64_t id, const Answer& answer);
@@ -215,7 +208,7 @@ private:
     MonoMs nudged_at_ = 0;
     std::map<std::uint64_t, Proposal> proposals_;
     std::uint64_t next_proposal_ = 1;
-    std::vector<Awaited> awaited_;
+    StateWaits waits_{options_.self, group_, clock_};
 };
 
 }  // namespace causeway::node

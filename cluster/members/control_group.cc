@@ -11,9 +11,6 @@
 namespace causeway::node {
 namespace {
 
-// The state is saved, and the log compacted behind it, after so many entries or so long.
-constexpr std::uint64_t kSaveEntries = 256;
-constexpr MonoMs kSaveMs = 60'000;
 // Entries kept for replicas that were away.
 constexpr std::uint64_t kKeptEntries = 1'000;
 constexpr std::size_t kProposalsMax = 1'024;
@@ -39,8 +36,7 @@ void ControlGroup::hold(const replica::ReplicaOptions& options, const raft::Star
                         const raft::LogReader& reader, control::Machine machine) {
     machine_ = std::move(machine);
     saved_ = machine_.model().applied;
-    saved_cluster_ = !machine_.model().cluster_id.empty();
-    saved_level_ = machine_.model().level_required;
+    schedule_ = SaveSchedule(machine_.model());
     replica_ = std::make_unique<replica::Replica>(options, start, reader, *this);
     // A program that cannot read the control state is refused its link.
     snapshots_ = std::make_unique<SnapshotExchange>(*replica_, snapshot_store_, ports_,
@@ -105,14 +101,7 @@ void ControlGroup::tick() {
     }
     replica_->tick();
     snapshots_->tick(clock_.mono_ms());
-    const Index applied = machine_.model().applied;
-    // At once that there is a cluster: a node that starts again need not wait to hear of it.
-    const bool first = !saved_cluster_ && !machine_.model().cluster_id.empty();
-    // And that a level is required: the image is what keeps the oldest programs from starting.
-    const bool raised = machine_.model().level_required > saved_level_;
-    const bool many = applied.value() >= saved_.value() + kSaveEntries;
-    const bool old = changed_at_ != 0 && clock_.mono_ms() - changed_at_ >= kSaveMs;
-    if (applied > saved_ && !saving_ && !to_install_ && (first || raised || many || old)) {
+    if (!saving_ && !to_install_ && schedule_.is_due(machine_.model(), saved_, clock_.mono_ms())) {
         save("");
     }
 }
@@ -161,7 +150,7 @@ bool ControlGroup::apply_committed() {
                     keys != agreement_in(machine_.model()) ||
                     role != machine_.model().campus.role ||
                     paused != control::paused_sinks(machine_.model().documents);
-    changed_at_ = changed_at_ == 0 ? clock_.mono_ms() : changed_at_;
+    schedule_.on_applied(clock_.mono_ms());
     publish(machine_);
     return true;
 }
@@ -209,9 +198,7 @@ void ControlGroup::on_role(GroupId, bool serving) {
 
 void ControlGroup::save(std::string origin) {
     saving_ = true;
-    saved_cluster_ = !machine_.model().cluster_id.empty();
-    changed_at_ = 0;
-    saved_level_ = machine_.model().level_required;
+    schedule_.on_saving(machine_.model(), clock_.mono_ms());
     save_at_once_ = false;
     control_.save_control(
         ControlImage{true, machine_.model().applied, std::move(origin), machine_.snapshot()});

@@ -20,6 +20,7 @@
 #include "cluster/members/control_image.h"
 #include "cluster/members/control_snapshots.h"
 #include "cluster/members/report.h"
+#include "cluster/members/save_schedule.h"
 #include "cluster/sets/ports.h"
 #include "cluster/sets/recovery.h"
 #include "cluster/sets/snapshot_exchange.h"
@@ -133,9 +134,7 @@ private:
     bool saving_ = false;
     bool save_at_once_ = false;
     Index saved_;
-    bool saved_cluster_ = false;     // what is saved says that there is a cluster
-    std::uint32_t saved_level_ = 0;  // required by the image that was last given to the disk
-    MonoMs changed_at_ = 0;          // 0: everything is saved
+    SaveSchedule schedule_;
 
     ControlSnapshots snapshot_store_{machine_};
     std::unique_ptr<SnapshotExchange> snapshots_;   // null when replica_ is

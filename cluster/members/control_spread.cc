@@ -12,11 +12,6 @@
 namespace causeway::node {
 namespace {
 
-constexpr MonoMs kSpreadMs = 1'000;
-// So long a replica leaves it to its log to bring the change; then it asks for the whole state.
-constexpr MonoMs kByLogMs = 200;
-constexpr std::size_t kAwaitedMax = 2'048;
-
 // Not changes of who belongs: a node that is removed would lose its links before its answer.
 bool is_awaited_everywhere(const control::Command& command) {
     return std::holds_alternative<control::PutDocument>(command) ||
@@ -93,7 +88,7 @@ void Control::spread(Index index, absl::AnyInvocable<void()> done) {
                         [one_less](bool known, std::string_view) { one_less(known); });
         }
     }
-    await(index, options_.self, one_less);
+    waits_.await(index, options_.self, one_less);
 }
 
 void Control::on_await(std::uint64_t connection, NodeId from, const wire::Call& call) {
@@ -102,32 +97,9 @@ void Control::on_await(std::uint64_t connection, NodeId from, const wire::Call& 
         control_.reply(connection, wire::Reply{call.id, false, "a malformed index"});
         return;
     }
-    await(awaited.index, from, [this, connection, id = call.id](bool known) {
+    waits_.await(awaited.index, from, [this, connection, id = call.id](bool known) {
         control_.reply(connection, wire::Reply{id, known, known ? "" : "not known here yet"});
     });
-}
-
-void Control::await(Index index, NodeId from, absl::AnyInvocable<void(bool known)> done) {
-    if (awaited_.size() >= kAwaitedMax) {
-        done(false);
-        return;
-    }
-    awaited_.push_back(Awaited{index, from, now(), std::move(done)});
-}
-
-void Control::settle_awaited() {
-    for (Awaited& one : std::exchange(awaited_, {})) {
-        const bool known = model().applied >= one.index;
-        const MonoMs waited = now() - one.since;
-        if (known || waited >= kSpreadMs) {
-            one.done(known);
-            continue;
-        }
-        if (one.from != options_.self && (group_.replica() == nullptr || waited >= kByLogMs)) {
-            fetch(one.from);
-        }
-        awaited_.push_back(std::move(one));
-    }
 }
 
 }  // namespace causeway::node

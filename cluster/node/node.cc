@@ -221,7 +221,8 @@ void Node::watch_rules(io::Loop& loop, absl::AnyInvocable<void(control::RuleVers
         });
 }
 
-void Node::watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocuments)> take) {
+void Node::watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocuments)> take,
+                           absl::AnyInvocable<void()> caught_up) {
     auto opened = [ring = runtime_->data.options().keys,
                    take = std::move(take)](SharedDocuments stored) mutable {
         take(with_open_secrets(*ring, std::move(stored)));
@@ -234,6 +235,11 @@ void Node::watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocumen
             tell(SharedDocuments(model, &model->documents));
         }
     });
+    if (caught_up) {
+        runtime_->loop.post([this, done = on_loop(loop, std::move(caught_up))]() mutable {
+            runtime_->host.control().waits().await_leader(std::move(done));
+        });
+    }
 }
 
 void Node::watch_sets(io::Loop& loop, absl::AnyInvocable<void(const std::vector<GroupId>&)> take) {

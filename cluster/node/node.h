@@ -289,9 +289,11 @@ public:
     void watch_rules(io::Loop& loop, absl::AnyInvocable<void(control::RuleVersion)> take);
     // Effect: `take` is called on `loop` with the documents of the cluster, now and whenever one is
     // changed; what this node knew when it stopped is known at once, also without a leader. Many
-    // watchers; before they are destroyed, the node must have stopped.
+    // watchers; before they are destroyed, the node must have stopped. One watcher may pass
+    // `caught_up`, which is called when it has the documents of the leader, or after 5 s.
     using SharedDocuments = std::shared_ptr<const control::Documents>;
-    void watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocuments)> take);
+    void watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocuments)> take,
+                         absl::AnyInvocable<void()> caught_up = nullptr);
     // Effect: `take` is called on `loop` with the cluster's format level, now and whenever it
     // rises.
     void watch_level(io::Loop& loop, absl::AnyInvocable<void(std::uint32_t)> take);

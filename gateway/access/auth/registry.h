@@ -49,6 +49,8 @@ struct Catalogue {
     std::vector<Ban> bans;
     absl::btree_map<std::string, std::shared_ptr<const Quota>, std::less<>> quotas;  // by owner
     std::uint32_t level = kLevel;  // the format level of the cluster
+    // The node has just started, and may have missed changes. Bans hold, but nobody can log in.
+    bool is_provisional = false;
 
     [[nodiscard]] std::shared_ptr<const Product> product(std::string_view name) const {
         const auto found = products.find(name);

@@ -116,7 +116,8 @@ Verdict Authenticator::step(std::uint64_t nonce, const std::shared_ptr<Attempt>&
             return std::move(*verdict);
         }
     }
-    if (registry_ == nullptr || registry_->catalogue() == nullptr) {
+    if (registry_ == nullptr || registry_->catalogue() == nullptr ||
+        registry_->catalogue()->is_provisional) {
         return deny(Denial::kUnavailable, presented, {});
     }
     if (auto verdict = ask_callback(nonce, attempt, presented, listener)) {

@@ -40,7 +40,7 @@ public:
         virtual ~Host() = default;
         // Effect: new connections are let in, or stay in the lobby, as they do at first.
         virtual void set_accepting(bool accepting) = 0;
-        [[nodiscard]] virtual bool core_available() const = 0;
+        [[nodiscard]] virtual bool core_available() = 0;
         // Whether so many CONNECTs wait for the core that more would only time out.
         [[nodiscard]] virtual bool core_crowded() const = 0;
         [[nodiscard]] virtual bool is_open(std::uint64_t nonce) const = 0;

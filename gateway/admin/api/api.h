@@ -92,8 +92,11 @@ public:
     [[nodiscard]] std::uint16_t port() const { return server_->port(); }
     // Of the listener devices register at; 0: there is none.
     [[nodiscard]] std::uint16_t registration_port() const;
-    // Every set can be reached from here.
-    [[nodiscard]] bool available() const { return submitter_->all_available(); }
+    // Every set can be reached from here, and callers can log in.
+    [[nodiscard]] bool available() const {
+        return submitter_->all_available() && !awaits_control_group();
+    }
+    [[nodiscard]] bool awaits_control_group() const { return parts_.directory.is_provisional(); }
     // Effect: new connections get these; those that are there end. Null: as it was.
     void set_tls(std::shared_ptr<ssl_ctx_st> api, std::shared_ptr<ssl_ctx_st> registration);
 

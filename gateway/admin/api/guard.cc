@@ -85,6 +85,8 @@ tl::expected<access::Principal, Guard::Refusal> by_loopback(const AccessOptions&
     return access::Principal{"loopback", access::Role::kAdmin, {}, {}};
 }
 
+Guard::Refusal not_yet() { return {503, "the control group has not spoken yet: try again", ""}; }
+
 audit::Event event_of(const io::HttpRequest& request, std::string who, std::string_view peer) {
     audit::Event event;
     event.who = std::move(who);
@@ -155,7 +157,7 @@ tl::expected<access::Principal, Guard::Refusal> Guard::by_token(std::string_view
     }
     const auto tokens = directory_.shared_tokens();
     if (tokens == nullptr) {
-        return tl::unexpected(Refusal{503, "the control group has not spoken yet: try again", ""});
+        return tl::unexpected(not_yet());
     }
     if (const access::Token* token = tokens->find(text, now_s())) {
         return access::principal_of(*token);
@@ -183,6 +185,9 @@ tl::expected<access::Principal, Guard::Refusal> Guard::identify(const io::HttpRe
                 Refusal{403, "the cookie counts only with the console's own Origin", "", true});
         }
         return by_token(sign_in->token);
+    }
+    if (request.header("Cookie") && directory_.is_provisional()) {  // A 401 would sign it out.
+        return tl::unexpected(not_yet());
     }
     return by_loopback(options_, request, peer);
 }
@@ -406,7 +411,9 @@ std::string Guard::quota_in_words(const access::Principal& who) const {
 }
 
 std::string Guard::holder_for(const access::Principal& who) const {
-    const bool known = directory_.shared_tokens() != nullptr;  // and with them the level
+    // The level comes with the documents.
+    const bool known =
+        directory_.shared_catalogue()->is_provisional || directory_.shared_tokens() != nullptr;
     return known && directory_.shared_catalogue()->level >= kLevelOfOwners
                ? owner_for_caller(who.id)
                : std::string();

@@ -85,8 +85,9 @@ void RegisterApi::handle(Call& call) {
         return;
     }
     const Json json = parse_json(request.body);
-    if (!directory_.catalogue() || !json.is_object()) {
-        responder.respond(directory_.catalogue()
+    const bool knows_products = directory_.catalogue() && !directory_.is_provisional();
+    if (!knows_products || !json.is_object()) {
+        responder.respond(knows_products
                               ? error(400, "the body must be a JSON object")
                               : error(503, "the control group has not spoken yet: try again"));
         return;

@@ -125,8 +125,17 @@ void Directory::set_level(std::uint32_t level) {
     }
 }
 
+io::Task Directory::make_provisional() {
+    provisional_ = true;
+    return [this] {
+        provisional_ = false;
+        set_level(level_);  // Hands the catalogue out anew.
+    };
+}
+
 void Directory::hand_out(std::shared_ptr<auth::Catalogue> catalogue) {
     catalogue->level = level_;
+    catalogue->is_provisional = provisional_;
     {
         const std::lock_guard lock(mutex_);
         catalogue_ = std::move(catalogue);

@@ -5,6 +5,7 @@
 // live on their own loops, which must exist while update() is called.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -39,6 +40,12 @@ public:
     void set_level(std::uint32_t level);
     [[nodiscard]] std::uint32_t level() const { return level_; }
 
+    // Effect: every catalogue is provisional until the result is called. Call it before the first
+    // update().
+    [[nodiscard]] io::Task make_provisional();
+    // Any thread.
+    [[nodiscard]] bool is_provisional() const { return provisional_; }
+
     // A gateway loop's registry. Call on that loop's thread or before it runs, while update() does
     // not run; it must be destroyed before `records`.
     std::unique_ptr<auth::Registry> make(io::Loop& loop, Records& records);
@@ -50,10 +57,10 @@ public:
     // Of the documents of all tokens, also of those that have ended.
     [[nodiscard]] std::size_t token_bytes() const { return token_bytes_; }
     // Any thread. A token that update() has taken away is in none that is got afterwards. Null
-    // before the first update().
+    // before the first update(), and while is_provisional().
     [[nodiscard]] std::shared_ptr<const access::Tokens> shared_tokens() const {
         const std::lock_guard lock(mutex_);
-        return shared_tokens_;
+        return provisional_ ? nullptr : shared_tokens_;
     }
     // Any thread. An empty one before the first update().
     [[nodiscard]] std::shared_ptr<const auth::Catalogue> shared_catalogue() const {
@@ -93,6 +100,7 @@ private:
     std::map<std::string, Read> products_;  // unchanged ones are not read again
     std::vector<Listener> listeners_;
     std::uint32_t level_ = kLevel;
+    std::atomic<bool> provisional_ = false;
 };
 
 }  // namespace causeway::registry

@@ -130,8 +130,10 @@ private:
     void set_accepting(bool accepting) override { lobby_.set_open(accepting); }
     [[nodiscard]] bool core_crowded() const override { return submitter_->pacing().crowded; }
     [[nodiscard]] std::uint64_t core_window() const override { return submitter_->pacing().window; }
-    [[nodiscard]] bool core_available() const override {
-        return submitter_->all_available() || submitter_->elsewhere() != nullptr;
+    [[nodiscard]] bool core_available() override {
+        const auto catalogue = memberships().known_catalogue();
+        const bool logs_in = catalogue == nullptr || !catalogue->is_provisional;
+        return (logs_in && submitter_->all_available()) || submitter_->elsewhere() != nullptr;
     }
     [[nodiscard]] bool is_open(std::uint64_t nonce) const override {
         return channel(nonce) != nullptr;

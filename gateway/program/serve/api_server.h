@@ -43,6 +43,7 @@ public:
     [[nodiscard]] bool available() const {
         return api_->available() && (!bootstrap_ || bootstrap_->done());
     }
+    [[nodiscard]] bool awaits_control_group() const { return api_->awaits_control_group(); }
     // Effect: certificates, CAs and revocation lists that changed, or all, are read again. An error
     // leaves those in force and is logged.
     void refresh_tls(bool always);

@@ -92,8 +92,12 @@ public:
 
 private:
     void judge(node::NodeStatus status, bool attached, bool strict, TakeHindrances take) {
-        auto lines = hindrances_of(status, attached);
-        const bool may_excuse = !strict && status.founding.empty() && !status.stands_by;
+        auto lines = hindrances_of(status, attached || api_.awaits_control_group());
+        if (lines.empty() && api_.awaits_control_group()) {
+            lines.emplace_back("this node has yet to catch up with the control group");
+        }
+        const bool may_excuse =
+            !strict && status.founding.empty() && !status.stands_by && !api_.awaits_control_group();
         if (lines.empty() ? (strict ? was_strictly_ready_ : caught_up_) : !may_excuse) {
             take(lines);
             return;

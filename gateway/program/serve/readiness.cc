@@ -69,7 +69,9 @@ void Readiness::note_ports(const net::Gateway& gateway, const ApiServer* api, ap
     ports_ = ports.dump(2) + "\n";
 }
 
-void Readiness::start(net::Gateway& gateway, const ApiServer* api) {
+void Readiness::start(const registry::Directory& directory, net::Gateway& gateway,
+                      const ApiServer* api) {
+    directory_ = &directory;
     gateway_ = &gateway;
     api_ = api;
     late_at_ = loop_.now_ms() + core_wait_ms(config_);
@@ -77,8 +79,11 @@ void Readiness::start(net::Gateway& gateway, const ApiServer* api) {
 }
 
 void Readiness::look() {
-    gateway_->status(loop_, [this](const net::ShardStatus& status) {
-        const bool ready = status.unavailable == 0 && (api_ == nullptr || api_->available());
+    // Read first, because the loops get the catalogue before the question that follows it.
+    const bool logs_in = !directory_->is_provisional();
+    gateway_->status(loop_, [this, logs_in](const net::ShardStatus& status) {
+        const bool ready =
+            logs_in && status.unavailable == 0 && (api_ == nullptr || api_->available());
         const bool late = loop_.now_ms() >= late_at_;
         if (!timer_.active() || (!ready && !late)) {
             return;
@@ -90,6 +95,11 @@ void Readiness::look() {
             timer_.start(kLookLateMs, kLookLateMs);
             spdlog::warn("not every set has a leader{}: clients whose set has none are refused",
                          config_.node.campus.name.empty() ? "" : ", or this campus stands by");
+            if (!logs_in) {
+                spdlog::warn(
+                    "no leader of the control group is heard yet: logins are refused for "
+                    "a few seconds, and then follow the tokens and products known here");
+            }
         }
         if (!told_) {
             tell_ports();

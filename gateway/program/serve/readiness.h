@@ -7,6 +7,7 @@
 
 #include "core/io/timer.h"
 #include "gateway/admin/api/questions.h"
+#include "gateway/admin/registry/directory.h"
 #include "gateway/devices/server/gateway.h"
 #include "gateway/program/config/config.h"
 #include "gateway/program/serve/api_server.h"
@@ -28,8 +29,8 @@ public:
     void note_ports(const net::Gateway& gateway, const ApiServer* api, api::Routes& routes,
                     api::Questions& questions);
     // Effect: announces the hub once clients are served, or at the latest after core_wait_ms(). The
-    // gateway must be running, and both arguments must live as long as the loop runs.
-    void start(net::Gateway& gateway, const ApiServer* api);
+    // gateway must be running, and all arguments must live as long as the loop runs.
+    void start(const registry::Directory& directory, net::Gateway& gateway, const ApiServer* api);
 
 private:
     void look();
@@ -39,6 +40,7 @@ private:
     const Config& config_;
     std::string file_;
     std::string ports_;  // the text of ports.json
+    const registry::Directory* directory_ = nullptr;
     net::Gateway* gateway_ = nullptr;
     const ApiServer* api_ = nullptr;
     MonoMs late_at_ = 0;

@@ -242,12 +242,13 @@ Result<> Hub::open() {
         activate(*loaded, true);
     }
     node_->watch_level(admin_, [this](std::uint32_t level) { directory_.set_level(level); });
-    node_->watch_documents(admin_, [this](const node::Node::SharedDocuments& documents) {
+    const auto take_documents = [this](const node::Node::SharedDocuments& documents) {
         live_->read(*documents);
         for (const std::string& problem : directory_.update(documents)) {
             spdlog::error("{}; it counts as absent", problem);
         }
-    });
+    };
+    node_->watch_documents(admin_, take_documents, directory_.make_provisional());
     node_->watch_rules(admin_, [this](const control::RuleVersion& rules) { take_rules(rules); });
     if (auto opened = open_gateway(); !opened) {
         return opened;
@@ -543,7 +544,7 @@ void Hub::run() {
     warn_of_tls();
     warn_timer_.start(kTlsWarnMs, kTlsWarnMs);
     sys_.start(*gateway_);
-    readiness_.start(*gateway_, api_.get());
+    readiness_.start(directory_, *gateway_, api_.get());
     start_watchdog();
     admin_.run();
     notify_service_manager("STOPPING=1");

@@ -117,6 +117,59 @@ TEST(Control, AnAddressIsOnTheDiskAsSoonAsItIsKnown) {
     EXPECT_EQ(world.node(3).control->model().nodes.at(NodeId(2)).address, "host:22");
 }
 
+TEST(Control, ANodeThatIsKilledKeepsTheDocumentsItKnew) {
+    Created world;
+    world.run(6'000);
+    // The second change comes while the save of the first holds off another.
+    EXPECT_TRUE(world.ask(1, control::PutDocument{"token", "revoked", 0, "{}"}).ok);
+    world.run(100);
+    EXPECT_TRUE(world.ask(1, control::PutDocument{"token", "kept", 0, "{}"}).ok);
+    EXPECT_TRUE(world.ask(1, control::DeleteDocument{"token", "revoked"}).ok);
+    world.run(1'100);
+    for (auto& one : world.nodes) {
+        one->stop();
+    }
+    world.node(3).start();
+    const control::Documents& known = world.node(3).control->model().documents;
+    EXPECT_TRUE(known.contains({"token", "kept"}));
+    EXPECT_FALSE(known.contains({"token", "revoked"}));
+}
+
+TEST(Control, ANodeThatWasDownHasCaughtUpWhenItKnowsWhatItMissed) {
+    Created world;
+    world.join();  // one without a replica
+    world.run(6'000);
+    for (std::uint64_t at = 1; at <= 4; ++at) {
+        const std::string name = std::to_string(at);
+        world.node(at).stop();
+        EXPECT_TRUE(world.ask(at % 3 + 1, control::PutDocument{"token", name, 0, "{}"}).ok);
+        world.node(at).start();
+        const MonoMs started = world.now();
+        Control& control = *world.node(at).control;
+        std::optional<bool> knew;
+        control.waits().await_leader([&] {
+            knew = control.model().documents.contains({"token", name});
+        });
+        ASSERT_TRUE(world.until([&] { return knew.has_value(); }));
+        EXPECT_EQ(knew, true) << at;
+        EXPECT_LT(world.now() - started, 2'000U) << "no limit of time ran out";
+    }
+}
+
+TEST(Control, WithoutAMajorityANodeStopsCatchingUpAfterFiveSeconds) {
+    Created world;
+    for (auto& one : world.nodes) {
+        one->stop();
+    }
+    world.node(3).start();
+    bool done = false;
+    world.node(3).control->waits().await_leader([&] { done = true; });
+    world.run(4'900);
+    EXPECT_FALSE(done);
+    world.run(200);
+    EXPECT_TRUE(done);
+}
+
 TEST(Control, ACopyThatComesDuringASaveIsSavedToo) {
     Created world;
     world.join();

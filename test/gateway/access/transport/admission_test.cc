@@ -21,7 +21,7 @@ struct Crowd final : Admission::Host {
         admission.start(2'000);
     }
     void set_accepting(bool now) override { accepting = now; }
-    [[nodiscard]] bool core_available() const override { return core; }
+    [[nodiscard]] bool core_available() override { return core; }
     [[nodiscard]] bool core_crowded() const override { return crowded; }
     [[nodiscard]] bool is_open(std::uint64_t nonce) const override {
         return !closed.contains(nonce);
