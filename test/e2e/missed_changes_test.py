@@ -7,6 +7,7 @@ import concurrent.futures
 import contextlib
 import http.client
 import json
+import re
 import sys
 
 import auth_clients as auth
@@ -61,6 +62,13 @@ def new_cookie(node):
     return signed_in.headers["Set-Cookie"].partition(";")[0]
 
 
+def new_ticket(node):
+    with contextlib.closing(http.client.HTTPConnection(node.host, 8080, timeout=PATIENCE_S)) as connection:
+        connection.request("GET", "/v1/stream", headers={"Cookie": new_cookie(node)})
+        return next(found[1].decode() for line in connection.getresponse()
+                    if (found := re.search(rb'"ticket":"([^"]+)"', line)))
+
+
 def with_token(node, token):
     return request(node, "GET", "/v1/tokens", {"Authorization": f"Bearer {token['token']}"}).status
 
@@ -68,6 +76,20 @@ def with_token(node, token):
 def with_cookie(node, cookie):
     """By a name that is not loopback's, so that the request has no rights without the cookie."""
     return request(node, "GET", "/v1/tokens", {"Cookie": cookie, "Host": "hub.example"}).status
+
+
+def with_sqs(node, token):
+    headers = {"Authorization": f"Bearer {token['token']}", "X-Amz-Target": "AmazonSQS.ListQueues",
+               "Content-Type": "application/x-amz-json-1.0"}
+    return request(node, "POST", "/", headers, "{}").status
+
+
+def with_ticket(node, ticket):
+    return request(node, "POST", "/v1/session", {"Origin": node.api}, json.dumps({"ticket": ticket})).status
+
+
+def signing_out(node, cookie):
+    return request(node, "DELETE", "/v1/session", {"Origin": node.api, "Cookie": cookie}).status
 
 
 def as_device(node, key):
@@ -99,8 +121,8 @@ def test_a_node_learns_what_it_has_missed_before_it_decides():
             change(other, "DELETE", f"/v1/tokens/{revoked['id']}")
             change(other, "PUT", f"/v1/products/old{node.number}", {"auth": ["hmac"], "enabled": False})
             answers = first_answers(cluster, node, (with_token, token), (with_cookie, cookie), (as_device, device),
-                                    (with_token, revoked), (as_device, barred))
-            assert answers == [200, 200, 0, 401, as_device(other, barred)] and answers[-1] != 0, answers
+                                    (with_sqs, token), (with_token, revoked), (as_device, barred))
+            assert answers == [200, 200, 0, 200, 401, as_device(other, barred)] and answers[-1] != 0, answers
             cluster.heal()
 
 
@@ -111,11 +133,14 @@ def test_without_a_majority_a_node_goes_by_what_it_knew_when_it_was_killed():
         node.stop()
         cluster.heal()
         change(node, "DELETE", f"/v1/tokens/{revoked['id']}")
+        cookie, ticket = new_cookie(node), new_ticket(cluster.node(2))
         kept = new_token(node)
         wait_until("it is saved", lambda: kept["id"].encode() in (node.folder / "data/control").read_bytes(), 30)
         for one in cluster.nodes:
             one.kill()
-        assert first_answers(cluster, node, (with_token, kept), (with_token, revoked)) == [200, 401]
+        assert first_answers(cluster, node, (with_token, kept), (with_token, revoked), (with_ticket, ticket),
+                             (signing_out, cookie)) == [200, 401, 200, 200]
+        assert with_cookie(node, cookie) == 403, "it is signed out"
 
 
 if __name__ == "__main__":

@@ -270,7 +270,8 @@ sqs::Or<access::Principal> Guard::recognize_signed(
             sqs::kInvalidKey,
             "sign with the keys of a token, which causeway token create --sqs makes");
     }
-    return sqs::refuse(sqs::kAccessDenied, who.error().text);
+    return sqs::refuse(who.error().status == 503 ? sqs::kUnavailable : sqs::kAccessDenied,
+                       who.error().text);
 }
 
 void Guard::admit(Call call, const Right& right, Handler go) {
@@ -435,6 +436,9 @@ void Guard::turn_away(const io::HttpRequest& request, io::HttpResponder& respond
 }
 
 void Guard::note(const Refusal& refusal, const io::HttpRequest& request, std::string_view peer) {
+    if (refusal.status == 503 && directory_.is_provisional()) {
+        return;  // It says nothing about the caller.
+    }
     const std::lock_guard lock(mutex_);
     ++(refusal.status != 403 ? refused_.unknown
                              : (refusal.foreign ? refused_.foreign : refused_.forbidden));

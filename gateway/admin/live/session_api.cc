@@ -33,6 +33,15 @@ Json rights_of(const access::Principal& who) {
     return may;
 }
 
+// Effect: answers with 503 while the node cannot tell whether a cookie or a ticket is good.
+bool is_too_early(const api::Guard& guard, api::Call& call) {
+    const bool early = guard.directory().is_provisional();
+    if (early) {
+        call.responder.respond(api::error(503, "the control group has not spoken yet: try again"));
+    }
+    return early;
+}
+
 }  // namespace
 
 bool SessionApi::is_secure(const io::HttpRequest& request) const {
@@ -93,6 +102,9 @@ void SessionApi::sign_in(api::Call& call) {
         begin(call, token, api::now_s() + access::kSignInS);
         return;
     }
+    if (is_too_early(guard_, call)) {
+        return;
+    }
     auto ticket = guard_.unseal(text_in(body, "ticket"));
     if (!ticket || ticket->issuer.empty()) {
         guard_.turn_away(call.request, call.responder, call.peer, 401,
@@ -131,6 +143,9 @@ void SessionApi::grant(api::Call& call, const access::SignIn& sign_in) {
 }
 
 void SessionApi::sign_out(api::Call& call) {
+    if (is_too_early(guard_, call)) {
+        return;
+    }
     io::HttpResponse response = api::ok({{"signed_out", true}});
     response.headers.emplace_back("Set-Cookie", access::set_cookie("", 0, is_secure(call.request)));
     const auto cookie = guard_.sign_in_of(call.request);

@@ -37,13 +37,25 @@ export function endSession(reason: string): void {
   session.set(null);
 }
 
+/** A node that has just started answers with 503 for up to 5 s. */
+async function requestSession(method: string, body?: object): Promise<Session> {
+  for (let tries = 0; ; tries++) {
+    try {
+      return await request<Session>(method, "/v1/session", body);
+    } catch (problem) {
+      if (!(problem instanceof Refusal && problem.status === 503) || tries === 12) throw problem;
+      await new Promise((resolve) => setTimeout(resolve, 500));
+    }
+  }
+}
+
 export async function signIn(proof: { token: string } | { ticket: string }): Promise<void> {
-  session.set(await request<Session>("POST", "/v1/session", proof));
+  session.set(await requestSession("POST", proof));
 }
 
 export async function resume(ticket?: string): Promise<void> {
   try {
-    session.set(await request<Session>("GET", "/v1/session"));
+    session.set(await requestSession("GET"));
   } catch (problem) {
     if (ticket) await signIn({ ticket }).catch((refusal) => endSession(messageOf(refusal)));
     else endSession(problem instanceof Refusal && problem.status === 401 ? "" : messageOf(problem));
@@ -51,6 +63,6 @@ export async function resume(ticket?: string): Promise<void> {
 }
 
 export async function signOut(): Promise<void> {
-  await request("DELETE", "/v1/session");
+  await requestSession("DELETE");
   location.reload(); // so that nothing of this person stays in memory
 }
