@@ -24,9 +24,7 @@ option(CAUSEWAY_FAULTS "Link the disks of test/faults into the program, for the 
 set(CMAKE_CXX_COMPILER_LAUNCHER env GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
 find_program(CCACHE ccache)
 if(CCACHE)
-  # Without this ccache keeps nothing that was compiled with a precompiled header. Its depend mode saves a run of the
-  # preprocessor before each compilation.
-  list(APPEND CMAKE_CXX_COMPILER_LAUNCHER CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${CCACHE})
+  list(APPEND CMAKE_CXX_COMPILER_LAUNCHER bash ${PROJECT_SOURCE_DIR}/scripts/cmake/cached)
 endif()
 find_program(MOLD mold)
 if(MOLD)

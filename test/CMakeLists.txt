@@ -14,6 +14,7 @@ causeway_add_test(sizes_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR
 causeway_add_test(runs_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/runs_test.py ${PROJECT_BINARY_DIR})
 causeway_add_test(release_check_test SECONDS 10
                   COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/release_check_test.py)
+causeway_add_test(cached_test SECONDS 8 COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/cached_test.py)
 causeway_add_test(lint_test LONG tools SECONDS 10 LABELS lint
                   COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
 # GCC must be able to build the program too. It has no precompiled header, so it also finds a missing include.
@@ -22,6 +23,9 @@ causeway_add_test(built_by_gcc LONG tools SECONDS 240 QUARTERS 8
           --build-noclean --build-target causeway --build-options -DCMAKE_CXX_COMPILER=g++ -DCAUSEWAY_TESTS=OFF
           -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG=-O0 -DCMAKE_COMPILE_WARNING_AS_ERROR=ON)
 
+add_library(test_checkout STATIC checkout.cc)
+target_include_directories(test_checkout PRIVATE ${PROJECT_SOURCE_DIR})
+target_compile_definitions(test_checkout PRIVATE CAUSEWAY_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 add_library(fuzz_replay_main OBJECT EXCLUDE_FROM_ALL fuzz/replay_main.cc)
 
 # Each folder under test/ mirrors a module and lists its own test programs.

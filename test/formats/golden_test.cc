@@ -1,5 +1,6 @@
 // Every record has the bytes, and every decoder the verdicts, that released programs have.
 #include "test/formats/golden.h"
+#include "test/checkout.h"
 
 #include <fstream>
 #include <map>
@@ -17,7 +18,7 @@ struct Golden {
 
 std::map<std::string, Golden> read_golden() {
     std::map<std::string, Golden> all;
-    std::ifstream file(CAUSEWAY_SOURCE_DIR "/test/formats/golden.txt");
+    std::ifstream file(in_checkout("test/formats/golden.txt"));
     for (std::string line; std::getline(file, line);) {
         std::string name;
         Golden golden;

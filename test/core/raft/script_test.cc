@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "test/core/raft/network.h"
+#include "test/checkout.h"
 
 namespace causeway::raft::test {
 namespace {
@@ -420,7 +421,7 @@ std::string play_file(const std::string& content) {
 
 std::vector<std::filesystem::path> script_files() {
     std::vector<std::filesystem::path> files;
-    for (const auto& item : std::filesystem::directory_iterator(CAUSEWAY_SOURCE_DIR "/test/raft")) {
+    for (const auto& item : std::filesystem::directory_iterator(in_checkout("test/raft"))) {
         if (item.path().extension() == ".txt") {
             files.push_back(item.path());
         }

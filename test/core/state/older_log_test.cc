@@ -11,6 +11,7 @@
 
 #include "core/base/hash.h"
 #include "core/state/machine.h"
+#include "test/checkout.h"
 #include "test/sim/kv/memory_kv.h"
 
 namespace causeway::state {
@@ -25,7 +26,7 @@ std::uint64_t hash_of(const sim::MemoryKv& kv) {
 }
 
 TEST(OlderLog, GivesTheSameTableAfterEachEntry) {
-    std::ifstream file(CAUSEWAY_SOURCE_DIR "/test/core/state/level_0.bin", std::ios::binary);
+    std::ifstream file(in_checkout("test/core/state/level_0.bin"), std::ios::binary);
     const std::string bytes((std::istreambuf_iterator<char>(file)), {});
     ByteReader in(bytes);
     std::uint64_t entries = 0;

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "core/tlsrecord/record_layer.h"
+#include "test/checkout.h"
 #include "test/core/tlsrecord/peer.h"
 
 namespace causeway::tlsrecord {
@@ -99,7 +100,7 @@ void check_hkdf(Hash hash, bool valid, std::istream& line) {
 // One Crypto takes all cases, as it takes all connections of a thread.
 TEST(Vectors, Wycheproof) {
     Crypto crypto;
-    std::ifstream file(CAUSEWAY_SOURCE_DIR "/test/core/tlsrecord/wycheproof.txt");
+    std::ifstream file(in_checkout("test/core/tlsrecord/wycheproof.txt"));
     int count = 0;
     for (std::string text; std::getline(file, text);) {
         std::istringstream line(text);

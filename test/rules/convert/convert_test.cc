@@ -14,6 +14,7 @@
 #include "rules/convert/known_calls.h"
 #include "rules/engine/json_text.h"
 #include "rules/sql/parser.h"
+#include "test/checkout.h"
 #include "test/rules/convert/converted.h"
 
 namespace causeway::rules {
@@ -50,7 +51,7 @@ struct TableCase {
 };
 
 std::vector<TableCase> table_cases() {
-    std::ifstream file(CAUSEWAY_SOURCE_DIR "/test/rules/convert/cases.txt");
+    std::ifstream file(in_checkout("test/rules/convert/cases.txt"));
     const std::vector<std::string> products = {"[emqx]", "[aws]", "[tencent]", "[aliyun]"};
     std::vector<TableCase> all;
     TableCase next;

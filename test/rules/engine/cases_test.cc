@@ -15,6 +15,7 @@
 #include "rules/engine/program.h"
 #include "rules/engine/rule_set.h"
 #include "rules/sql/parser.h"
+#include "test/checkout.h"
 
 namespace causeway::rules {
 namespace {
@@ -121,7 +122,7 @@ void finish(const std::string& file, const std::vector<std::string>& lines) {
 }
 
 std::string path_of(std::string_view name) {
-    return std::string(CAUSEWAY_SOURCE_DIR) + "/test/rules/engine/cases/" + std::string(name);
+    return in_checkout("test/rules/engine/cases/") + std::string(name);
 }
 
 // "expression ==> result", under "payload …".
@@ -172,7 +173,7 @@ TEST(Cases, EveryFunctionIsThere) {
     };
     const std::string odd = whole(path_of("odd_operands.txt"));
     const std::string manual =
-        whole(std::string(CAUSEWAY_SOURCE_DIR) + "/docs/reference/rule-functions.md");
+        whole(in_checkout("docs/reference/rule-functions.md"));
     std::string cases = whole(path_of("functions.txt"));
     for (char& c : cases) {
         c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;

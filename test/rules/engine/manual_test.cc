@@ -11,6 +11,7 @@
 #include "rules/engine/memory/rehearsal.h"
 #include "rules/engine/run_tests.h"
 #include "rules/engine/value.h"
+#include "test/checkout.h"
 #include "test/rules/engine/fixture.h"
 
 namespace causeway::rules {
@@ -23,7 +24,7 @@ struct Block {
 };
 
 void add_blocks(const std::string& page, std::vector<Block>& blocks) {
-    std::ifstream in(std::string(CAUSEWAY_SOURCE_DIR) + "/" + page);
+    std::ifstream in(in_checkout(page));
     EXPECT_TRUE(in);
     bool inside = false;
     std::size_t number = 0;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "rules/engine/json_text.h"
+#include "test/checkout.h"
 #include "test/rules/engine/fixture.h"
 
 namespace causeway::rules {
@@ -121,7 +122,7 @@ TEST(RunTests, ReportsForMachines) {
 TEST(RunTests, ShippedExamplesPass) {
     std::vector<SourceFile> files;
     for (const auto& entry :
-         std::filesystem::directory_iterator(CAUSEWAY_SOURCE_DIR "/docs/examples/rules")) {
+         std::filesystem::directory_iterator(in_checkout("docs/examples/rules"))) {
         std::ifstream in(entry.path());
         files.push_back(
             {entry.path().filename(), std::string(std::istreambuf_iterator<char>(in), {})});

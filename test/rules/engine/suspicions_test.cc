@@ -13,6 +13,7 @@
 #include "rules/engine/value.h"
 #include "rules/sql/parser.h"
 #include "rules/sql/printer.h"
+#include "test/checkout.h"
 #include "test/rules/engine/fixture.h"
 
 namespace causeway::rules {
@@ -123,7 +124,7 @@ TEST(Suspicions, AConstantThatFailsEveryMessageIsToldOnce) {
 
 // The calls that work in the tables of cases, with each choice of arguments taken from a message.
 TEST(Suspicions, SpareEveryCallThatCanWork) {
-    std::ifstream in(CAUSEWAY_SOURCE_DIR "/test/rules/engine/cases/functions.txt");
+    std::ifstream in(in_checkout("test/rules/engine/cases/functions.txt"));
     std::size_t tried = 0;
     for (std::string line; std::getline(in, line);) {
         const std::size_t arrow = line.find(" ==> ");

@@ -15,6 +15,7 @@
 #include <gtest/gtest.h>
 
 #include "test/gateway/devices/mqtt/notation.h"
+#include "test/checkout.h"
 #include "test/gateway/devices/session/device.h"
 
 namespace causeway::session::test {
@@ -404,7 +405,7 @@ Played play_file(const std::string& content) {
 
 TEST(WireCases, EveryFileEndsAsWritten) {
     std::vector<std::filesystem::path> files;
-    for (const auto& item : std::filesystem::directory_iterator(CAUSEWAY_SOURCE_DIR "/test/spec")) {
+    for (const auto& item : std::filesystem::directory_iterator(in_checkout("test/spec"))) {
         if (item.path().extension() == ".txt") {
             files.push_back(item.path());
         }

@@ -11,6 +11,7 @@
 
 #include "gateway/program/config/config_paths.h"
 #include "gateway/program/config/known_keys.h"
+#include "test/checkout.h"
 #include "test/gateway/program/folder.h"
 
 namespace causeway::root::variables_test {
@@ -143,7 +144,7 @@ TEST_F(Variables, AFaultNamesItsVariable) {
 
 TEST_F(Variables, ReachEveryKeyOfTheManual) {
     const KnownKeys known;
-    std::ifstream page(std::string(CAUSEWAY_SOURCE_DIR) + "/docs/reference/configuration.md");
+    std::ifstream page(in_checkout("docs/reference/configuration.md"));
     std::size_t count = 0;
     for (std::string line; std::getline(page, line);) {
         if (!line.starts_with("| `")) {
