@@ -126,11 +126,12 @@ class Soak(heavy.Run):
         return work
 
     def _play_with_splits(self, deck: Iterator[str], splits_s: float) -> None:
-        """After each fault, notes where the memory of the spared node goes. That tells a leak from a heap with gaps."""
+        """After each fault, notes where the memory of the judged nodes goes. That tells a leak from gaps in a heap."""
         super()._play_with_splits(deck, splits_s)
         with open(self.folder / "memory.jsonl", "a") as file:
             seconds = round(time.monotonic() - self.began)
-            print(json.dumps({"seconds": seconds, **self.nodes.all[0].get("/v1/memory")[1]}), file=file)
+            for name, node in (("n1", self.nodes.all[0]), ("second", self.campus.node)):
+                print(json.dumps({"seconds": seconds, "node": name, **node.get("/v1/memory")[1]}), file=file)
 
     def _finish_senders(self, work: Workloads) -> None:
         """Each must succeed once more, now that the faults are over."""
