@@ -213,6 +213,21 @@ def test_signing_in_and_out(walk, page):
     page.see("An admin makes a token")
 
 
+def test_a_node_that_starts_is_asked_again(walk, page):
+    """Two of three requests about the session get the 503 that e2e_missed_changes gets from a real node."""
+    walk.role = None
+    page.fresh("""const ask = fetch;
+                  let tries = 0;
+                  fetch = async (url, options) => url.endsWith("/v1/session") && ++tries % 3
+                      ? new Response('{"error": "this node is starting"}', {status: 503}) : ask(url, options)""")
+    page.do("open", f"{walk.node.api}/#/bans")
+    page.submit("Sign in", {"Token": walk.token("operator")["token"]})
+    page.see("Nobody is banned")
+    page.click("Sign out")
+    page.see("An admin makes a token")
+    page.miss("this node is starting")
+
+
 def test_a_refused_device_and_why(walk, page):
     walk.open("devices")
     page.act("New product", "Create", {"Name": "thermo"})
