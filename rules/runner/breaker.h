@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "core/base/random.h"
 #include "core/base/time.h"
 
 namespace causeway::rules {
@@ -38,14 +39,14 @@ public:
         times_opened_ = 0;
     }
     // Attempt `n` failed in a way that may pass. What began before it opened says nothing new.
-    void failed(std::uint64_t n, const BreakerPolicy& policy, MonoMs now) {
+    void failed(std::uint64_t n, const BreakerPolicy& policy, MonoMs now, Random& random) {
         if (state_ == BreakerState::kClosed) {
             ++failures_;
             if (policy.failures != 0 && failures_ >= policy.failures) {
-                open(policy, now);
+                open(policy, now, random);
             }
         } else if (state_ == BreakerState::kHalfOpen && n == probe_) {
-            open(policy, now);
+            open(policy, now, random);
         }
     }
     // Attempt `n` was not made after all.
@@ -55,6 +56,8 @@ public:
             until_ = now;
         }
     }
+    // Effect: it next opens for no longer than the first time.
+    void undo_doubling() { times_opened_ = 0; }
     // Effect: an open breaker lets a probe through at once.
     void probe_now(MonoMs now) { until_ = std::min(until_, now); }
 
@@ -65,10 +68,14 @@ public:
     }
 
 private:
-    void open(const BreakerPolicy& policy, MonoMs now) {
+    void open(const BreakerPolicy& policy, MonoMs now, Random& random) {
         const std::uint64_t doubled = policy.open_initial_ms << std::min(times_opened_, 20U);
         ++times_opened_;
-        until_ = now + std::min(doubled, policy.open_max_ms);
+        // Probes at a fixed interval could all fall where a periodic quota is used up.
+        const std::uint64_t longest = policy.open_max_ms;
+        const std::uint64_t spread =
+            longest - std::clamp(policy.open_initial_ms, longest / 2, longest);
+        until_ = now + (doubled < longest ? doubled : longest - random.below(spread + 1));
         state_ = BreakerState::kOpen;
     }
 

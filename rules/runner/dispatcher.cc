@@ -228,8 +228,12 @@ void Dispatcher::retry(At at, const DeliveryOutcome& outcome, MonoMs now) {
     if (server_error && overtaken) {
         breaker_.untried(n, now);
     } else if (!in_order || drain_ != Drain::kAfterFailure) {
+        // The receiver has said when to come back. Limited attempts would run out too soon.
+        if (outcome.after_ms != 0 && policy_ && policy_->attempts_max == 0) {
+            breaker_.undo_doubling();
+        }
         // What fails together is one failure, and waits together.
-        breaker_.failed(n, policy_ ? policy_->breaker : BreakerPolicy{}, now);
+        breaker_.failed(n, policy_ ? policy_->breaker : BreakerPolicy{}, now, random_);
         if (in_order) {
             paused_until_ =
                 now + std::max(backoff(*policy_, item.attempts, random_), outcome.after_ms);

@@ -28,8 +28,8 @@
 // over.
 //
 // Breaker: closed -> (breaker_failures retriable failures in a row) -> open: nothing is tried ->
-// (after a time that doubles) -> half open: one probe -> closed, or open again. Any answer that is
-// not a retriable failure closes it.
+// (after a time that doubles, unless a Retry-After came) -> half open: one probe -> closed, or open
+// again. Any answer that is not a retriable failure closes it.
 #pragma once
 
 #include <array>

@@ -296,24 +296,56 @@ TEST_F(DispatcherTest, BreakerOpensProbesAndCloses) {
     EXPECT_TRUE(actions.started.empty());
     std::uint64_t probe = 0;
     for (const std::uint64_t open_ms : {1'000U, 2'000U, 4'000U, 4'000U}) {
+        if (probe != 0) {
+            actions = end(probe, retry());
+            EXPECT_EQ(dispatcher.breaker(), BreakerState::kOpen);
+        }
         const MonoMs opened = now;
         while (actions.started.empty()) {
             actions = wake(actions);
             ASSERT_LE(now, opened + open_ms);
         }
-        EXPECT_EQ(now, opened + open_ms);
+        EXPECT_GE(now, opened + std::min<MonoMs>(open_ms, 2'000));
         EXPECT_EQ(actions.started.size(), 1U) << "one probe";
         EXPECT_EQ(dispatcher.breaker(), BreakerState::kHalfOpen);
         probe = actions.started[0].n;
-        if (open_ms == 4'000U && opened > 7'000U) {
-            break;
-        }
-        actions = end(probe, retry());
-        EXPECT_EQ(dispatcher.breaker(), BreakerState::kOpen);
     }
     actions = end(probe, kDelivered);
     EXPECT_EQ(dispatcher.breaker(), BreakerState::kClosed);
     EXPECT_EQ(actions.started.size(), 3U);
+}
+
+// Returns when the first of a backlog was delivered, or the end of an hour. The receiver answers
+// with `refusal` except when `takes(now)`.
+MonoMs first_delivery(DispatcherTest& test, const DeliveryOutcome& refusal, bool (*takes)(MonoMs)) {
+    std::vector<OwedDelivery> all;
+    for (std::uint64_t n = 1; n <= 100; ++n) {
+        all.push_back(owed(n));
+    }
+    DispatchActions actions = test.begin(std::move(all));
+    while (test.now < 3'600'000 && (actions.started.empty() || !takes(test.now))) {
+        for (const StartDelivery& start : actions.started) {
+            test.dispatcher.ended(start.n, refusal, test.now);
+        }
+        actions = actions.started.empty() ? test.wake(actions) : test.dispatcher.poll(test.now);
+    }
+    return test.now;
+}
+
+TEST_F(DispatcherTest, AnOpenBreakerComesBackWhenRetryAfterSays) {
+    EXPECT_EQ(first_delivery(*this, retry(1'000), [](MonoMs at) { return at >= 70'000; }), 70'000U);
+}
+
+TEST_F(DispatcherTest, RetryAfterDoesNotUseUpLimitedAttemptsSooner) {
+    policy.attempts_max = 10;
+    first_delivery(*this, retry(1'000), [](MonoMs at) { return at >= 200'000; });
+    EXPECT_EQ(dispatcher.counters().attempts_exceeded, 0U);
+    EXPECT_LT(dispatcher.counters().sent, policy.max_in_flight + 15);
+}
+
+TEST_F(DispatcherTest, ProbesDoNotKeepStepWithAQuotaPerMinute) {
+    const auto takes = [](MonoMs at) { return at > 60'000 && at % 60'000 >= 40'000; };
+    EXPECT_LT(first_delivery(*this, retry(), takes), 600'000U);
 }
 
 TEST_F(DispatcherTest, ARefusalIsAnAnswerAndKeepsTheBreakerClosed) {
