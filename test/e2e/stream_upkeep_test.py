@@ -166,9 +166,11 @@ def test_all_goes_on_through_killed_leaders():
     create(node, "orders", publish_topic="o/${key}", publish_qos=2, compact=True)
     create(node, "table", compact=True, tombstone_retention_ms=0)
     create(node, "history")
+    create(node, "again", partition_by="topic")  # Each record has a client id of its own.
     for stream in ("orders", "history"):
         append(node, stream, numbered(range(size)))
-    append(node, "table", [*numbered(range(size)), {"key": "d0", "value": None, "partition": 0}])
+    tombstone = {"key": "d0", "value": None, "partition": 0}  # As a partition's last record it would stay.
+    append(node, "table", [*numbered(range(size - 4)), tombstone, *numbered(range(size - 4, size))])
     job = done(node.post(BACKFILLS, {"rule": "again", "stream": "history", "rate": 80}))["id"]
     for turn in range(4):
         before = shown(job)["fired"]
@@ -189,7 +191,7 @@ def test_all_goes_on_through_killed_leaders():
         assert_once_and_in_order(values_of(stream, size), size)
     wait_until("the table is compacted", lambda: count("table", "retained") == KEYS - 1, 120)
     assert sorted((int(one["value"]), one["offset"]) for one in read_all(node, "table")) == [
-        (n, n // 4) for n in range(size - KEYS + 1, size)]
+        (n, n // 4 + (n == size - 4)) for n in range(size - KEYS + 1, size)]
     wait_until("what was published is compacted", lambda: count("orders", "compacted"), 120)
 
 
