@@ -104,6 +104,12 @@ class ReleaseCheck(unittest.TestCase):
         self.assertIn("== north: scripts/test --long north\n", self.check(0, "lint quick sanitized north can_fail"))
         self.commit({"test/e2e/ice.py": "raise SystemExit(1)\n"})
         self.assertIn("FAILED  e2e_polar", self.check(1, "lint quick sanitized north can_fail"))
+        self.commit({"test/e2e/north_test.py": cases(NOTICES_FALSE, "pass")})
+        self.assertIn("== north: scripts/test --long north\n", self.check(1, "lint quick sanitized north can_fail"))
+        self.commit({"test/e2e/ice.py": ""})
+        said = self.check(0, "lint quick sanitized north can_fail")
+        self.assertIn("== north: scripts/test --long north -R '^(e2e_polar)$'", said)
+        self.assertRegex(said, r"north .* min  2 passed, 0 failed")
 
     def test_it_goes_on_in_another_clone_after_it_was_killed(self):
         self.commit({"scripts/deps": '#!/bin/sh\n[ $# != 0 ] || [ -e "$MARK" ] || kill -KILL 0\n'})
