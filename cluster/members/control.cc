@@ -96,7 +96,7 @@ void Control::end_turn() {
 
 // A later level comes into force only when every node has marked it. The first is in force at once.
 bool Control::admits_entries() const {
-    return level_marked_ != 0 || (!model().cluster_id.empty() && model().level == 0) ||
+    return level_marked_ != 0 || (model().nodes.contains(options_.self) && model().level == 0) ||
            CAUSEWAY_BUG(kEntriesBeforeMark);
 }
 

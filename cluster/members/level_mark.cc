@@ -1,5 +1,6 @@
 #include "cluster/members/level_mark.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "core/base/one_line.h"
@@ -33,6 +34,10 @@ std::string too_old_for(std::string_view what, std::uint32_t required, std::uint
            std::to_string(required) + " is required, and it knows levels up to " +
            std::to_string(known) + ". Nothing is lost: start a version that knows level " +
            std::to_string(required);
+}
+
+std::uint32_t level_to_mark(const control::Model& model, NodeId self, std::uint32_t marked) {
+    return model.nodes.contains(self) ? std::max(marked, model.level_required) : marked;
 }
 
 }  // namespace causeway::node

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "cluster/control/model.h"
 #include "core/base/result.h"
 
 namespace causeway::node {
@@ -21,5 +22,11 @@ Result<std::uint32_t> check_level_mark(std::string_view text, const std::string&
 
 // Why a program of level `known` may not work with `what`.
 std::string too_old_for(std::string_view what, std::uint32_t required, std::uint32_t known);
+
+// The level that the data directory of `self`, which is marked with `marked`, is to be marked with.
+// A member that lags answers a join with a state from before it. The level in such a state may be
+// long past, and its mark would admit entries that need a later one.
+[[nodiscard]] std::uint32_t level_to_mark(const control::Model& model, NodeId self,
+                                          std::uint32_t marked);
 
 }  // namespace causeway::node

@@ -182,7 +182,7 @@ void ControlHost::write_image(const std::string& bytes, Index applied, bool repl
 }
 
 void ControlHost::keep_level_mark() {
-    const std::uint32_t level = control_.model().level_required;
+    const std::uint32_t level = level_to_mark(control_.model(), data_.options().self, mark_.level);
     if (level <= mark_.level || std::exchange(mark_.writing, true)) {
         return;
     }

@@ -12,7 +12,10 @@ namespace causeway::node::test {
 namespace {
 
 struct Created : World {
-    Created() : World(3) {
+    explicit Created(std::uint32_t level = kLevel) : World(3) {
+        for (auto& founder : nodes) {
+            founder->level = level;
+        }
         start_all();
         EXPECT_TRUE(until([this] { return agreed(); }));
     }
@@ -39,6 +42,20 @@ struct Created : World {
         return {found.begin(), found.end()};
     }
 };
+
+TEST(Control, ANewNodeFollowsNoSetByAStateFromBeforeItsJoin) {
+    for (const std::uint32_t level : {0U, kLevel}) {
+        Created world(level);
+        const control::Machine stale = world.node(1).control->group().newest();
+        EXPECT_TRUE(world.ask(1, world.fourth()).ok);
+        TestNode& joined = world.node(4);
+        joined.image = ControlImage{false, stale.model().applied, "", stale.snapshot()};
+        joined.start();
+        joined.mind_level();
+        EXPECT_FALSE(joined.control->admits_entries()) << level;
+        EXPECT_TRUE(world.until([&] { return joined.control->admits_entries(); })) << level;
+    }
+}
 
 TEST(Control, IsCreatedWhenAllFoundersHaveMet) {
     World world(3);

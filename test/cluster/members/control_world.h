@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "cluster/members/control.h"
+#include "cluster/members/level_mark.h"
 #include "core/base/check.h"
 #include "core/raft/log_reader.h"
 
@@ -398,7 +399,7 @@ inline void TestNode::mind_level() {
         stop();
         return;
     }
-    level_marked = disk_full ? level_marked : required;
+    level_marked = disk_full ? level_marked : level_to_mark(control->model(), id, level_marked);
     control->set_level_marked(level_marked);
 }
 

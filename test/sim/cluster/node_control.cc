@@ -171,7 +171,7 @@ void SimNode::read_level_mark() {
 
 void SimNode::keep_level_mark() {
     process_->control->set_level_marked(level_marked_);
-    const std::uint32_t level = model().level_required;
+    const std::uint32_t level = node::level_to_mark(model(), id_, level_marked_);
     if (level <= level_marked_) {
         return;
     }
