@@ -13,11 +13,18 @@ namespace {
 constexpr std::uint32_t kServerError = 500;
 // A delivery speaks for the receiver only for so long.
 constexpr MonoMs kEvidenceLastsMs = 10'000;
+// A delivery backs off for at most so many times its Retry-After. Each such answer pauses the sink,
+// so one that always gets it must not come back at once.
+constexpr std::uint64_t kRetryAftersMax = 8;
 
-std::uint64_t backoff(const SinkPolicy& policy, std::uint32_t attempts, Random& random) {
+std::uint64_t backoff(const SinkPolicy& policy, std::uint32_t attempts, Random& random,
+                      std::uint64_t after_ms = 0) {
     const std::uint64_t doubled = policy.backoff_initial_ms << std::min(attempts - 1, 30U);
-    const std::uint64_t full = std::min(doubled, policy.backoff_max_ms);
-    return full - random.below(full / 2 + 1);
+    std::uint64_t full = std::min(doubled, policy.backoff_max_ms);
+    if (after_ms != 0 && policy.attempts_max == 0) {
+        full = std::min(full, kRetryAftersMax * after_ms);
+    }
+    return std::max(after_ms, full - random.below(full / 2 + 1));
 }
 
 }  // namespace
@@ -235,8 +242,7 @@ void Dispatcher::retry(At at, const DeliveryOutcome& outcome, MonoMs now) {
         // What fails together is one failure, and waits together.
         breaker_.failed(n, policy_ ? policy_->breaker : BreakerPolicy{}, now, random_);
         if (in_order) {
-            paused_until_ =
-                now + std::max(backoff(*policy_, item.attempts, random_), outcome.after_ms);
+            paused_until_ = now + backoff(*policy_, item.attempts, random_, outcome.after_ms);
             drain_ = Drain::kAfterFailure;
         }
     }
@@ -262,7 +268,7 @@ void Dispatcher::retry(At at, const DeliveryOutcome& outcome, MonoMs now) {
     if (in_order) {
         return held_.wait(at);
     }
-    item.not_before = now + std::max(backoff(*policy_, item.attempts, random_), outcome.after_ms);
+    item.not_before = now + backoff(*policy_, item.attempts, random_, outcome.after_ms);
     if (outcome.after_ms != 0) {
         paused_until_ = std::max(paused_until_, now + outcome.after_ms);
     }

@@ -336,6 +336,17 @@ TEST_F(DispatcherTest, AnOpenBreakerComesBackWhenRetryAfterSays) {
     EXPECT_EQ(first_delivery(*this, retry(1'000), [](MonoMs at) { return at >= 70'000; }), 70'000U);
 }
 
+TEST_F(DispatcherTest, ADeliveryComesBackSoonAfterRetryAfterHoweverOftenItFailed) {
+    DispatchActions actions = answer(begin({owed(1)}), {});
+    for (int attempt = 0; attempt < 12; ++attempt) {
+        const MonoMs failed_at = now;
+        for (actions = end(1, retry(1'000)); actions.started.empty();) {
+            actions = wake(actions);
+        }
+        EXPECT_LE(now, failed_at + 8'000);
+    }
+}
+
 TEST_F(DispatcherTest, RetryAfterDoesNotUseUpLimitedAttemptsSooner) {
     policy.attempts_max = 10;
     first_delivery(*this, retry(1'000), [](MonoMs at) { return at >= 200'000; });
