@@ -201,13 +201,13 @@ void SnapshotExchange::on_added(replica::TransferId transfer, std::uint64_t numb
 }
 
 void SnapshotExchange::perform(const replica::SnapshotReceiver::Actions& actions) {
-    using Receiver = replica::SnapshotReceiver;
-    for (const Receiver::Action& action : actions) {
-        if (std::holds_alternative<Receiver::Begin>(action)) {
+    using Receiving = replica::SnapshotReceiver;
+    for (const Receiving::Action& action : actions) {
+        if (std::holds_alternative<Receiving::Begin>(action)) {
             store_.take_snapshot(replica_.group(), true);
-        } else if (std::holds_alternative<Receiver::Abandon>(action)) {
+        } else if (std::holds_alternative<Receiving::Abandon>(action)) {
             store_.take_snapshot(replica_.group(), false);
-        } else if (const auto* add = std::get_if<Receiver::Add>(&action)) {
+        } else if (const auto* add = std::get_if<Receiving::Add>(&action)) {
             store_.add_snapshot(replica_.group(), add->transfer, add->number, add->bytes);
         } else {
             const auto& ack = std::get<replica::SnapshotAck>(action);
