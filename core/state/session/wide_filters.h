@@ -15,7 +15,7 @@ namespace causeway::state {
 
 class WideFilters {
 public:
-    static constexpr std::int64_t kWidthMin = 32;
+    static constexpr std::int64_t kWidthMin = 8;
 
     // Call it after a subscription was inserted. `counts` says which values are subscriptions.
     template <typename T, typename Counts>

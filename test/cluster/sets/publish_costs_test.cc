@@ -23,7 +23,7 @@ protected:
         lead_beside_another();
         attach();
         std::string frames;
-        for (std::uint64_t epoch = 1; epoch <= kSessions; ++epoch) {
+        for (std::uint64_t epoch = 1; epoch <= sessions; ++epoch) {
             const std::string id = topic + std::to_string(epoch);
             Open open;
             open.client_id = id;
@@ -85,6 +85,7 @@ protected:
         EXPECT_EQ(most_in_entry, state::kSliceCost);
     }
 
+    std::uint64_t sessions = kSessions;
     std::string topic = own_topic();
     std::string body = make_body({}, "x");
     std::uint64_t delivered = 0;
@@ -163,6 +164,26 @@ TEST_F(WideTopic, OtherTopicsStillShareOneEntry) {
     run(100);
     EXPECT_EQ(state_->machine().applied(), before.next());
 }
+
+class TopicOfFewSubscribers : public WideTopic, public testing::WithParamInterface<std::uint64_t> {
+protected:
+    TopicOfFewSubscribers() { sessions = GetParam(); }
+};
+
+TEST_P(TopicOfFewSubscribers, TheSetsOwnClientsWaitForLessThanFourSlices) {
+    constexpr std::uint64_t kFrameItems = 2'000;
+    constexpr std::uint64_t kItems = 20 * kFrameItems;
+    for (std::uint64_t first = 1; first <= kItems; first += kFrameItems) {
+        send_items(first, kFrameItems, first != 1);
+    }
+    publish_all(topic + "/other");
+    run(200);
+    EXPECT_GT(delivered_at_answer, 0U);
+    EXPECT_LT(delivered_at_answer, 4 * state::kSliceCost);
+    EXPECT_EQ(delivered, sessions * kItems);
+}
+
+INSTANTIATE_TEST_SUITE_P(Widths, TopicOfFewSubscribers, testing::Values(7, 8, 31));
 
 TEST(PublishCosts, AddUpOverFiltersAndRepublishes) {
     PublishCosts costs;
