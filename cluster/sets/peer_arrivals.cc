@@ -109,6 +109,14 @@ bool PeerArrivals::holds(NodeId from, const wire::PeerItems& items) {
     return true;
 }
 
+void PeerArrivals::learn(const state::ItemCosts& measured) {
+    for (const auto& [set, cost] : measured) {
+        if (const auto sender = senders_.find(set); sender != senders_.end()) {
+            sender->second.item_cost = cost;
+        }
+    }
+}
+
 std::vector<PeerArrivals::Held> PeerArrivals::on_part_applied(GroupId sender) {
     Sender& known = senders_[sender];
     if (!known.parts.empty()) {
@@ -165,8 +173,9 @@ void PeerArrivals::take_items(NodeId from, const wire::PeerItems& items, NumberP
                    item.kind == PeerItemKind::kObservation || item.kind == PeerItemKind::kShadow;
             const std::uint64_t cost = costs_.of(item.topic);
             replica_.add_cost(cost);
-            sender.cost += 1 + cost;
-            part_cost += 1 + cost;
+            const std::uint64_t expected = std::max(1 + cost, sender.item_cost);
+            sender.cost += expected;
+            part_cost += expected;
         }
         release(sender, n);
         next = n + 1;

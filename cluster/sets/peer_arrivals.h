@@ -51,18 +51,25 @@ public:
         wire::PeerItems items;
     };
     [[nodiscard]] bool holds(NodeId from, const wire::PeerItems& items);
+    // Effect: a sender's next items are expected to cost at least as much as its last ones.
+    // PublishCosts does not see narrow filters, of which many can match one topic.
+    void learn(const state::ItemCosts& measured);
     // Call with the result of each part. Returns the frames that are to be taken again.
     [[nodiscard]] std::vector<Held> on_part_applied(GroupId sender);
 
     [[nodiscard]] std::size_t waiting_bytes() const { return waiting_bytes_; }
 
 private:
+    // A first burst is then no longer than the window of a gateway loop.
+    static constexpr std::uint64_t kFirstItemCost = 8;
+
     struct Sender {
         std::uint64_t proposed = 0;                    // the last item that this leader knows of
         Term term;                                     // of the leader that sent what waits
         std::map<std::uint64_t, std::string> waiting;  // frames, by the item they come after
         std::deque<std::uint64_t> parts;               // the cost of each unapplied part
         std::uint64_t cost = 0;                        // of all these
+        std::uint64_t item_cost = kFirstItemCost;
         std::vector<Held> held;
     };
     // Effect: passes on the QoS 0 publishes that wait for items up to `n`.

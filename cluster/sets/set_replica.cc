@@ -399,6 +399,7 @@ void SetReplica::on_applied(replica::Applied& applied) {
     }
     counters_.unlogged_dropped += applied.exchange.unlogged_dropped;
     from_peers_bytes_ -= std::min(from_peers_bytes_, applied.exchange.from_peers_done);
+    arrivals_.learn(applied.exchange.item_costs);
     for (const CommandResult& result : applied.leader) {
         if (auto found = waiting_.extract(result.seq)) {
             found.mapped()(result);

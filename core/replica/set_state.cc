@@ -518,6 +518,7 @@ void SetState::report() {
     news_.limits = machine_->limits();
     news_.disk_use = machine_->disk_use();
     news_.exchange.widths = machine_->take_width_changes(news_.exchange.accepted.has_value());
+    news_.exchange.item_costs = std::exchange(meter_.item_costs, {});
     news_.exchange.spread_turn = machine_->spread().turn;
     news_.captures = reported_captures_ = machine_->captures();
     for (const GroupId set : outputs_.ready_peers) {

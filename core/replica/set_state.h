@@ -68,6 +68,7 @@ struct Applied {
     state::DiskBytes disk_use;
     struct {
         state::WidthChanges widths;  // They count from nothing if `accepted` is set.
+        state::ItemCosts item_costs;
         std::vector<state::UnloggedPeers> unlogged_peers;
         std::uint64_t unlogged_dropped =
             0;                            // QoS 0 without room for other sets, or late for a split

@@ -46,12 +46,19 @@ ResultCode Exchange::accept(const PeerItems& command, std::string& answer) {
         ByteReader in(command.items);
         std::uint64_t n = 0;
         std::string_view item;
+        CostMeter* meter = context_.out->meter;
+        const std::uint64_t spent_before = meter == nullptr ? 0 : meter->spent;
+        std::uint64_t count = 0;
         while (next_peer_item(in, n, item)) {
             if (n > peer->accepted) {
+                ++count;
                 peer->accepted = n;
                 ++context_.counters().peer.accepted;
                 apply(command.from, item);
             }
+        }
+        if (meter != nullptr && count != 0) {
+            meter->item_costs[command.from] = (meter->spent - spent_before) / count;
         }
         code = in.failed() ? ResultCode::kInvalid : code;
         peers_.mark(*peer);

@@ -8,6 +8,8 @@
 #include <map>
 #include <string>
 
+#include "core/base/tagged.h"
+
 namespace causeway::state {
 
 // A leader closes an entry at this cost, and apply attends to other work after as much.
@@ -16,8 +18,12 @@ inline constexpr std::uint64_t kSliceCost = 65'536;
 // How much each filter's width, the number of its subscriptions, has changed.
 using WidthChanges = std::map<std::string, std::int64_t>;
 
+// By the set that sent them, what each item of its last command has cost on average.
+using ItemCosts = std::map<GroupId, std::uint64_t>;
+
 struct CostMeter {
     std::uint64_t spent = 0;
+    ItemCosts item_costs;
     // Called after each kSliceCost, in the middle of a command, so it must change no state machine.
     std::function<void()> on_slice;
 

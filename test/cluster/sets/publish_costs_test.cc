@@ -29,14 +29,16 @@ protected:
             open.client_id = id;
             open.nonce = epoch;
             add(open, frames);
+            const std::string filter = filter_of(epoch);
             Subscribe subscribe;
             subscribe.epoch = epoch;
-            subscribe.filters.emplace_back().filter = topic;
+            subscribe.filters.emplace_back().filter = filter;
             add(subscribe, frames);
         }
         send(frames);
         run(100);
     }
+    [[nodiscard]] virtual std::string filter_of(std::uint64_t /*epoch*/) const { return topic; }
     [[nodiscard]] std::string own_topic() const {
         std::string key = "p/t";
         while (options_.slots.set_of(key) != kSet) {
@@ -165,25 +167,50 @@ TEST_F(WideTopic, OtherTopicsStillShareOneEntry) {
     EXPECT_EQ(state_->machine().applied(), before.next());
 }
 
-class TopicOfFewSubscribers : public WideTopic, public testing::WithParamInterface<std::uint64_t> {
+class FewSubscribers : public WideTopic {
 protected:
-    TopicOfFewSubscribers() { sessions = GetParam(); }
+    static constexpr std::uint64_t kFrameItems = 2'000;
+    static constexpr std::uint64_t kItems = 20 * kFrameItems;
+
+    // Returns how many copies of a burst from another set a command of the set's own waited for.
+    std::uint64_t copies_before_a_command(std::uint64_t first) {
+        const std::uint64_t before = delivered;
+        for (std::uint64_t n = 0; n < kItems; n += kFrameItems) {
+            send_items(first + n, kFrameItems, n != 0);
+        }
+        publish_all(topic + "/other");
+        run(200);
+        EXPECT_EQ(delivered - before, sessions * kItems);
+        return delivered_at_answer - before;
+    }
 };
 
-TEST_P(TopicOfFewSubscribers, TheSetsOwnClientsWaitForLessThanFourSlices) {
-    constexpr std::uint64_t kFrameItems = 2'000;
-    constexpr std::uint64_t kItems = 20 * kFrameItems;
-    for (std::uint64_t first = 1; first <= kItems; first += kFrameItems) {
-        send_items(first, kFrameItems, first != 1);
-    }
-    publish_all(topic + "/other");
-    run(200);
-    EXPECT_GT(delivered_at_answer, 0U);
-    EXPECT_LT(delivered_at_answer, 4 * state::kSliceCost);
-    EXPECT_EQ(delivered, sessions * kItems);
+class EightSubscribers : public FewSubscribers {
+protected:
+    EightSubscribers() { sessions = 8; }
+};
+
+TEST_F(EightSubscribers, MakeAFilterWide) {
+    EXPECT_LE(copies_before_a_command(1), state::kSliceCost / 2);
+    EXPECT_FALSE(brakes.empty());
 }
 
-INSTANTIATE_TEST_SUITE_P(Widths, TopicOfFewSubscribers, testing::Values(7, 8, 31));
+// Eight filters match the topic, and each has seven subscribers.
+class NarrowFilters : public FewSubscribers {
+protected:
+    NarrowFilters() { sessions = 56; }
+    [[nodiscard]] std::string filter_of(std::uint64_t epoch) const override {
+        const std::string middle = topic.substr(2, topic.size() - 5);
+        return std::string((epoch & 1U) != 0 ? "+/" : "p/") + ((epoch & 2U) != 0 ? "+" : middle) +
+               ((epoch & 4U) != 0 ? "/+" : "/up");
+    }
+};
+
+TEST_F(NarrowFilters, ItemsOfAnotherSetArePacedByWhatTheLastOnesCost) {
+    EXPECT_EQ(copies_before_a_command(1), 4'096 * sessions);
+    EXPECT_LT(copies_before_a_command(kItems + 1), state::kSliceCost / 2 + sessions);
+    EXPECT_TRUE(brakes.empty()) << "no filter is wide";
+}
 
 TEST(PublishCosts, AddUpOverFiltersAndRepublishes) {
     PublishCosts costs;
