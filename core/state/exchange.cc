@@ -218,7 +218,10 @@ void Exchange::advance(Peer& peer, std::uint64_t upto) {
         work_.add(std::move(trim));
     }
     sessions_.late_answers.peer_applied(peer.set, upto);
-    Covering(context_, peers_).on_acknowledged(peer);
+    if (Covering::on_acknowledged(peer)) {
+        spreading_.hand_over_newest_refusals(peer.set);
+        Covering(context_, peers_).end(peer);
+    }
     wake(peer.set);
 }
 

@@ -74,6 +74,11 @@ bool HandBack::is_superseded(const Publish& publish) {
            uses_.fences.forgotten_at() + kSetTimesApartMs > context_.held_since;
 }
 
+bool HandBack::repeats_overtaken_refusal(const Publish& publish) const {
+    return publish.resent && context_.since(kLevelOfCoveredRefusals) &&
+           uses_.refusals.is_overtaken(mark_of(publish));
+}
+
 void HandBack::take_publish(GroupId partner, const Publish& publish, bool late) {
     if (context_.half.for_both && context_.is_ghost(publish.key())) {
         return;
@@ -81,7 +86,7 @@ void HandBack::take_publish(GroupId partner, const Publish& publish, bool late) 
     uses_.spreading.note(publish);
     // Since its prefix was spread, its client's later publishes have not passed this set.
     const bool passed = !publish.at_home && context_.spread.spread.covers(publish.topic);
-    judge(is_superseded(publish) || late || passed);
+    judge(is_superseded(publish) || late || passed || repeats_overtaken_refusal(publish));
     steps::arrived(context_, publish.body, partner);
     if (!context_.late) {
         if (!uses_.refusals.empty() && context_.since(kLevelOfFairWaits)) {

@@ -40,6 +40,9 @@ private:
     void take_send(GroupId partner, ByteReader fields, bool late);
     // Whether the connection of the publish has been followed by another, or has ended.
     bool is_superseded(const Publish& publish);
+    // Whether this set would refuse the publish again (INV-refusal-order). The partner did not know
+    // that, and has acknowledged it.
+    [[nodiscard]] bool repeats_overtaken_refusal(const Publish& publish) const;
     [[nodiscard]] std::string marked(std::string_view body) const;
     // Encodes the publish and its outputs marked as late, except for queue outputs, which their
     // queues mark. The retain flag is cleared where a newer message is retained.

@@ -201,16 +201,21 @@ void Spreading::close() {
 }
 
 void Spreading::hand_over_refusals(const Publish& publish, GroupId set) {
-    if (!set || !context_.since(kLevelOfFairWaits) || !uses_.peers.has_room_for_control(set)) {
-        return;
+    if (set && context_.since(kLevelOfFairWaits)) {
+        tell_refusals(set, uses_.refusals.passed_by(publish, kHandedRefusalsMax));
     }
-    const SpreadNotice notice{SpreadNotice::Kind::kClosing,
-                              row_.done,
-                              {},
-                              uses_.refusals.passed_by(publish, kHandedRefusalsMax)};
-    if (!notice.refusals.empty()) {
+}
+
+void Spreading::hand_over_newest_refusals(GroupId set) {
+    if (context_.since(kLevelOfCoveredRefusals)) {
+        tell_refusals(set, uses_.refusals.newest(kHandedRefusalsMax));
+    }
+}
+
+void Spreading::tell_refusals(GroupId set, std::vector<RefusalMark> marks) {
+    if (!marks.empty() && uses_.peers.has_room_for_control(set)) {
         std::string bytes;
-        encode(notice, bytes);
+        encode(SpreadNotice{SpreadNotice::Kind::kClosing, row_.done, {}, std::move(marks)}, bytes);
         tell(set, bytes);
     }
 }

@@ -56,6 +56,9 @@ public:
     // Call before a publish that is held for `set` counts as accepted. Effect: that set hears of
     // the refusals that it overtakes, like a home at a closing, since it will get their repeats.
     void hand_over_refusals(const Publish& publish, GroupId set);
+    // Call before a cover of `set` ends. Effect: that set hears of this set's newest refusals,
+    // since it will get the publishes that overtake them, and then their repeats.
+    void hand_over_newest_refusals(GroupId set);
     // Call after all parts have appended what they had gathered for other sets.
     void end_entry() {
         if (row_.is_pending()) {
@@ -93,6 +96,7 @@ private:
     void end_prefix();
     // Effect: all other sets get the notice, and SpreadRow::awaited has those items.
     void tell_all(const SpreadNotice& notice);
+    void tell_refusals(GroupId set, std::vector<RefusalMark> marks);
     std::uint64_t tell(GroupId set, std::string_view notice);
     void store();
     void derive();

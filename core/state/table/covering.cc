@@ -84,19 +84,23 @@ void Covering::hold(CoverNumber number, GroupId owner, std::string_view command)
 }
 
 // A round hands back what was held when it began, while more comes in.
-void Covering::on_acknowledged(Peer& peer) {
+bool Covering::on_acknowledged(Peer& peer) {
     PeerCover& cover = peer.cover;
     const std::uint64_t left = peer.tail - peer.acked;
     if (!cover.is_on() || (left > kLittleLeft && peer.acked < cover.round_end)) {
-        return;
+        return false;
     }
     const bool gains = cover.round_items == 0 || left < cover.round_items - cover.round_items / 8;
     if (left > kLittleLeft && gains) {
         cover.round_end = peer.tail;
         cover.round_items = left;
-    } else {
-        cover.mark = peers_.signal(peer.set, PeerItemKind::kCoverEnd, cover.number);
+        return false;
     }
+    return true;
+}
+
+void Covering::end(Peer& peer) {
+    peer.cover.mark = peers_.signal(peer.set, PeerItemKind::kCoverEnd, peer.cover.number);
 }
 
 }  // namespace causeway::state

@@ -29,8 +29,10 @@ public:
     [[nodiscard]] bool has_room(GroupId owner, std::uint64_t bytes) const;
     // Precondition: the cover is on. Effect: `command` goes to `owner` as Covered::command.
     void hold(CoverNumber number, GroupId owner, std::string_view command);
-    // Call when `peer` has applied more. Effect: its cover ends if the backlog is small or stalls.
-    void on_acknowledged(Peer& peer);
+    // Call when `peer` has applied more. True: the backlog is small or stalls, so call end().
+    [[nodiscard]] static bool on_acknowledged(Peer& peer);
+    // Effect: the cover's mark goes to `peer`, and nothing more is held for it.
+    void end(Peer& peer);
 
 private:
     Context& context_;

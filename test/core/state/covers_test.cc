@@ -58,6 +58,36 @@ protected:
         command.cover = cover;
         return sets.run(kPartner, command).code;
     }
+    // `refuser` refuses a publish. The client loses the answer, and will repeat it as returned.
+    Publish lose_refusal(std::uint32_t refuser, std::uint16_t packet_id) {
+        Publish publish;
+        publish.client_id = device;
+        publish.epoch = epoch;
+        publish.topic = topic;
+        publish.body = refused_body;
+        publish.qos = 1;
+        publish.packet_id = packet_id;
+        const Refused refused{ResultCode::kQuotaExceeded, epoch, 0, publisher_of(publish),
+                              mark_of(publish)};
+        EXPECT_EQ(sets.run(refuser, refused).code, ResultCode::kQuotaExceeded);
+        publish.resent = true;
+        return publish;
+    }
+    static Publish later() {
+        Publish publish;
+        publish.qos = 1;
+        publish.packet_id = 9;
+        return publish;
+    }
+    void publish_later_at_the_set() {
+        const std::string body = make_body({}, "second");
+        Publish publish = later();
+        publish.client_id = device;
+        publish.epoch = epoch;
+        publish.topic = topic;
+        publish.body = body;
+        EXPECT_EQ(sets.run(kAway, publish).code, ResultCode::kOk);
+    }
     void serve_anyway() {
         sets.pass_ms(3'000);
         sets.run(kAway, CoverOrder{Action::kReturn, GroupId(kPartner), cover});
@@ -103,6 +133,7 @@ protected:
     StateLimits limits;
     std::string device = sets.key_in(kAway);
     std::string topic = device + "/up";
+    std::string refused_body = make_body({}, "first");
     std::uint64_t epoch = 0;
     CoverNumber cover = 0;
     std::vector<std::string> got;
@@ -129,29 +160,55 @@ TEST_P(Covers, HoldUntilTheSetAcknowledgesAndRefuseBehindTheMark) {
 
 // The client has lost the refusal with its connection, and repeats the publish at the set.
 TEST_P(Covers, ARefusedPublishThatAHeldOneHasOvertakenIsRefusedAgain) {
-    const std::string body = make_body({}, "first");
-    Publish first;
-    first.client_id = device;
-    first.epoch = epoch;
-    first.topic = topic;
-    first.body = body;
-    first.qos = 1;
     for (const std::uint32_t refuser : {kPartner, kAway}) {
-        first.packet_id = static_cast<std::uint16_t>(refuser);
-        first.resent = false;
-        const Refused refused{ResultCode::kQuotaExceeded, epoch, 0, publisher_of(first),
-                              mark_of(first)};
-        ASSERT_EQ(sets.run(refuser, refused).code, ResultCode::kQuotaExceeded);
+        const Publish repeat = lose_refusal(refuser, static_cast<std::uint16_t>(refuser));
         begin();
-        Publish second;
-        second.qos = 1;
-        second.packet_id = 9;
-        ASSERT_EQ(hold("second", second), ResultCode::kOk);
+        ASSERT_EQ(hold("second", later()), ResultCode::kOk);
         sets.pump();
-        first.resent = true;
-        EXPECT_EQ(sets.run(kAway, first).code, ResultCode::kQuotaExceeded) << refuser;
+        EXPECT_EQ(sets.run(kAway, repeat).code, ResultCode::kQuotaExceeded) << refuser;
     }
     EXPECT_THAT(got, ElementsAre("second", "second"));
+}
+
+TEST_P(Covers, WhatThePartnerRefusedIsRefusedAgainIfOvertakenAfterTheReturn) {
+    for (const std::uint32_t level : {kLevelOfCoveredRefusals - 1, kLevelOfCoveredRefusals}) {
+        limits.level = level;
+        sets.limits(limits);
+        begin();
+        const Publish repeat = lose_refusal(kPartner, static_cast<std::uint16_t>(level));
+        sets.pump();
+        publish_later_at_the_set();
+        EXPECT_EQ(sets.run(kAway, repeat).code,
+                  level < kLevelOfCoveredRefusals ? ResultCode::kOk : ResultCode::kQuotaExceeded);
+    }
+}
+
+// The client loses its connection once more, so the partner takes the repeat twice.
+TEST_P(Covers, AnOvertakenRepeatThatThePartnerHasAcknowledgedIsLate) {
+    for (const std::uint32_t level : {kLevelOfCoveredRefusals - 1, kLevelOfCoveredRefusals}) {
+        limits.level = level;
+        sets.limits(limits);
+        const Publish repeat = lose_refusal(kAway, 1);
+        publish_later_at_the_set();
+        got.clear();
+        begin();
+        ASSERT_EQ(hold("first", repeat), ResultCode::kOk);
+        ASSERT_EQ(hold("first", repeat), ResultCode::kOk);
+        ASSERT_EQ(hold("third", later()), ResultCode::kOk);
+        sets.pump();
+        const std::string first = level < kLevelOfCoveredRefusals ? "first" : "first late";
+        EXPECT_THAT(got, ElementsAre(first, first, "third"));
+    }
+}
+
+TEST_P(Covers, ARepeatThatNothingHasOvertakenKeepsItsPlace) {
+    const Publish held = lose_refusal(kAway, 1);
+    begin();
+    ASSERT_EQ(hold("first", held), ResultCode::kOk);
+    const Publish direct = lose_refusal(kPartner, 2);
+    sets.pump();
+    EXPECT_EQ(sets.run(kAway, direct).code, ResultCode::kOk);
+    EXPECT_THAT(got, ElementsAre("first", "first"));
 }
 
 TEST_P(Covers, NeedTheirLevel) {

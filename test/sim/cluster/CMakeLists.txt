@@ -163,7 +163,7 @@ foreach(bug perform_past_cut sends_while_held deposed_leader_in_cut standby_serv
 endforeach()
 # About one seed in a thousand shows this bug, so the search begins near one.
 causeway_add_test(cluster_sim_withdrawn_behind_copy LONG planted SECONDS 60
-                  COMMAND cluster_sim --covers --bug withdrawn_behind_copy --first 120 --seeds 1500)
+                  COMMAND cluster_sim --covers --bug withdrawn_behind_copy --first 640 --seeds 1500)
 foreach(bug serve_before_mark partner_takes_qos2 late_unmarked)
   causeway_add_test(cluster_sim_${bug} LONG planted SECONDS 60 COMMAND cluster_sim --covers --bug ${bug} --seeds 1500)
 endforeach()
