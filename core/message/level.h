@@ -93,8 +93,10 @@ inline constexpr std::uint32_t kLevelOfLastSeen = 18;
 inline constexpr std::uint32_t kLevelOfLoweredQos = 19;
 // From this level on a refused publish keeps its order when it is repeated across a cover.
 inline constexpr std::uint32_t kLevelOfCoveredRefusals = 20;
+// From this level on a set keeps another set's refusal beside its own with the same packet id.
+inline constexpr std::uint32_t kLevelOfReusedPacketIds = 21;
 // The highest level that this program knows. It also applies entries at every lower level.
-inline constexpr std::uint32_t kLevel = 20;
+inline constexpr std::uint32_t kLevel = 21;
 
 // The release that brought the level, such as "1.5".
 [[nodiscard]] std::string_view version_of_level(std::uint32_t level);

@@ -21,7 +21,8 @@ bool RefusedPublishes::load() {
     const std::string prefix = key_of(Table::kRefused);
     context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view, std::string_view value) {
         RefusedRow row;
-        ok = decode(value, row) && !rows_.contains(row.n) && !by_packet_.contains(row.packet);
+        ok = decode(value, row) && !rows_.contains(row.n) &&
+             !by_identity_.contains(identity_of(row));
         index(row);
         return ok;
     });
@@ -29,27 +30,34 @@ bool RefusedPublishes::load() {
 }
 
 bool RefusedPublishes::is_overtaken(const PublishMark& mark) const {
-    const auto found = by_packet_.find(mark.packet);
-    if (!mark.resent || found == by_packet_.end()) {
-        return false;
-    }
-    const RefusedRow& row = rows_.at(found->second);
-    const auto passed = overtaken_.lower_bound(Place{row.flow, row.n});
-    return row.content == mark.content && passed != overtaken_.end() && passed->first == row.flow;
+    const auto is_passed = [this](const Identities::value_type& refusal) {
+        const std::uint64_t flow = std::get<2>(refusal.first);
+        const auto passed = overtaken_.lower_bound(Place{flow, refusal.second});
+        return passed != overtaken_.end() && passed->first == flow;
+    };
+    return mark.resent &&
+           std::any_of(by_identity_.lower_bound({mark.packet, mark.content, 0}),
+                       by_identity_.upper_bound({mark.packet, mark.content, ~std::uint64_t{0}}),
+                       is_passed);
+}
+
+auto RefusedPublishes::first_of(std::uint64_t packet) const -> Identities::const_iterator {
+    const auto at = by_identity_.lower_bound({packet, 0, 0});
+    return at != by_identity_.end() && std::get<0>(at->first) == packet ? at : by_identity_.end();
 }
 
 void RefusedPublishes::refused(const PublishMark& mark) {
     if (mark.packet == 0 || !context_.since(kLevelOfRefusalOrder) || is_overtaken(mark)) {
         return;
     }
-    forget(mark.packet);
+    forget_packet(mark.packet);
     append({mark.packet, mark.flow, mark.content, false});
 }
 
 void RefusedPublishes::append(const RefusalMark& mark) {
     const std::uint64_t n = rows_.empty() ? 0 : rows_.rbegin()->first + 1;
     if (!rows_.empty() && rows_.begin()->first + kKeptMax <= n) {
-        forget(rows_.begin()->second.packet);
+        forget(rows_.begin()->first);
     }
     write(RefusedRow{n, mark.packet, mark.flow, mark.content, mark.overtaken});
 }
@@ -80,8 +88,10 @@ std::vector<RefusalMark> RefusedPublishes::passed_by(const Publish& publish,
 }
 
 void RefusedPublishes::adopt(const RefusalMark& mark) {
-    const auto known = by_packet_.find(mark.packet);
-    if (known == by_packet_.end()) {
+    const auto known = context_.since(kLevelOfReusedPacketIds)
+                           ? std::as_const(by_identity_).find(identity_of(mark))
+                           : first_of(mark.packet);
+    if (known == by_identity_.cend()) {
         append(mark);
     } else if (RefusedRow row = rows_.at(known->second);
                row.flow == mark.flow && mark.overtaken && !std::exchange(row.overtaken, true)) {
@@ -91,7 +101,7 @@ void RefusedPublishes::adopt(const RefusalMark& mark) {
 
 void RefusedPublishes::accepted(const Publish& publish) {
     if (publish.packet_id != 0) {
-        forget(packet_of(publish));
+        forget_packet(packet_of(publish));
         overtake_before({flow_of(publish), ~std::uint64_t{0}});
     }
 }
@@ -109,7 +119,7 @@ void RefusedPublishes::overtake_before(const Place& place) {
 
 void RefusedPublishes::index(const RefusedRow& row) {
     rows_[row.n] = row;
-    by_packet_[row.packet] = row.n;
+    by_identity_[identity_of(row)] = row.n;
     by_flow_.emplace(row.flow, row.n);
     if (row.overtaken) {
         overtaken_.emplace(row.flow, row.n);
@@ -123,14 +133,16 @@ void RefusedPublishes::write(const RefusedRow& row) {
     context_.kv.put(key_of_refusal(row.n), value);
 }
 
-void RefusedPublishes::forget(std::uint64_t packet) {
-    const auto found = by_packet_.find(packet);
-    if (found == by_packet_.end()) {
-        return;
+void RefusedPublishes::forget_packet(std::uint64_t packet) {
+    for (auto at = first_of(packet); at != by_identity_.cend(); at = first_of(packet)) {
+        forget(at->second);
     }
-    const std::uint64_t n = found->second;
-    const Place place{rows_.at(n).flow, n};
-    by_packet_.erase(found);
+}
+
+void RefusedPublishes::forget(std::uint64_t n) {
+    const RefusedRow& row = rows_.at(n);
+    const Place place{row.flow, n};
+    by_identity_.erase(identity_of(row));
     rows_.erase(n);
     by_flow_.erase(place);
     context_.kv.erase(key_of_refusal(n));

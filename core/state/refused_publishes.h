@@ -9,12 +9,12 @@
 #pragma once
 
 #include <cstdint>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
-#include <absl/container/flat_hash_map.h>
 
 #include "core/state/table/context.h"
 #include "core/state/table/rows.h"
@@ -39,21 +39,30 @@ public:
     // The newest refusals that accepted() will newly overtake, marked as overtaken.
     [[nodiscard]] std::vector<RefusalMark> passed_by(const Publish& publish,
                                                      std::size_t count) const;
-    // Effect: remembers another set's refusal, unless one of this packet id is known here.
+    // Effect: remembers another set's refusal. One with the same packet id stays beside it, since
+    // nothing tells which of the two the client sent last.
     void adopt(const RefusalMark& mark);
 
 private:
     using Place = std::pair<std::uint64_t, std::uint64_t>;  // flow, n
+    // The hashes of packet, content and flow.
+    using Identity = std::tuple<std::uint64_t, std::uint64_t, std::uint64_t>;
+    using Identities = absl::btree_map<Identity, std::uint64_t>;
+
+    static Identity identity_of(const auto& row) { return {row.packet, row.content, row.flow}; }
+    // The first refusal of the packet id, or else the end.
+    [[nodiscard]] Identities::const_iterator first_of(std::uint64_t packet) const;
 
     void append(const RefusalMark& mark);
     void index(const RefusedRow& row);
     void write(const RefusedRow& row);
-    void forget(std::uint64_t packet);
+    void forget_packet(std::uint64_t packet);
+    void forget(std::uint64_t n);
     void overtake_before(const Place& place);
 
     Context& context_;
-    absl::btree_map<std::uint64_t, RefusedRow> rows_;              // by n
-    absl::flat_hash_map<std::uint64_t, std::uint64_t> by_packet_;  // n, by packet hash
+    absl::btree_map<std::uint64_t, RefusedRow> rows_;  // by n
+    Identities by_identity_;                           // n
     absl::btree_set<Place> by_flow_;
     absl::btree_set<Place> overtaken_;
 };

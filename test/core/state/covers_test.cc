@@ -59,12 +59,13 @@ protected:
         return sets.run(kPartner, command).code;
     }
     // `refuser` refuses a publish. The client loses the answer, and will repeat it as returned.
-    Publish lose_refusal(std::uint32_t refuser, std::uint16_t packet_id) {
+    Publish lose_refusal(std::uint32_t refuser, std::uint16_t packet_id,
+                         std::string_view body = {}) {
         Publish publish;
         publish.client_id = device;
         publish.epoch = epoch;
         publish.topic = topic;
-        publish.body = refused_body;
+        publish.body = body.empty() ? refused_body : body;
         publish.qos = 1;
         publish.packet_id = packet_id;
         const Refused refused{ResultCode::kQuotaExceeded, epoch, 0, publisher_of(publish),
@@ -180,6 +181,25 @@ TEST_P(Covers, WhatThePartnerRefusedIsRefusedAgainIfOvertakenAfterTheReturn) {
         publish_later_at_the_set();
         EXPECT_EQ(sets.run(kAway, repeat).code,
                   level < kLevelOfCoveredRefusals ? ResultCode::kOk : ResultCode::kQuotaExceeded);
+    }
+}
+
+// Either set may have refused the older use of the packet id, whose refusal the client heard.
+TEST_P(Covers, ARefusalIsNotHiddenByAnotherWithItsPacketId) {
+    std::uint16_t packet_id = 100;
+    for (const std::uint32_t level : {kLevelOfReusedPacketIds - 1, kLevelOfReusedPacketIds}) {
+        limits.level = level;
+        sets.limits(limits);
+        for (const std::uint32_t refuser : {kAway, kPartner}) {
+            begin();
+            lose_refusal(refuser == kAway ? kPartner : kAway, ++packet_id, make_body({}, "heard"));
+            const Publish repeat = lose_refusal(refuser, packet_id);
+            sets.pump();
+            publish_later_at_the_set();
+            const bool hidden = refuser == kPartner && level < kLevelOfReusedPacketIds;
+            EXPECT_EQ(sets.run(kAway, repeat).code,
+                      hidden ? ResultCode::kOk : ResultCode::kQuotaExceeded);
+        }
     }
 }
 

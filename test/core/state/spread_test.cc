@@ -448,6 +448,36 @@ TEST_P(Switch, ALaterTryTellsThatARefusalWasOvertakenMeanwhile) {
     EXPECT_EQ(at_home("a", {.packet_id = 1, .resent = true}), ResultCode::kQuotaExceeded);
 }
 
+TEST_P(Switch, ARefusalIsHandedOverAlthoughItsPacketIdWasRefusedBefore) {
+    limits.outbox.messages_max = 0;
+    sets.limits(limits);
+    const std::string outputs = for_sinks({"full"});
+    direct("heard", {.packet_id = 1, .outputs = outputs});
+    get_ready();
+    close();
+    pass(kOwner, kHome);
+    direct("lost", {.packet_id = 1, .outputs = outputs});
+    direct("later", {.packet_id = 2});
+    finish();
+    EXPECT_EQ(at_home("lost", {.packet_id = 1, .resent = true}), ResultCode::kQuotaExceeded);
+}
+
+TEST_P(Switch, TheHomesGetTheNewest8192Refusals) {
+    const std::string body = make_body({}, "a");
+    Publish publish{.epoch = epoch, .client_id = device, .topic = topic, .body = body};
+    Rig& owner = sets.rig(kOwner);
+    std::vector<std::string> refusals;
+    for (publish.packet_id = 1; publish.packet_id <= 8'193; ++publish.packet_id) {
+        const Refused refused{ResultCode::kQuotaExceeded, epoch, 0, 0, mark_of(publish)};
+        refusals.push_back(owner.numbered(sets.stream(kOwner), refused));
+    }
+    owner.entry(refusals);
+    direct("later", {.packet_id = 9'000});
+    spread();
+    EXPECT_EQ(at_home("a", {.packet_id = 2, .resent = true}), ResultCode::kQuotaExceeded);
+    EXPECT_EQ(at_home("a", {.packet_id = 1, .resent = true}), ResultCode::kNoSubscribers);
+}
+
 TEST_P(Switch, AHomeCallsASinkOnlyWhenTheOwnerHasEndedItsBacklog) {
     direct("a", {.outputs = for_sinks({"hook"})});
     const std::uint64_t n = sets.rig(kOwner).machine().read_outbox("hook", 0, 1'000).at(0).n;
