@@ -512,6 +512,9 @@ void SimDevice::send_publish(Outgoing& out) {
     if (options_.version == mqtt::Version::k5 && !fleet_.has_level(kLevelOfRefusalOrder)) {
         fleet_.refusal_not_remembered.insert(out.id);
     }
+    if (refused_.contains(out.packet_id) && !fleet_.has_level(kLevelOfReusedPacketIds)) {
+        fleet_.refusal_not_handed_over.insert(out.id);
+    }
     out.sent_before = true;
     out.sent_at = world_.now();
     note(EventKind::kSent, out.id, out.qos, out.topic);

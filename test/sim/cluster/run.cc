@@ -466,8 +466,8 @@ void ClusterRun::expect_quiet() {
         // Consumers go on polling their queue, so the replicas agree only now and then.
         const bool handed_back = !options_.covers || (calm == 0 ? nothing_owed() : nothing_held());
         calm = quiet && queues_empty() && !control::is_growing(at_->truth()) &&
-                       (light() ? nothing_owed() : !by_sessions || all_detached()) &&
-                       handed_back && seen == history.events.size()
+                       (light() ? nothing_owed() : !by_sessions || all_detached()) && handed_back &&
+                       seen == history.events.size()
                    ? calm + 1
                    : 0;
         seen = history.events.size();
@@ -645,9 +645,10 @@ void ClusterRun::check_history() {
     totals_.owed = report.totals.owed;
     for (const Violation& violation : report.violations) {
         // docs/concepts/guarantees.md, "Overtaken": a refused publish that is sent again, below
-        // level 2.
-        if (at_->faults.totals.full_disks != 0 &&
-            refusal_not_remembered.contains(violation.sent_again)) {
+        // level 2, and across a spread below level 21. A released level cannot be changed.
+        if ((at_->faults.totals.full_disks != 0 &&
+             refusal_not_remembered.contains(violation.sent_again)) ||
+            (options_.spread && refusal_not_handed_over.contains(violation.sent_again))) {
             continue;
         }
         world_.fail(std::string(name_of(violation.rule)) + ": " + violation.text);
