@@ -468,7 +468,8 @@ TEST_P(Switch, TheHomesGetTheNewest8192Refusals) {
     Rig& owner = sets.rig(kOwner);
     std::vector<std::string> refusals;
     for (publish.packet_id = 1; publish.packet_id <= 8'193; ++publish.packet_id) {
-        const Refused refused{ResultCode::kQuotaExceeded, epoch, 0, 0, mark_of(publish)};
+        const Refused refused{ResultCode::kQuotaExceeded, epoch, 0, publisher_of(publish),
+                              mark_of(publish)};
         refusals.push_back(owner.numbered(sets.stream(kOwner), refused));
     }
     owner.entry(refusals);
