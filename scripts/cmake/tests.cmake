@@ -1,5 +1,10 @@
 # How tests are declared. docs/internals/testing.md, "The three runs", says what an area is.
 
+# Without this, CMake 3.31 warns of each keyword below that is given an empty value.
+if(POLICY CMP0174)
+  cmake_policy(SET CMP0174 NEW)
+endif()
+
 # causeway_add_test(<name> [LONG area] [SECONDS n] [QUARTERS n] [LABELS ...] COMMAND ...): one test of ctest.
 # Without LONG it belongs to the quick run. SECONDS is about how long it takes, so that the longest begin first.
 # QUARTERS is what it takes of a core on average; scripts/test starts four quarters for each core.

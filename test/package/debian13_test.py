@@ -39,7 +39,8 @@ class Clone:
                                      binds=[(CACHE / "ccache-trixie", "/root/.cache/ccache")])
         said = run(*command, status=status, timeout=7200,
                    env=ENVIRONMENT | {"NODE_EXTRA_CA_CERTS": "/etc/ssl/certs/ca-certificates.crt"})
-        assert ": warning: " not in said.partition("Test project")[0], said
+        building = said.partition("Test project")[0]
+        assert ": warning: " not in building and "CMake Warning" not in building, said
         return said
 
     @functools.cached_property
