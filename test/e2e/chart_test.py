@@ -423,6 +423,7 @@ class Campuses(Release):
         commands = blocks_under("A second campus")[-2]
         tag = re.search(r"image\.tag=(\S+)", commands)[1]
         self.terminal.type(self.in_west(commands))
+        assert not [pod.name for pod in before if "-core-" in pod.name and pod.runs()]
         wait_until("four new pods", lambda: [pod.spec["image"].partition(":")[2] for pod in self.pods_of_west()
                                              if pod.runs()] == [tag] * 4, PATIENCE_S, 0.5)
         assert all(pod.process.wait(PATIENCE_S) == 0 for pod in before)
