@@ -58,6 +58,7 @@ if __name__ == "__main__":
     # Later versions of qemu-user are linked statically, so that libfaketime cannot set their clock.
     if (SUITE, run("dpkg", "--print-architecture")) != ("bookworm", "amd64\n"):
         skip("it needs Debian 12 on x86-64")
+    run(PROGRAM, "--version")  # A broken program is otherwise noticed only after the long build.
     with tempfile.TemporaryDirectory(prefix="causeway-arm64-") as name:
         FOLDER = pathlib.Path(name)
         package = (ROOT / "scripts/package", "--output", FOLDER, "--no-compression")

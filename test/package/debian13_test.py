@@ -97,6 +97,7 @@ def without_apt_it_lists_what_it_needs_and_goes_on(clone):
 def main():
     if not can_boot() or SUITE != "bookworm":
         skip("it needs root and namespaces on Debian 12")
+    run(PROGRAM, "--version")  # A broken program is otherwise noticed only after the long build.
     with tempfile.TemporaryDirectory(prefix="causeway-debian13-") as folder:
         clone = Clone(pathlib.Path(folder))
         run_tests([functools.wraps(step)(functools.partial(step, clone)) for step in (
