@@ -82,7 +82,8 @@ causeway_e2e(rule_state quick 20 2)
 causeway_e2e(observe_first quick 5 3 SCRIPT observe test_variables_alone_run_a_hub test_metrics)
 causeway_e2e(queue_api_first quick 10 3 SCRIPT queue_api test_messages_come_back_as_they_were_sent test_settings)
 causeway_e2e(stream_api_first quick 10 3 SCRIPT stream_api test_records_come_back_as_they_were_written
-             test_a_reader_begins_anywhere_and_misses_nothing test_settings test_a_token_gains_nothing_by_a_stream)
+             test_a_reader_begins_anywhere_and_misses_nothing test_an_append_sees_each_change_that_was_answered
+             test_settings test_a_token_gains_nothing_by_a_stream)
 causeway_e2e(topics_first quick 10 3 SCRIPT topics test_copies_go_by_filters_to_all_or_none test_http_subscriptions)
 causeway_e2e(queue_growth_first quick 10 2 THREADS SCRIPT queue_growth test_what_apps_hold_outlasts_two_moves)
 causeway_e2e(sqs quick 20 3 ${downloads}/sqs hub)

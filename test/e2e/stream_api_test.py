@@ -113,6 +113,24 @@ def test_a_reader_begins_anywhere_and_misses_nothing():
         assert values(json.load(poll.getresponse())["records"]) == ["news"]
 
 
+def test_an_append_sees_each_change_that_was_answered():
+    path = "/v1/streams/growing"
+    for node in cluster.nodes * 4:
+        create(first, "growing", partitions=1)
+        for count in 2, 3, 4:
+            for _ in range(8):  # Each loop of the node now has the definition.
+                append(node, "growing", [{"key": "k", "value": "old"}])
+            done(second.send("PATCH", path, {"partitions": count, "compact": count == 4}))
+            if count == 2:
+                assert append(node, "growing", [{"value": "new", "partition": 1}])[0]["partition"] == 1
+            elif count == 3:
+                placed = append(node, "growing", [{"key": "abc", "value": "new"}])
+                assert placed[0]["partition"] == 479470107 % 3  # Java's murmur2; of two partitions it gives 1
+            else:
+                refused(node.post(f"{path}/records", {"records": [{"value": "x"}]}), 400, "invalid", "key")
+        done(second.send("DELETE", path, {}))
+
+
 def test_settings():
     path = "/v1/streams/tuned"
     refused(first.send("PATCH", path, {}), 404, "not_found")

@@ -64,7 +64,8 @@ Request:
 # POST /v1/streams/{stream}/records
 Appends records, and answers 201. An app needs the right to write the stream. The records for one
 partition are one batch, which is stored whole and in order, or not at all. Repeating a request
-stores its records again. Only Kafka's idempotent producers can repeat safely.
+stores its records again. Only Kafka's idempotent producers can repeat safely. On every node, an
+append follows each change of the stream that was answered before it.
 
     POST /v1/streams/plant/records {"records": [{"key": "oven-7", "value": "21"}]}
     201 {"results":[{"partition":2,"offset":0}]}

@@ -89,7 +89,7 @@ void StreamRequest::find_stream(bool fresh, StreamOperation then) {
     if (fresh) {
         client.catalog.find_fresh(name, std::move(known));
     } else {
-        client.catalog.find(name, std::move(known));
+        client.catalog.find_leased(name, std::move(known));
     }
 }
 

@@ -1,6 +1,7 @@
 #include "gateway/streams/client/catalog.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 namespace causeway::partitions {
@@ -8,12 +9,15 @@ namespace {
 
 constexpr MonoMs kFollowMs = 2'000;
 constexpr MonoMs kAskSetAgainMs = 5;
+// A lease runs from the question, so it ends at most so long after a change that its answer lacks.
+constexpr MonoMs kLeaseMs = 50;
+constexpr MonoMs kOutlastLeasesMs = kLeaseMs + 1;  // Clocks count whole milliseconds.
 
 }  // namespace
 
 StreamPtr Catalog::cached(std::string_view name) const {
     const auto found = cache_.find(absl::string_view(name.data(), name.size()));
-    return found == cache_.end() ? nullptr : found->second;
+    return found == cache_.end() ? nullptr : found->second.stream;
 }
 
 void Catalog::forget(std::string_view name) { cache_.erase(std::string(name)); }
@@ -46,19 +50,35 @@ void Catalog::find(std::string_view name, Known known) {
     }
 }
 
+void Catalog::find_leased(std::string_view name, Known known) {
+    SetClient& sets = calls_.sets;
+    const auto found = cache_.find(absl::string_view(name.data(), name.size()));
+    if (found != cache_.end() &&
+        (sets.now() < found->second.leased_until || !sets.available(sets.home(name)))) {
+        known(Fault::kNone, StreamPtr(found->second.stream));
+        return;
+    }
+    find_fresh(name, [this, asked = std::string(name), told = std::move(known)](
+                         Fault fault, const StreamPtr& /*stream*/) mutable {
+        const StreamPtr stream = cached(asked);
+        told(stream ? Fault::kNone : fault, stream);
+    });
+}
+
 void Catalog::find_fresh(std::string_view name, Known known) {
-    calls_.read(
-        reachable(slot_of(name)), streaming::FindStream{std::string(name)},
-        [this, asked = std::string(name), told = std::move(known)](streaming::View view) mutable {
-            StreamPtr stream;
-            if (!view.definitions.empty()) {
-                stream = std::make_shared<streaming::Definition>(std::move(view.definitions[0]));
-                cache_[asked] = stream;
-            } else if (view.fault == Fault::kNotFound) {
-                forget(asked);
-            }
-            told(view.fault, stream);
-        });
+    calls_.read(reachable(slot_of(name)), streaming::FindStream{std::string(name)},
+                [this, asked = std::string(name), until = calls_.sets.now() + kLeaseMs,
+                 told = std::move(known)](streaming::View view) mutable {
+                    StreamPtr stream;
+                    if (!view.definitions.empty()) {
+                        stream =
+                            std::make_shared<streaming::Definition>(std::move(view.definitions[0]));
+                        cache_[asked] = {stream, until};
+                    } else if (view.fault == Fault::kNotFound) {
+                        forget(asked);
+                    }
+                    told(view.fault, stream);
+                });
 }
 
 void Catalog::list(Listed listed) {
@@ -123,7 +143,10 @@ void Catalog::change(std::string_view name, Edit edit, Known done) {
                    if (outcome == Fault::kConflict) {
                        change(stream->name, std::move(again), std::move(last));
                    } else {
-                       last(outcome, changed);
+                       calls_.sets.after(kOutlastLeasesMs,
+                                         [outcome, changed, then = std::move(last)]() mutable {
+                                             then(outcome, changed);
+                                         });
                    }
                });
     });
@@ -166,7 +189,11 @@ void Catalog::erase(std::string_view name, absl::AnyInvocable<void(Fault)> done)
                         return;
                     }
                     await_sets(erased, answer.number, true, {}, calls_.sets.now() + kFollowMs,
-                               [last = std::move(told)]() mutable { last(Fault::kNone); });
+                               [this, last = std::move(told)]() mutable {
+                                   calls_.sets.after(
+                                       kOutlastLeasesMs,
+                                       std::bind_front(std::move(last), Fault::kNone));
+                               });
                 });
 }
 

@@ -35,6 +35,9 @@ public:
     [[nodiscard]] StreamPtr cached(std::string_view name) const;
     // Calls `known` at once if the stream is cached(). The absence of a stream is never cached.
     void find(std::string_view name, Known known);
+    // As find(), but the stream has every change() and erase() that was answered before, on
+    // whichever node. The cache serves for a short lease, and while the home does not answer.
+    void find_leased(std::string_view name, Known known);
     // Asks the stream's home set, or another set while the home has no leader. The result has every
     // change that was answered before, on whichever node.
     void find_fresh(std::string_view name, Known known);
@@ -44,6 +47,7 @@ public:
     void survey(streaming::Id stream, absl::AnyInvocable<void(const Survey&)> done);
 
     // create(), change() and erase() answer when the other sets have the change, or after 2 s.
+    // The last two then wait until every lease on the former definition has ended.
     void create(std::string_view name, const streaming::Settings& settings, Known done);
     // Effect: reads, edits and defines the stream, and starts over after a concurrent change. The
     // fault is kInvalid if `edit` returned false.
@@ -56,6 +60,11 @@ public:
     void on_changed(GroupId set, const std::vector<std::string>& keys);
 
 private:
+    struct Cached {
+        StreamPtr stream;
+        MonoMs leased_until = 0;
+    };
+
     [[nodiscard]] Where reachable(Where preferred) const;
     void list_from(Where set, std::vector<StreamPtr> streams, Listed listed);
     void define(const streaming::Define& command, Known done);
@@ -64,7 +73,7 @@ private:
                     MonoMs until, absl::AnyInvocable<void()> done);
 
     Calls& calls_;
-    absl::flat_hash_map<std::string, StreamPtr> cache_;
+    absl::flat_hash_map<std::string, Cached> cache_;
 };
 
 }  // namespace causeway::partitions

@@ -58,9 +58,11 @@ public:
         return true;
     }
     void read(GroupId, const RecordQuery& query, Take take) override {
-        calls.after(1, [found = machine.read_records(query), tell = std::move(take)]() mutable {
-            tell(&found);
-        });
+        ++reads;
+        calls.after(read_ms,
+                    [this, found = machine.read_records(query), tell = std::move(take)]() mutable {
+                        tell(answers_reads ? &found : nullptr);
+                    });
     }
     void watch(Changed changed) override { watchers_.push_back(std::move(changed)); }
     std::uint64_t route(const Publish&, SetMs, std::string& outputs) override {
@@ -72,7 +74,7 @@ public:
     [[nodiscard]] GroupId home(std::string_view) const override { return ids_.front(); }
     [[nodiscard]] const std::vector<GroupId>& sets() const override { return ids_; }
     [[nodiscard]] bool has_room(GroupId) const override { return true; }
-    [[nodiscard]] bool available(GroupId) const override { return true; }
+    [[nodiscard]] bool available(GroupId) const override { return has_leader; }
     [[nodiscard]] bool all_available() const override { return true; }
     bool withdraw(std::string_view, const CommandTag&) override { return false; }
     void acknowledge(std::string_view, const AckRange&, bool) override {}
@@ -139,6 +141,10 @@ public:
     partitions::Client client{calls};
     std::list<Keeper> keepers;
     bool loses_answers = false;
+    bool has_leader = true;
+    bool answers_reads = true;
+    MonoMs read_ms = 1;
+    std::size_t reads = 0;
     std::string made_by_rules;  // of each message
     std::vector<std::string> delivered;
     std::size_t largest_advance = 0;

@@ -1,0 +1,1 @@
+causeway_test(gateway_streams_client_test SOURCES catalog_test.cc DEPS gateway_jobs cluster_sets core_state)
