@@ -189,6 +189,7 @@ void HttpConnection::hand_out(HttpRequest request) {
     exchange_ = std::make_shared<HttpExchange>();
     exchange_->connection = this;
     exchange_->client_gone = peer_ended_;
+    exchange_->http_1_0 = request.http_1_0;
     if (peer_.empty()) {
         peer_ = stream_->peer_address();
     }
@@ -236,11 +237,15 @@ void HttpConnection::answer(HttpResponse response) {
     if (exchange_->objection) {
         response = exchange_->objection().value_or(std::move(response));
     }
+    const bool keep_alive = keep_alive_ && !response.close && !ending_;
+    // Without this header, an HTTP/1.0 client waits for the connection to close («RFC 9112» §9.3).
+    if (keep_alive && exchange_->http_1_0) {
+        response.headers.emplace_back("Connection", "keep-alive");
+    }
     exchange_.reset();
     kept_.of_request.reset();
     idle_since_ = boot_ms();
     release();
-    const bool keep_alive = keep_alive_ && !response.close && !ending_;
     send(std::move(response), keep_alive, !head_only_);
     if (!keep_alive) {
         done();

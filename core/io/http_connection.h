@@ -18,6 +18,7 @@ class HttpConnection;
 struct HttpExchange {
     HttpConnection* connection = nullptr;  // Null once answered or when the connection is gone.
     bool client_gone = false;
+    bool http_1_0 = false;
     Task on_gone;
     HttpResponder::Filter filter;
     HttpResponder::Objection objection;

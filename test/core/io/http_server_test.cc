@@ -195,6 +195,17 @@ TEST_F(HttpServerTest, ClosesWhenAskedTo) {
     EXPECT_EQ(requests_, 1);
 }
 
+TEST_F(HttpServerTest, TellsAnHttp10ClientThatTheConnectionStays) {
+    serve();
+    send("GET /one HTTP/1.0\r\nConnection: Keep-Alive\r\n\r\n");
+    ASSERT_TRUE(wait("GET /one"));
+    EXPECT_EQ(count(client_.received, "\r\nConnection: keep-alive\r\n"), 1U);
+    send("GET /two HTTP/1.0\r\n\r\n");
+    ASSERT_TRUE(closed());
+    EXPECT_EQ(count(client_.received, "\r\nConnection: keep-alive\r\n"), 1U);
+    EXPECT_EQ(count(client_.received, "\r\nConnection: close\r\n"), 1U);
+}
+
 TEST_F(HttpServerTest, AnswersAClientThatHasClosedItsSide) {
     serve();
     send("GET /half HTTP/1.1\r\nHost: x\r\n\r\n");
