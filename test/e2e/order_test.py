@@ -78,6 +78,22 @@ def test_a_subscribe_finds_what_its_client_has_retained_before_it():
             assert next_of(keeper, PUBLISH).endswith(b"new") and keeper.first & 1, topic
 
 
+def test_a_retained_message_comes_before_what_is_published_behind_the_subscribe():
+    """Many clients at once keep the peer channels busy, so that retained messages wait there."""
+    with contextlib.ExitStack() as stack:
+        wires = {f"state/{n}/a/b": stack.enter_context(client(f"asker-{n}", n % len(cluster.nodes)))
+                 for n in range(120)}
+        for topic, wire in wires.items():
+            wire.socket.sendall(publish(topic, b"old", 1, True))
+            next_of(wire, PUBACK)
+        for wanted in "{}", "{}/#":
+            for topic, wire in wires.items():
+                asks = subscribe(wanted.format(topic)) + publish(topic, b"new", 0)
+                wire.socket.sendall(asks * 15 + unsubscribe(wanted.format(topic)))
+            for topic, wire in wires.items():
+                assert [next_of(wire, PUBLISH)[-3:] for _ in range(30)] == [b"old", b"new"] * 15, topic
+
+
 def test_a_long_burst_of_mixed_qos_keeps_its_order():
     kinds = [0] * 1500 + [1, 0] * 100 + [1]
     with client("watcher", -1) as watcher:

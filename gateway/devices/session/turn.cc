@@ -120,6 +120,9 @@ bool Turn::note_under_way(Context& c, const mqtt::Packet& packet, const Submitte
         if (set == core.home(c.client_id)) {
             return true;
         }
+        if (publish->qos == 0 && under_way().awaits_retained(UnderWay::bit_of(set), topic)) {
+            return false;
+        }
         if (core.spread().covers(topic)) {
             under_way().publish_at_home(UnderWay::bit_of(set));
             return true;

@@ -14,6 +14,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/tagged.h"
+#include "core/message/topic.h"
 
 namespace causeway::session {
 
@@ -39,6 +40,11 @@ public:
         forwarded_ |= owner;
         published_ |= owner;
     }
+    // Whether the topic's retained message may be on its way to the home. A publish at QoS 0 comes
+    // back outside the peer channel, and so would overtake it.
+    [[nodiscard]] bool awaits_retained(Sets set, std::string_view topic) const {
+        return (asked_ & set) != 0 && (asked_stems_ & bit_of(stem_of(topic))) != 0;
+    }
     // The retained messages for a filter must come before its subscription is replaced or ends.
     [[nodiscard]] bool may_subscribe(Sets sets, std::string_view filter) const {
         return (published_ & sets) == 0 &&
@@ -50,6 +56,8 @@ public:
             forwarded_ |= sets;
             outward_ = ~std::uint64_t{0};
             returning_ |= bit_of(filter);
+            const std::string_view stem = stem_of(filter);
+            asked_stems_ |= has_wildcard(stem) ? ~std::uint64_t{0} : bit_of(stem);
         }
     }
     [[nodiscard]] bool has_asked() const { return asked_ != 0; }
@@ -83,6 +91,7 @@ public:
         }
         published_ |= kinds.direct || kinds.forwarded ? sets : Sets{0};
         asked_ |= kinds.filters ? sets : Sets{0};
+        asked_stems_ |= kinds.filters ? ~std::uint64_t{0} : 0;
     }
 
     // Effect: take_barriers() returns the next barriers to send, and counts them as passed. First
@@ -107,13 +116,18 @@ private:
     static std::uint64_t bit_of(std::string_view topic) {
         return std::uint64_t{1} << hash64(topic) % 64U;
     }
+    // The first three levels, by which a device's downlinks mostly differ from what it publishes.
+    static std::string_view stem_of(std::string_view topic) {
+        return topic.substr(0, topic.find('/', device_key(topic).size() + 1));
+    }
 
     std::uint64_t outward_ = 0;    // topics with something in flight from the home
     std::uint64_t returning_ = 0;  // topics that were published to directly, and filters asked for
-    Sets forwarded_ = 0;           // sets with something in flight from the home
-    Sets published_ = 0;           // sets from which a message of this client may come
-    Sets asked_ = 0;               // sets from which retained messages may come
-    std::uint16_t spread_ = 0;     // as see_spread() was last told
+    std::uint64_t asked_stems_ = 0;  // stems of the topics whose retained messages may come
+    Sets forwarded_ = 0;             // sets with something in flight from the home
+    Sets published_ = 0;             // sets from which a message of this client may come
+    Sets asked_ = 0;                 // sets from which retained messages may come
+    std::uint16_t spread_ = 0;       // as see_spread() was last told
 };
 
 }  // namespace causeway::session

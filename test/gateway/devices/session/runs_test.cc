@@ -295,6 +295,47 @@ TEST_F(InTurnAtHome, ASubscribeWaitsForWhatTheHomeHasForwarded) {
     EXPECT_EQ(device.effects().submissions[0].set, GroupId(1));
 }
 
+class BehindASubscribe : public InTurnAtHome {
+protected:
+    void subscribe(std::string_view filter) {
+        mqtt::Subscribe packet;
+        packet.packet_id = 9;
+        packet.subscriptions.push_back({.filter = filter});
+        ASSERT_TRUE(offer(packet));
+        device.answer(ResultCode::kOk, std::string(1, '\0'));
+    }
+    // The sets at which a publish at QoS 0 waits for barriers, in that order.
+    std::vector<std::uint32_t> barriers_before(std::string_view topic) {
+        std::vector<std::uint32_t> sets;
+        Effects& out = device.effects();
+        while (!offer(to(topic, 0)) && out.submissions.size() == 1) {
+            const std::uint64_t token = out.submissions[0].token;
+            sets.push_back(out.submissions[0].set.value());
+            out.submissions.clear();
+            device.session.on_result(token, ResultCode::kOk, {}, out);
+        }
+        return sets;
+    }
+};
+
+TEST_F(BehindASubscribe, OnlyAMatchingPublishWaitsForTheRetainedMessages) {
+    subscribe("far/y/state/#");
+    EXPECT_THAT(barriers_before("far/y/data"), ElementsAre(1));
+    EXPECT_THAT(barriers_before("far/y/state/door"), ElementsAre(2));
+    EXPECT_THAT(barriers_before("far/y/state/door"), ElementsAre());
+}
+
+TEST_F(BehindASubscribe, AnEarlyWildcardMatchesEveryTopicOfItsSet) {
+    subscribe("far/y/+");
+    EXPECT_THAT(barriers_before("a"), ElementsAre());
+    EXPECT_THAT(barriers_before("far/y/data"), ElementsAre(1, 2));
+}
+
+TEST_F(BehindASubscribe, APublishUnderASpreadPrefixWaitsToo) {
+    subscribe("far/x/+");
+    EXPECT_THAT(barriers_before("far/x/1"), ElementsAre(1, 2));
+}
+
 INSTANTIATE_TEST_SUITE_P(Versions, InARow, testing::Values(Version::k311, Version::k5),
                          version_name<testing::TestParamInfo<Version>>);
 
