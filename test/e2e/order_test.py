@@ -13,6 +13,7 @@ from wire import Wire
 
 SETS = 4
 UNSUBSCRIBE = 10
+UNSUBACK = 11
 
 
 def subscribe(topic):
@@ -92,6 +93,46 @@ def test_a_retained_message_comes_before_what_is_published_behind_the_subscribe(
                 wire.socket.sendall(asks * 15 + unsubscribe(wanted.format(topic)))
             for topic, wire in wires.items():
                 assert [next_of(wire, PUBLISH)[-3:] for _ in range(30)] == [b"old", b"new"] * 15, topic
+
+
+def race_with_updates(stem, qos, retain):
+    """For each topic, the (number, RETAIN flag) that a client gets which subscribes while 1 to 9 follow a retained 0.
+
+    Every set has a subscriber of these topics already, so the updates need not wait for the new subscription.
+    """
+    with contextlib.ExitStack() as stack:
+        for name in names_in_each_set(f"{stem}-watcher-{{}}", SETS):
+            stack.enter_context(client(name)).subscribe(f"{stem}/#", 0)
+        pairs = {f"{stem}/{n}": [stack.enter_context(client(f"{stem}-{role}-{n}", -role % len(cluster.nodes)))
+                                 for role in (0, 1)] for n in range(40)}
+        for topic, (device, _) in pairs.items():
+            device.socket.sendall(publish(topic, b"0", 1, True))
+            next_of(device, PUBACK)
+        for topic, (device, app) in pairs.items():
+            app.socket.sendall(subscribe(topic))
+            device.socket.sendall(b"".join(publish(topic, b"%d" % i, qos, retain, i) for i in range(1, 10)))
+        for topic, (_, app) in pairs.items():
+            seen = []
+            while retain and 9 not in dict(seen):
+                seen.append((int(next_of(app, PUBLISH)[-1:]), app.first & 1))
+            app.socket.sendall(unsubscribe(topic))
+            while (got := app.read())[0] not in (0, UNSUBACK):
+                seen += [(int(got[1][-1:]), app.first & 1)] if got[0] == PUBLISH else []
+            assert got[0] == UNSUBACK, topic
+            yield topic, seen
+
+
+def test_no_retained_message_follows_a_newer_one_that_another_client_has_retained():
+    for qos in 0, 1:
+        for topic, seen in race_with_updates(f"replaced{qos}", qos, retain=True):
+            numbers = [number for number, _ in seen]
+            assert numbers == sorted(numbers), (topic, seen)
+
+
+def test_the_flag_tells_a_retained_message_from_live_ones_that_may_overtake_it():
+    for qos in 0, 1:
+        for topic, seen in race_with_updates(f"passed{qos}", qos, retain=False):
+            assert [number for number, flag in seen if flag] == [0], (topic, seen)
 
 
 def test_a_long_burst_of_mixed_qos_keeps_its_order():

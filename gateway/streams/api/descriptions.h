@@ -65,7 +65,8 @@ Request:
 Appends records, and answers 201. An app needs the right to write the stream. The records for one
 partition are one batch, which is stored whole and in order, or not at all. Repeating a request
 stores its records again. Only Kafka's idempotent producers can repeat safely. On every node, an
-append follows each change of the stream that was answered before it.
+append follows each change of the stream that was answered before it. Only while a node gets no
+answer from the set that holds the stream's settings does it use the settings that it last knew.
 
     POST /v1/streams/plant/records {"records": [{"key": "oven-7", "value": "21"}]}
     201 {"results":[{"partition":2,"offset":0}]}
