@@ -233,6 +233,7 @@ def test_the_printed_commands_work_with_other_options():
 def test_a_cluster_in_zones_answers_without_its_first_node():
     with Site() as site:
         site.init("--zones a,b,c", cluster=True).start()
+        assert "under a node's own address or under these names: localhost 127.0.0.1 ::1\n" in site.said, site.said
         wait_until("each zone can be lost", lambda: re.findall(
             r"(?m)^(\w) +(n\d) +the cluster goes on$", site.admin("cluster status || true")) == [
                 ("a", "n1"), ("b", "n2"), ("c", "n3")], 90, 0.5)

@@ -362,11 +362,18 @@ std::string init_credentials_text(const InitPlan& plan) {
     }
     const InitNode& node = plan.nodes.front();
     const std::string& product = plan.options.product;
+    std::vector<std::string> names = node.certified;
+    for (const InitNode& other : plan.nodes) {
+        std::erase_if(names, [&](const std::string& name) {
+            return std::ranges::count(other.certified, name) == 0;
+        });
+    }
     absl::StrAppend(&text, "  admin  token ", plan.token, "\n\n", "A device may publish to ",
                     product, "/NAME/up/# and subscribe to ", product,
                     "/NAME/down/#.\nAn app may read everything, and publish to ", product,
                     "/+/down/#.\nClients verify the hub with ", init_path(plan, "certs/ca.crt"),
-                    ", under these names: ", absl::StrJoin(node.certified, " "),
+                    plan.nodes.size() > 1 ? ", under a node's own address or" : ",",
+                    " under these names: ", absl::StrJoin(names, " "),
                     "\nThe console is at https://",
                     Endpoint{node.host, plan.options.api_port}.text(), "/ and takes the token.\n");
     if (plan.options.plaintext_port) {
