@@ -95,8 +95,11 @@ inline constexpr std::uint32_t kLevelOfLoweredQos = 19;
 inline constexpr std::uint32_t kLevelOfCoveredRefusals = 20;
 // From this level on a set keeps another set's refusal beside its own with the same packet id.
 inline constexpr std::uint32_t kLevelOfReusedPacketIds = 21;
+// From this level on a session belongs to the identity that made it, a device's will and commands
+// end with the device, and a product may bind client ids to its devices.
+inline constexpr std::uint32_t kLevelOfProvenNames = 22;
 // The highest level that this program knows. It also applies entries at every lower level.
-inline constexpr std::uint32_t kLevel = 21;
+inline constexpr std::uint32_t kLevel = 22;
 
 // The release that brought the level, such as "1.5".
 [[nodiscard]] std::string_view version_of_level(std::uint32_t level);
