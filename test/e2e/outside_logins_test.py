@@ -212,6 +212,66 @@ def test_an_answer_ends_and_bad_claims_are_refused_with_their_cause():
         closed(ending)
 
 
+def test_a_namesake_gets_no_record_that_has_credentials_of_its_own():
+    hub = make_hub(product="p")
+    hub.config["listeners"].append({"type": "tcp", "bind": "127.0.0.1:0", "auth": ["jwt", "password"]})
+    with hub:
+        plain = json.loads((hub.data / "ports.json").read_text())["listeners"][1]["port"]
+        put_product(hub, auth=["jwt", "http", "password", "scram", "x509"])
+        early = login(hub, "early", token("admin"))
+        put(hub, "devices/p/admin", {"password": "correct-horse"})
+        closed(early)
+        put(hub, "devices/p/keyed", {"secrets": [{"value": "s" * 16, "until": 1}]})
+        put(hub, "devices/p/pinned", {"certificates": ["a" * 64]})
+        put(hub, "devices/p/bare", {})
+        for outside_logins in True, False:
+            put_product(hub, auth=["jwt", "http", "password", "scram", "x509"], outside_logins=outside_logins)
+            for name, expected in ("admin", BAD), ("keyed", BAD), ("pinned", BAD), ("bare", 0):
+                assert [code(hub, name, token(name)), code(hub, name, token(f"p/{name}")),
+                        code(hub, name, answer(), name), code(hub, name, answer(device=f"p/{name}")),
+                        auth_clients.connect_code(plain, f"p/{name}", "x", token(f"p/{name}"))] == [expected] * 5, name
+        assert "credentials of its own" in why(hub, "p/keyed")
+        assert auth_clients.connect_code(plain, "p/admin", "p/admin", "correct-horse") == 0
+        put_product(hub)
+        wait_until("a product that has left passwords behind", lambda: code(hub, "admin", token("admin")) == 0)
+
+
+def test_a_name_stays_in_the_product_of_its_listener_and_may_hold_slashes():
+    with make_hub(product="p") as hub:
+        put_product(hub)
+        put(hub, "products/q", {"auth": ["jwt", "http"], "outside_logins": True})
+        put(hub, "devices/q/known", {})
+        for name in "q/known", "q/new":
+            assert [code(hub, name, token(name)), code(hub, name, answer(), name),
+                    code(hub, name, answer(device=name))] == [BAD] * 3, name
+        hub.await_logged("(q/known): a token or the login service names a device outside listeners[].product")
+        seen = watcher(hub, "seen")
+        for name in "dGhl/Zmlyc3Q+cw==", "spiffe://example.org/ns/plant/sa/pump":
+            seen.messages.clear()
+            login(hub, str(len(name)), token(name)).publish("up/x", "")
+            got = json.loads(wait_until("the rule", seen.payloads)[0])
+            assert (got["kind"], got["who"]) == ("p", name)
+
+
+def test_a_token_with_an_audience_needs_that_setting_and_a_refusal_says_what_it_saw():
+    with make_hub() as hub:
+        put_product(hub)
+        assert code(hub, "p/a", token("p/a")) == 0
+        for number, (password, found) in enumerate((
+                (token("p/a", aud="billing"), 'is not auth.jwt_audience; it has "billing"'),
+                (token("p/a", aud=["a\nb\x1b[2J", 7]), 'it has "a b?[2J", a JSON number'),
+                (token("ann"), '`sub` has "ann"'),
+                (token("ab/cd=="), 'it is "ab/cd=="'),
+                (token("p/a", exp=int(time.time()) - 5000), "`exp` is 5"),
+                (token("p/a", header={"kid": "k9"}, iss="https://other"), '`kid` "k9" and `iss` "https://other"'),
+                (big := token("p/a", groups="g" * 25_000), f"larger than 32 KiB; it has {len(big)} bytes"))):
+            assert code(hub, f"c{number}", password) == BAD, found
+            wait_until(found, lambda: found in why(hub, f"c{number}"))
+            assert password.split(".")[2] not in hub.log_text()
+        hub.await_logged('(p/a): its token\'s `aud` is not auth.jwt_audience; it has "billing"')
+        assert hub.log_text().count("auth.jwt_audience") == 1, "other audiences are the same cause"
+
+
 def test_members_of_a_group_on_three_nodes_get_what_each_may_read():
     cluster = LocalCluster.fresh(PROGRAM)
     for node in cluster.nodes:

@@ -259,6 +259,19 @@ Denial admit(const Claim& claim, const Device& device, const Catalogue& catalogu
                : Denial::kClientId;
 }
 
+bool is_namesake(Scheme scheme, bool of_users, const Device& device, const Product& product) {
+    if ((scheme != Scheme::kJwt && scheme != Scheme::kHttp) ||
+        (!of_users && !product.outside_logins)) {
+        return false;
+    }
+    // A credential that has ended still says whose record it is.
+    const SchemeSet& used = product.auth;
+    return (!device.passwords.empty() && used.has(Scheme::kPassword)) ||
+           (!device.secrets.empty() &&
+            (used.has(Scheme::kHmac) || used.has(Scheme::kPsk) || used.has(Scheme::kScram))) ||
+           ((!device.certificates.empty() || !device.subject.empty()) && used.has(Scheme::kX509));
+}
+
 bool still_good(const Proof& proof, const Device& device, const Catalogue& catalogue,
                 std::uint64_t now_s) {
     const auto product = catalogue.product(device.product);
@@ -282,7 +295,7 @@ bool still_good(const Proof& proof, const Device& device, const Catalogue& catal
             return has_live(device.passwords, proof.credential, now_s);
         case Scheme::kJwt:
         case Scheme::kHttp:
-            return true;
+            return !is_namesake(proof.scheme, proof.of_users, device, *product);
     }
     return false;
 }

@@ -86,6 +86,7 @@ struct Claim {
     bool certificate_names = false;  // kX509: the certificate itself, not the client
     bool other_client_id = false;    // kHmac: what was signed was signed for another
     bool user = false;               // its product is the one that the listener names
+    bool of_users = false;           // its product is one that any listener names
 };
 
 // What let a session in, to be held against the record when that changes.
@@ -96,6 +97,7 @@ struct Proof {
     Scheme scheme{};
     bool certificate_names = false;
     bool user = false;
+    bool of_users = false;
     bool unregistered = false;  // it has no record, and its product needs none
 };
 
@@ -118,6 +120,12 @@ struct Proof {
 // Whether a device that has proven itself may come in, as `client_id`.
 [[nodiscard]] Denial admit(const Claim& claim, const Device& device, const Catalogue& catalogue,
                            std::string_view client_id);
+
+// Whether a login by `scheme` only shares its name with the owner of this record. Where a provider
+// or login service chooses the names, which is among users and with outside_logins, its "admin" is
+// not the "admin" who has a password, secret or certificate here.
+[[nodiscard]] bool is_namesake(Scheme scheme, bool of_users, const Device& device,
+                               const Product& product);
 
 // Whether what let a session in still would: after a change of the record or the product.
 [[nodiscard]] bool still_good(const Proof& proof, const Device& device, const Catalogue& catalogue,

@@ -66,15 +66,17 @@ std::string_view explain(Denial denial) {
 std::string_view explain(JwtFault fault) {
     constexpr std::array<std::string_view, kJwtFaults> kTexts = {
         "its token cannot be read",
-        "its token's `alg` is not that of the key in auth.jwks_file or auth.jwks_url",
-        "no key of auth.jwks_file has its token's `kid`, nor one of auth.jwks_url",
-        "its token's signature fits no key of auth.jwks_file or auth.jwks_url",
+        "its token is larger than 32 KiB",
+        "its token's `alg` is not supported, or is not that of its key",
+        "no key of auth.jwks_file or jwks_url has its token's `kid`",
+        "its token's signature fits no key of auth.jwks_file or jwks_url",
         "its token has ended, or has no `exp`",
         "its token is good for longer than auth.jwt_lifetime_max_s",
         "its token is not good yet (`nbf`); compare the clocks",
         "its token's `iss` is not auth.jwt_issuer",
         "its token's `aud` is not auth.jwt_audience",
-        "the claim of its token that auth.jwt_claim names is no PRODUCT/NAME, nor a user's name",
+        "the provider has not verified the claim that auth.jwt_claim names",
+        "auth.jwt_claim gives no PRODUCT/NAME, nor a user's name",
     };
     return kTexts[static_cast<std::size_t>(fault)];
 }

@@ -16,6 +16,12 @@ inline constexpr std::string_view kWhyNoPassword = "it sent a user name, but no 
 inline constexpr std::string_view kWhyUsersNeedLevel =
     "listeners[].product needs format level 6; causeway cluster upgrade finish";
 inline constexpr std::string_view kWhyUserOfAnother = "it is a user of another listener's product";
+inline constexpr std::string_view kWhyOtherProduct =
+    "a token or the login service names a device outside listeners[].product";
+inline constexpr std::string_view kWhyNoSuchProduct =
+    "its name begins with no product; for plain names, set listeners[].product";
+inline constexpr std::string_view kWhyOwnCredentials =
+    "a token or the login service names a record that has credentials of its own";
 inline constexpr std::string_view kWhyServiceNotAsked =
     "auth.http_url was not asked, since the scheme password took its login; give it a listener "
     "that has http and not password in listeners[].auth";

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/one_line.h"
 #include "gateway/access/auth/topic_template.h"
 
 namespace causeway::auth {
@@ -94,6 +95,34 @@ const Json* claim_at(const Json& object, const std::string& path) {
         }
     }
     return nullptr;
+}
+
+bool is_unverified(const Json& claims, const std::string& name) {
+    if (name != "email" && name != "phone_number") {
+        return false;
+    }
+    const Json* verified = claim_at(claims, name + "_verified");
+    // Amazon Cognito's UserInfo has it as a string.
+    return verified == nullptr || (*verified != true && *verified != "true");
+}
+
+std::string shown_claim(const Json* claim) {
+    constexpr std::size_t kShownBytesMax = 100;
+    if (claim == nullptr) {
+        return "none";
+    }
+    std::string text;
+    for (auto one = claim->begin(); one != claim->end() && text.size() <= kShownBytesMax; ++one) {
+        text += text.empty() ? "" : ", ";
+        if (claim->is_object()) {
+            text += '"' + one.key() + '"';
+        } else if (one->is_string()) {
+            text += '"' + one->get<std::string>() + '"';
+        } else {
+            text.append("a JSON ").append(one->type_name());
+        }
+    }
+    return text.empty() ? "none" : first_words(text, kShownBytesMax);
 }
 
 ObjectReader::ObjectReader(const Json& json, std::string path)

@@ -6,6 +6,7 @@
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/param_build.h>
+#include <openssl/rsa.h>
 
 #include <algorithm>
 #include <array>
@@ -31,7 +32,7 @@ constexpr std::size_t kEd25519Bytes = 32;
 constexpr std::size_t kMarkBytes = 12;     // 72 bits, and a std::string without an allocation
 constexpr std::size_t kIdBytesShown = 64;  // of a "kid" in a text
 
-// What a key is for. Of its kind the first is meant when it does not say.
+// An algorithm, and the kind of key that it needs. In the order of JwtAlgorithm.
 struct Form {
     JwtAlgorithm algorithm;
     std::string_view name;
@@ -41,13 +42,17 @@ struct Form {
     std::size_t coordinate_bytes;  // of an elliptic curve
     const EVP_MD* (*digest)();
 };
-constexpr std::array<Form, 7> kForms = {{
+constexpr std::array<Form, 11> kForms = {{
     {JwtAlgorithm::kHs256, "HS256", "oct", "", nullptr, 0, nullptr},
     {JwtAlgorithm::kRs256, "RS256", "RSA", "", nullptr, 0, EVP_sha256},
     {JwtAlgorithm::kRs384, "RS384", "RSA", "", nullptr, 0, EVP_sha384},
     {JwtAlgorithm::kRs512, "RS512", "RSA", "", nullptr, 0, EVP_sha512},
+    {JwtAlgorithm::kPs256, "PS256", "RSA", "", nullptr, 0, EVP_sha256},
+    {JwtAlgorithm::kPs384, "PS384", "RSA", "", nullptr, 0, EVP_sha384},
+    {JwtAlgorithm::kPs512, "PS512", "RSA", "", nullptr, 0, EVP_sha512},
     {JwtAlgorithm::kEs256, "ES256", "EC", "P-256", "prime256v1", 32, EVP_sha256},
     {JwtAlgorithm::kEs384, "ES384", "EC", "P-384", "secp384r1", 48, EVP_sha384},
+    {JwtAlgorithm::kEs512, "ES512", "EC", "P-521", "secp521r1", 66, EVP_sha512},
     {JwtAlgorithm::kEdDsa, "EdDSA", "OKP", "Ed25519", nullptr, 0, nullptr},
 }};
 
@@ -147,6 +152,16 @@ std::string mark_of(const Json& json) {
     return to_base64url(crypto::sha256(all)).substr(0, kMarkBytes);
 }
 
+std::string members_of(const Json& json) {
+    Json members = Json::object();
+    for (const char* name : {"kty", "kid", "alg", "crv", "k", "n", "e", "x", "y"}) {
+        if (json.contains(name)) {
+            members[name] = text_of(json, name);
+        }
+    }
+    return members.dump();
+}
+
 // "sign" says the same of a secret: who has it does both.
 bool is_for_signatures(const Json& json) {
     if (json.contains("use")) {
@@ -181,10 +196,14 @@ std::string read_key(const Json& json, Jwks::Key& out) {
     }
     const Form* form = form_of(json);
     if (form == nullptr) {
-        return "is for none of HS256, RS256, RS384, RS512, ES256, ES384 and EdDSA (Ed25519)";
+        return "is for none of HS256, RS256 to RS512, PS256 to PS512, ES256 to ES512 and EdDSA "
+               "(Ed25519): it has `kty` " + shown_claim(claim_at(json, "kty")) + ", `alg` " +
+               shown_claim(claim_at(json, "alg")) + " and `crv` " + shown_claim(claim_at(json, "crv"));
     }
     out.algorithm = form->algorithm;
+    out.names_algorithm = json.contains("alg");
     out.mark = mark_of(json);
+    out.json = members_of(json);
     if (form->type == "oct") {
         out.secret = bytes(json, "k").value_or(std::string());
         return out.secret.size() >= kSharedKeyBytesMin && out.secret.size() <= kSharedKeyBytesMax
@@ -196,6 +215,25 @@ std::string read_key(const Json& json, Jwks::Key& out) {
                                    : ed25519_key(json);
     ERR_clear_error();
     return out.key != nullptr ? "" : "is no RSA key of 2048 to 4096 bits and no point of its curve";
+}
+
+// Null: the text is no key set.
+Json keys_in(std::string_view text) {
+    Json json = text.size() > kJwksBytesMax ? Json() : Json::parse(text, nullptr, false);
+    const auto keys = json.find("keys");
+    return keys != json.end() && keys->is_array() ? std::move(*keys) : Json();
+}
+
+// The marks of all usable keys, however many; nullopt: the text is no key set.
+std::optional<std::vector<std::string>> listed_keys(std::string_view text) {
+    const Json keys = keys_in(text);
+    std::vector<std::string> marks;
+    for (const Json& one : keys) {
+        if (Jwks::Key key; read_key(one, key).empty()) {
+            marks.push_back(std::move(key.mark));
+        }
+    }
+    return keys.is_null() ? std::nullopt : std::optional(std::move(marks));
 }
 
 // Of a key of somebody else's: for a log.
@@ -215,12 +253,18 @@ std::string der_of(std::string_view signature) {
         return {};
     }
     ECDSA_SIG_set0(pair.get(), r.release(), s.release());
-    std::array<unsigned char, 128> out{};
+    std::array<unsigned char, 144> out{};  // P-521 needs up to 141
     unsigned char* at = out.data();
     const int size = i2d_ECDSA_SIG(pair.get(), &at);
     return size <= 0 ? std::string()
                      : std::string(reinterpret_cast<const char*>(out.data()),
                                    static_cast<std::size_t>(size));
+}
+
+// «RFC 7518» §3.5
+bool use_pss(EVP_PKEY_CTX* context) {
+    return EVP_PKEY_CTX_set_rsa_padding(context, RSA_PKCS1_PSS_PADDING) == 1 &&
+           EVP_PKEY_CTX_set_rsa_pss_saltlen(context, RSA_PSS_SALTLEN_DIGEST) == 1;
 }
 
 }  // namespace
@@ -231,8 +275,15 @@ std::optional<JwtAlgorithm> jwt_algorithm_of(std::string_view name) {
     return found == kForms.end() ? std::nullopt : std::optional(found->algorithm);
 }
 
-bool Jwks::Key::has_signed(std::string_view input, std::string_view signature) const {
-    const Form& form = form_of(algorithm);
+bool Jwks::Key::is_for(JwtAlgorithm used) const {
+    const Form& own = form_of(algorithm);
+    return used == algorithm ||
+           (!names_algorithm && own.type == form_of(used).type && own.curve == form_of(used).curve);
+}
+
+bool Jwks::Key::has_signed(JwtAlgorithm used, std::string_view input,
+                           std::string_view signature) const {
+    const Form& form = form_of(used);
     if (algorithm == JwtAlgorithm::kHs256) {
         return crypto::equal_secrets(crypto::hmac(crypto::Digest::kSha256, secret, input),
                                      signature);
@@ -247,8 +298,10 @@ bool Jwks::Key::has_signed(std::string_view input, std::string_view signature) c
     }
     const EVP_MD* digest = form.digest == nullptr ? nullptr : form.digest();
     const DigestContextPtr context(EVP_MD_CTX_new());
+    EVP_PKEY_CTX* padding = nullptr;  // belongs to `context`
     const bool ok = context != nullptr &&
-                    EVP_DigestVerifyInit(context.get(), nullptr, digest, nullptr, key.get()) == 1 &&
+                    EVP_DigestVerifyInit(context.get(), &padding, digest, nullptr, key.get()) == 1 &&
+                    (!form.name.starts_with("PS") || use_pss(padding)) &&
                     EVP_DigestVerify(context.get(), octets_of(signature), signature.size(),
                                      octets_of(input), input.size()) == 1;
     ERR_clear_error();
@@ -256,14 +309,15 @@ bool Jwks::Key::has_signed(std::string_view input, std::string_view signature) c
 }
 
 Result<std::shared_ptr<const Jwks>> Jwks::parse(std::string_view json_text) {
-    const Json json = json_text.size() > kJwksBytesMax ? Json(Json::value_t::discarded)
-                                                       : Json::parse(json_text, nullptr, false);
-    if (!json.is_object() || !json.contains("keys") || !json["keys"].is_array()) {
-        return fail("is not a JWKS ({\"keys\": [...]}) of at most 256 KiB");
+    const Json keys = keys_in(json_text);
+    if (keys.is_null()) {
+        return fail("is not a JWKS ({\"keys\": [...]}) of at most 256 KiB; it has " +
+                    std::to_string(json_text.size()) + " bytes" +
+                    (json_text.find("-----BEGIN ") == std::string_view::npos ? "" : " of PEM"));
     }
     auto jwks = std::make_shared<Jwks>();
     std::size_t place = 0;
-    for (const Json& one : json["keys"]) {
+    for (const Json& one : keys) {
         Key key;
         const std::string fault = read_key(one, key);
         const std::string path = "keys[" + std::to_string(place++) + "]";
@@ -275,7 +329,7 @@ Result<std::shared_ptr<const Jwks>> Jwks::parse(std::string_view json_text) {
             jwks->passed_over_.push_back((path + kid).append(fault));
         }
         if (jwks->keys_.size() > kJwksKeysMax) {
-            return fail("keys: at most " + std::to_string(kJwksKeysMax));
+            return fail(path + ": at most " + std::to_string(kJwksKeysMax) + " keys can be used, and the set lists " + std::to_string(keys.size()));
         }
     }
     if (jwks->keys_.empty()) {
@@ -287,8 +341,30 @@ Result<std::shared_ptr<const Jwks>> Jwks::parse(std::string_view json_text) {
 }
 
 bool is_empty_jwks(std::string_view json_text) {
-    const Json json = Json::parse(json_text.substr(0, kJwksBytesMax), nullptr, false);
-    return json.is_object() && json.value("keys", Json()) == Json::array();
+    const auto listed = listed_keys(json_text);
+    return listed && listed->empty();
+}
+
+std::shared_ptr<const Jwks> Jwks::without_withdrawn(std::string_view json_text) const {
+    const auto listed = listed_keys(json_text);
+    if (!listed) {
+        return nullptr;
+    }
+    auto rest = std::make_shared<Jwks>();
+    for (const Key& key : keys_) {
+        if (std::ranges::find(*listed, key.mark) != listed->end()) {
+            rest->keys_.push_back(key);
+        }
+    }
+    return rest->keys_.size() == keys_.size() ? nullptr : rest;
+}
+
+std::string Jwks::to_json() const {
+    std::string list;
+    for (const Key& key : keys_) {
+        list.append(list.empty() ? "" : ",").append(key.json);
+    }
+    return R"({"keys":[)" + list + "]}";
 }
 
 bool Jwks::holds_secrets() const {

@@ -64,11 +64,11 @@ tl::expected<const Jwks::Key*, JwtFault> check_signature(const Parts& parts, con
         if (named && key.id != id) {
             continue;
         }
-        if (key.algorithm != *algorithm) {
+        if (!key.is_for(*algorithm)) {
             fault = fault == JwtFault::kKey ? JwtFault::kAlgorithm : fault;
             continue;
         }
-        if (key.has_signed(parts.input, *signature)) {
+        if (key.has_signed(*algorithm, parts.input, *signature)) {
             return &key;
         }
         fault = JwtFault::kSignature;
@@ -88,15 +88,19 @@ std::optional<std::uint64_t> time_of(const Json& claims, const char* key) {
                : std::nullopt;
 }
 
-bool has_audience(const Json& claims, const std::string& audience) {
+bool has_audience(const Json& claims, const JwtPolicy& policy) {
+    const std::string& ours = policy.audience;
+    if (policy.audience_rule == AudienceRule::kAny) {
+        return true;
+    }
     const auto found = claims.find("aud");
     if (found == claims.end()) {
-        return false;
+        return policy.audience_rule == AudienceRule::kAccessToken &&
+               (ours.empty() || text_of(claims, "client_id") == ours);
     }
-    if (found->is_string()) {
-        return found->get_ref<const std::string&>() == audience;
-    }
-    return found->is_array() && std::find(found->begin(), found->end(), audience) != found->end();
+    // A single value is its own list.
+    return !ours.empty() && !found->is_object() &&
+           std::find(found->begin(), found->end(), ours) != found->end();
 }
 
 std::optional<JwtFault> check_claims(const Json& claims, const JwtPolicy& policy,
@@ -117,8 +121,11 @@ std::optional<JwtFault> check_claims(const Json& claims, const JwtPolicy& policy
     if (!policy.issuer.empty() && text_of(claims, "iss") != policy.issuer) {
         return JwtFault::kIssuer;
     }
-    if (!policy.audience.empty() && !has_audience(claims, policy.audience)) {
+    if (!has_audience(claims, policy)) {
         return JwtFault::kAudience;
+    }
+    if (claims.contains(policy.claim) && is_unverified(claims, policy.claim)) {
+        return JwtFault::kUnverified;
     }
     out.device_key = text_of(claims, policy.claim.c_str());
     out.expires_s = *expires;
@@ -127,10 +134,20 @@ std::optional<JwtFault> check_claims(const Json& claims, const JwtPolicy& policy
 
 // Empty: the claim names no device.
 std::string key_named(const std::string& claim, const Naming& naming) {
-    if (parse_device_key(claim)) {
-        return claim;
+    if (naming.product.empty()) {
+        return parse_device_key(claim) ? claim : std::string();
     }
-    return naming.product.empty() ? std::string() : naming.key_of(claim);
+    return naming.key_of(claim);
+}
+
+// "12 s ago" or "12 s ahead".
+std::string shown_time(const Json& claims, const char* key, std::uint64_t now_s) {
+    const auto time = time_of(claims, key);
+    if (!time) {
+        return "missing, or no time in seconds";
+    }
+    return *time > now_s ? std::to_string(*time - now_s) + " s ahead"
+                         : std::to_string(now_s - *time) + " s ago";
 }
 
 }  // namespace
@@ -146,7 +163,10 @@ bool looks_like_jwt(std::string_view text) {
 
 tl::expected<JwtClaims, JwtFault> read_jwt(std::string_view token, const Jwks& keys,
                                            const JwtPolicy& policy, std::uint64_t now_s) {
-    const auto parts = token.size() > kJwtBytesMax ? std::nullopt : split(token);
+    if (token.size() > kJwtBytesMax) {
+        return tl::unexpected(JwtFault::kTooLarge);
+    }
+    const auto parts = split(token);
     if (!parts) {
         return tl::unexpected(JwtFault::kMalformed);
     }
@@ -186,6 +206,43 @@ std::string device_of_refused(std::string_view token, JwtFault fault, const JwtP
     const auto parts = fault < JwtFault::kExpired ? std::nullopt : split(token);
     const auto claims = parts ? object_of(parts->claims) : std::nullopt;
     return claims ? key_named(text_of(*claims, policy.claim.c_str()), naming) : std::string();
+}
+
+std::string found_in_refused(std::string_view token, JwtFault fault, const JwtPolicy& policy,
+                             std::uint64_t now_s) {
+    const auto parts = fault <= JwtFault::kTooLarge ? std::nullopt : split(token);
+    const Json header = (parts ? object_of(parts->header) : std::nullopt).value_or(Json::object());
+    const Json claims = (parts ? object_of(parts->claims) : std::nullopt).value_or(Json::object());
+    const auto of = [](const Json& object, const std::string& name) {
+        const auto found = object.find(name);
+        return shown_claim(found == object.end() ? nullptr : &*found);
+    };
+    switch (fault) {
+        case JwtFault::kMalformed:
+        case JwtFault::kTooLarge:
+            return "it has " + std::to_string(token.size()) + " bytes";
+        case JwtFault::kAlgorithm:
+            return "it has " + of(header, "alg") + ", and the `kid` " + of(header, "kid");
+        case JwtFault::kKey:
+        case JwtFault::kSignature:
+            return "it has `kid` " + of(header, "kid") + " and `iss` " + of(claims, "iss");
+        case JwtFault::kExpired:
+        case JwtFault::kLifetime:
+            return "`exp` is " + shown_time(claims, "exp", now_s);
+        case JwtFault::kNotYet:
+            return "`nbf` is " + shown_time(claims, "nbf", now_s);
+        case JwtFault::kIssuer:
+            return "it has " + of(claims, "iss");
+        case JwtFault::kAudience:
+            return claims.contains("aud") || !claims.contains("client_id")
+                       ? "it has " + of(claims, "aud")
+                       : "it has only the `client_id` " + of(claims, "client_id");
+        case JwtFault::kUnverified:
+            return "`" + policy.claim + "_verified` is not true";
+        case JwtFault::kDevice:
+            return "`" + policy.claim + "` has " + of(claims, policy.claim);
+    }
+    return {};
 }
 
 }  // namespace causeway::auth

@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/digits.h"
 #include "core/base/hash.h"
+#include "core/base/one_line.h"
 #include "core/crypto/crypto.h"
 #include "core/io/address.h"
 #include "gateway/access/auth/explain.h"
@@ -71,19 +72,21 @@ void Authenticator::set_settings(std::shared_ptr<const auth::Settings> settings)
     host_.on_recheck({}, false, true);
 }
 
-void Authenticator::tell(std::string_view host, std::string_view identity, std::string_view why) {
+void Authenticator::tell(std::string_view host, std::string_view identity, std::string_view why,
+                         std::string_view found) {
     if (options_.refusals != nullptr) {
-        options_.refusals->refused(host, identity, why, {}, loop_.now_ms());
+        options_.refusals->refused(host, identity, why, found, loop_.now_ms());
     }
 }
 
 Verdict Authenticator::deny(Denial denial, const auth::Presented& presented,
-                            std::string_view identity, std::uint64_t out_ms, std::string_view why) {
+                            std::string_view identity, std::uint64_t out_ms, std::string_view why,
+                            std::string_view found) {
     ++status_.denied[static_cast<std::size_t>(denial)];
     // A user name that is no device's may be a token.
     tell(presented.host,
          memberships_.is_device_client_id(identity) ? identity : presented.client_id,
-         why.empty() ? auth::explain(denial) : why);
+         why.empty() ? auth::explain(denial) : why, found);
     const std::string_view password = presented.password.value_or(std::string_view{});
     if (auth::is_failure(denial) && auth::looks_like_jwt(password)) {
         conduct_.strike_once(password, presented.host, loop_.now_ms());
@@ -95,7 +98,7 @@ Verdict Authenticator::deny(Denial denial, const auth::Presented& presented,
     }
     Verdict verdict;
     verdict.denial = denial;
-    verdict.why = why;
+    verdict.why = std::string(why).append(found.empty() ? "" : "; ").append(found);
     verdict.retry_after_s = static_cast<std::uint32_t>((out_ms + 999) / 1000);
     return verdict;
 }
@@ -195,14 +198,17 @@ std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presen
             return grant_nobody(presented, listener);
         }
         std::string& named = attempt.claim.device_key;
+        std::string found;
         if (token) {
             named = auth::device_of_refused(text(presented.password), *token,
                                             options_.settings->jwt, naming);
+            found = auth::found_in_refused(text(presented.password), *token,
+                                           options_.settings->jwt, now_s());
         }
         const bool nothing = claim.error() == Denial::kNone;
         return deny(nothing ? Denial::kNoCredentials : claim.error(), presented,
                     named.empty() ? text(presented.user_name) : named, 0,
-                    token ? auth::explain(*token) : std::string_view{});
+                    token ? auth::explain(*token) : std::string_view{}, found);
     }
     attempt.claim = std::move(*claim);
     attempt.claimed = true;
@@ -425,6 +431,10 @@ Verdict Authenticator::decide(std::uint64_t nonce, const std::shared_ptr<Attempt
         return ask_past_cache(nonce, attempt);
     }
     const auto product = catalogue->product(key.substr(0, key.find('/')));
+    if (product == nullptr && (claim.scheme == Scheme::kJwt || claim.scheme == Scheme::kHttp)) {
+        return deny(denial, presented, key, 0, auth::kWhyNoSuchProduct,
+                    "it is \"" + first_words(key, auth::kDeviceNameBytesMax) + '"');
+    }
     return deny(denial, presented, key, 0,
                 claim.scheme == Scheme::kPassword
                     ? auth::explain_password(denial, listener.schemes, product.get(), device)

@@ -118,10 +118,12 @@ private:
                   const auth::ListenerPolicy& listener, std::string credential,
                   auth::Denial after_proof);
     Verdict grant_nobody(const auth::Presented& presented, const auth::ListenerPolicy& listener);
-    // `why`: in the log; empty: what is known of the denial.
+    // `why`: in the log; empty: what is known of the denial. `found`: what the client has shown,
+    // which the log does not count as another cause.
     Verdict deny(auth::Denial denial, const auth::Presented& presented, std::string_view identity,
-                 std::uint64_t out_ms = 0, std::string_view why = {});
-    void tell(std::string_view host, std::string_view identity, std::string_view why);
+                 std::uint64_t out_ms = 0, std::string_view why = {}, std::string_view found = {});
+    void tell(std::string_view host, std::string_view identity, std::string_view why,
+              std::string_view found = {});
 
     io::Loop& loop_;
     AuthOptions options_;

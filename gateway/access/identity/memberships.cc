@@ -7,6 +7,7 @@
 #include "core/base/hash.h"
 #include "core/io/descriptors.h"
 #include "core/message/device_facts.h"
+#include "gateway/access/auth/explain.h"
 
 namespace causeway::identity {
 
@@ -73,10 +74,19 @@ std::pair<Denial, std::string_view> Memberships::note_login(
     const std::string_view key = claim.device_key;
     const std::string_view product_name = key.substr(0, key.find('/'));
     claim.user = !listener.product.empty() && product_name == listener.product;
+    claim.of_users = claim.user || listener.is_of_users(product_name);
     attempt.unregistered = false;
+    const bool outside = claim.scheme == auth::Scheme::kJwt || claim.scheme == auth::Scheme::kHttp;
+    if (outside && !claim.user && !listener.product.empty()) {
+        return {Denial::kUnknownDevice, auth::kWhyOtherProduct};
+    }
     const auto product = registry_->catalogue()->product(product_name);
     if (product == nullptr) {
         return {};
+    }
+    if (attempt.lookup && attempt.lookup->device != nullptr &&
+        auth::is_namesake(claim.scheme, claim.of_users, *attempt.lookup->device, *product)) {
+        return {Denial::kBadCredentials, auth::kWhyOwnCredentials};
     }
     if (auth::reads_login(*product, claim.scheme)) {
         auto brought = auth::read_brought(
@@ -122,6 +132,7 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
     proof.scheme = attempt.claim.scheme;
     proof.credential = std::move(credential);
     proof.user = attempt.claim.user;
+    proof.of_users = attempt.claim.of_users;
     proof.unregistered = attempt.unregistered;
     proof.client_id = attempt.claim.client_id.empty() ? std::string(presented.client_id)
                                                       : attempt.claim.client_id;

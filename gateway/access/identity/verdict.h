@@ -137,7 +137,7 @@ struct Verdict {
     Kind kind = Kind::kDeny;
     auth::Denial denial = auth::Denial::kNone;
     std::uint32_t retry_after_s = 0;  // kDeny: worth trying again; 0: it is not
-    std::string_view why;             // kDeny: more than `denial` says, or empty; static
+    std::string why;                  // kDeny: more than `denial` says, or empty
     Grant grant;
     std::unique_ptr<Membership> membership;
 };

@@ -26,6 +26,7 @@ OidcRefusal refusal_of(auth::JwtFault fault, const OidcPolicy& policy,
                        const std::string& audience) {
     const std::array<std::string, auth::kJwtFaults> texts = {
         "the token cannot be read",
+        "the token is larger than 32 KiB",
         "the token's algorithm is not that of the issuer's key",
         "no key of " + policy.issuer + " has the token's `kid`",
         "the token's signature fits no key of " + policy.issuer,
@@ -34,6 +35,7 @@ OidcRefusal refusal_of(auth::JwtFault fault, const OidcPolicy& policy,
         "the token is not good yet (`nbf`); compare the clocks",
         "the token's issuer is not " + policy.issuer,
         "the token's audience is not " + audience + "; have the provider add it to `aud`",
+        "the token's name is not verified",
         "the token names nobody"};
     return {401, texts.at(static_cast<std::size_t>(fault)), {}, fault == auth::JwtFault::kKey};
 }
@@ -46,7 +48,10 @@ tl::expected<Verified, OidcRefusal> verified(std::string_view token, const std::
         return tl::unexpected(
             OidcRefusal{503, policy.issuer + " has not given its keys yet; see the log", {}, true});
     }
-    const auth::JwtPolicy checks{policy.issuer, audience};
+    auth::JwtPolicy checks{policy.issuer, audience};
+    if (audience.empty()) {
+        checks.audience_rule = auth::AudienceRule::kAny;
+    }
     const auto read = auth::read_jwt(token, *keys, checks, now_s);
     if (!read) {
         return tl::unexpected(refusal_of(read.error(), policy, audience));

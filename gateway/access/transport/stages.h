@@ -92,7 +92,7 @@ struct Decision {
     std::uint32_t retry_after_s = 0;            // of a refusal; 0: trying again would not help
     identity::Grant grant;                      // given once, perhaps with kWait
     // Details of kDenied for the history. Each may be empty.
-    std::string_view why;   // static
+    std::string why;
     std::string device;     // that it claims to be
     std::string client_id;  // that its session would have had
 };

@@ -233,7 +233,7 @@ TEST(Jwks, WhatCannotBeUsedIsPassedOver) {
     const std::string x(43, 'A');
     const std::string foreign = jwk_of(other.get(), "enc", R"("use":"enc","alg":"RSA-OAEP",)") +
                                 "," + jwk_of(other.get(), "wrap", R"("key_ops":["wrapKey"],)") +
-                                "," + jwk_of(other.get(), "pss", R"("use":"sig","alg":"PS256",)") +
+                                "," + jwk_of(other.get(), "sha1", R"("use":"sig","alg":"RS1",)") +
                                 "," + R"({"kty":"OKP","crv":"X25519","kid":"agree\n\u00e4","x":")" +
                                 x + R"("},)" +
                                 R"({"kty":"oct","kid":"short","k":"c2hvcnQ"},7,{"kty":"new"},)";

@@ -544,7 +544,7 @@ TEST_F(AuthenticationTest, TheLogSaysWhoIsRefusedAndWhy) {
     };
     const std::string good = R"("sub":"thermo/d1","iss":"me","aud":"hub",)";
     const std::vector<std::pair<std::string, std::string>> cases = {
-        {token(good + R"("exp":1700000100)", "k2"), "(c): no key of auth.jwks_file has"},
+        {token(good + R"("exp":1700000100)", "k2"), "has its token's `kid`; it has `kid` \"k2\""},
         {token(good + R"("exp":1600000000)"), "(thermo/d1): its token has ended"},
         {token(good + R"("exp":1800000000)"), "auth.jwt_lifetime_max_s"},
         {token(R"("sub":"thermo/d1","aud":"hub","exp":1700000100)"), "auth.jwt_issuer"},
