@@ -62,6 +62,7 @@ class Desk(contextlib.ExitStack):
         self.hub = self.mosquitto = None
         self.api = Api()
         self.api.api = "http://127.0.0.1:8080"
+        self.api.token = lambda: "".join(path.read_text().strip() for path in self.folder.glob("**/api-token"))
         self.callback(self.stop)
 
     def write(self, name, content):
@@ -104,6 +105,7 @@ class Desk(contextlib.ExitStack):
         self.environment["CAUSEWAY__API__BIND"] = f"127.0.0.1:{api}"
         self.api.api = f"http://127.0.0.1:{api}"
         self.type("causeway serve --config hub/causeway.json &")
+        assert self.type(f"curl -so /dev/null --noproxy '*' -w %{{http_code}} {self.api.api}/v1/tokens") == "401"
         if (self.folder / "hub/devices.jsonl").read_text():
             self.type("causeway product add hub/products/users.json && causeway device import hub/devices.jsonl")
         return ports

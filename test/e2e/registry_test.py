@@ -470,7 +470,7 @@ def test_required_tls_certificates_and_the_first_token():
             code, out, err = causeway("token", "list", *ca, environment={"CAUSEWAY_TOKEN": token})
             assert code == 2 and "403" in err, (out, err)
             code, out, err = causeway("product", "list", *ca)
-            assert code == 2 and "401" in err, (out, err)
+            assert code == 0 and "p " in out, "without credentials, the command reads the hub's own token"
             operator = certificates.dir / "operators" / "ann.crt"
             code, out, err = causeway("audit", "list", *ca, "--api-cert", str(operator))
             assert code == 0 and "cert:ann" in out and "local" in out, (out, err)

@@ -249,8 +249,8 @@ Takes a cut, which is the state of the cluster at one instant, and answers 201 w
 same node. Taking and ending a cut are recorded in the audit log. See docs/formats/backup.md.
 
 Unless `api.auth` is `required`, these requests accept only the token in `DATA/api-token` or an
-operator's certificate. Loopback alone gets 403, and so does every other token, because any user of
-the machine can make one.
+operator's certificate. Loopback alone gets 403, and so does every other token, because a request
+without credentials can make one.
 
 Request:
 - `?keep_log`, `?base`: With both, a set whose log goes back to the backup `base` is offered as a

@@ -1,6 +1,9 @@
 #include "gateway/admin/api/guard.h"
 
+#include <algorithm>
 #include <utility>
+
+#include <absl/strings/ascii.h>
 
 #include "core/crypto/crypto.h"
 #include "core/io/loopback.h"
@@ -48,6 +51,26 @@ bool is_from_other_page(const io::HttpRequest& request) {
     return is_cross_origin(request) || (site != "none" && site != "same-origin");
 }
 
+// Whether a proxy has passed the request on, so that the socket's user is not who asks.
+bool is_forwarded(const io::HttpRequest& request) {
+    const auto names_a_proxy = [](const auto& header) {
+        const std::string name = absl::AsciiStrToLower(header.first);
+        return name.starts_with("x-forwarded") || name.starts_with("forwarded") || name == "via" ||
+               name.ends_with("-ip");  // X-Real-IP, True-Client-IP, CF-Connecting-IP
+    };
+    // A plain proxy_pass of nginx adds no such header, but closes what HTTP/1.0 closes anyway.
+    return std::ranges::any_of(request.headers, names_a_proxy) ||
+           (request.http_1_0 &&
+            io::equals_ignoring_case(request.header("Connection").value_or(""), "close"));
+}
+
+// The command line has no credentials, and asks where DATA/api-token is.
+bool asks_for_data_dir(const io::HttpRequest& request, std::string_view peer) {
+    return request.header("Causeway-Find-Token") && !request.header("Authorization") &&
+           !request.header("Cookie") && io::is_loopback(host_of(peer)) && !is_foreign(request) &&
+           !is_forwarded(request);
+}
+
 const auth::Quota* quota_of_caller(const auth::Catalogue& catalogue, const access::Principal& who) {
     return catalogue.quotas.empty() ? nullptr : catalogue.quota(owner_for_caller(who.id));
 }
@@ -81,6 +104,16 @@ tl::expected<access::Principal, Guard::Refusal> by_loopback(const AccessOptions&
     // The hub itself, at the word of whoever wrote a rule: an operator, perhaps of another node.
     if (request.header("Causeway-Delivery")) {
         return tl::unexpected(Guard::Refusal{403, "a delivery of a rule has no rights here", "", true});
+    }
+    const bool forwarded = is_forwarded(request);
+    if (forwarded || !options.is_own_user(peer)) {
+        Guard::Refusal refusal{
+            401,
+            forwarded ? "a request that comes through a proxy needs a token"
+                      : "this needs a token: only root and the hub's own user may do without one",
+            ""};
+        refusal.may_read_metrics = true;
+        return tl::unexpected(std::move(refusal));
     }
     return access::Principal{"loopback", access::Role::kAdmin, {}, {}};
 }
@@ -285,6 +318,9 @@ void Guard::admit(Call call, const Right& right, Handler go) {
         return;
     }
     auto known = identify(call.request, call.peer);
+    if (!known && known.error().may_read_metrics && call.request.path == "/metrics") {
+        known = access::Principal{"loopback", access::Role::kReadOnly, {}, {}};
+    }
     if (known || !known.error().lacks_key) {
         admit_as(std::move(known), std::move(call), right, std::move(go));
         return;
@@ -472,8 +508,15 @@ void Guard::record_sparingly(audit::Event event) {
 
 void Guard::refuse(const Refusal& refusal, const io::HttpRequest& request,
                    io::HttpResponder& responder, std::string_view peer) {
-    note(refusal, request, peer);
     io::HttpResponse response = error(refusal.status, refusal.text);
+    if (refusal.status == 401 && asks_for_data_dir(request, peer)) {
+        // Every command begins so, and has tried no credentials: that is no refusal to record.
+        Json body = parse_json(response.body);
+        body["data_dir"] = options_.data_dir;
+        response = ok(body, refusal.status);
+    } else {
+        note(refusal, request, peer);
+    }
     if (refusal.status == 401) {
         response.headers.emplace_back("WWW-Authenticate", "Bearer realm=\"causeway\"");
     }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -27,9 +28,13 @@
 namespace causeway::api {
 
 struct AccessOptions {
-    // Everybody must show who they are. False: who connects from this machine and shows nothing is
-    // an admin; only where the API is bound to loopback.
+    // Everybody must show who they are. False, only where the API is bound to loopback: root and
+    // the hub's own user are admins without credentials, and other users may read the metrics.
     bool required = false;
+    // Whether the socket at this address of loopback is root's or that of the hub's own user. It
+    // is called on every loop.
+    std::function<bool(std::string_view peer)> is_own_user = [](std::string_view) { return false; };
+    std::string data_dir;            // its full path, for the command line on this machine
     std::string local_token_sha256;  // of the token in the data directory; empty: none
     // By the name in the certificate («operator:NAME»); "*": any other.
     std::map<std::string, access::Role> operators;
@@ -100,7 +105,8 @@ public:
         std::string text;
         std::string who;
         bool foreign = false;
-        bool lacks_key = false;  // see access::OidcRefusal
+        bool lacks_key = false;         // see access::OidcRefusal
+        bool may_read_metrics = false;  // another user of this machine, or a proxy on it
     };
 
 private:

@@ -65,9 +65,10 @@ std::string read_api(const Json& json, Config& out) {
     read_api_access(section, access);
     std::size_t auth = out.api.bind.is_loopback() ? 0 : 1;
     section.word("auth", auth, {"loopback", "required"},
-                 "With `loopback`, every user of this machine is an admin. With `required`, "
-                 "everybody [presents a token or a certificate](api.md#who-may). If `api.bind` "
-                 "is not loopback, `required` is the default and the only valid value.");
+                 "With `loopback`, root and the hub's own user are admins without a token, unless "
+                 "they come through a proxy. With `required`, everybody [presents a token or a "
+                 "certificate](api.md#who-may). If `api.bind` is not loopback, `required` is the "
+                 "default and the only valid value.");
     access.required = auth == 1;
     if (!out.api.bind.is_loopback() && !plaintext && access.certificate.empty()) {
         section.fault("bind",

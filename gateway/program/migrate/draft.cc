@@ -306,7 +306,7 @@ std::string Draft::config_text(bool beside) const {
     while (taken.contains(api_port)) {
         ++api_port;
     }
-    whole["api"] = {{"bind", absl::StrCat("127.0.0.1:", api_port)}};
+    whole["api"] = {{"bind", absl::StrCat("127.0.0.1:", api_port)}, {"auth", "required"}};
     whole["strict_paths"] = true;
     if (!beside && !rule_file_.empty()) {
         whole["rules_dir"] = "rules";

@@ -1,5 +1,6 @@
 #include "gateway/program/serve/api_server.h"
 
+#include <filesystem>
 #include <string>
 #include <utility>
 
@@ -37,6 +38,9 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
     options.body_bytes_max =
         std::size_t{config.gateway.shard.limits.packet_bytes_max} / 3 * 4 + kAround;
     options.access.required = config.api.access.required;
+    options.access.is_own_user = std::bind_front(&ApiServer::is_own_user, server.get());
+    std::error_code unknown;
+    options.access.data_dir = std::filesystem::absolute(config.node.data_dir, unknown);
     options.access.operators = config.api.access.operators;
     if (!config.api.access.oidc.issuer.empty()) {
         server->provider_ = std::make_unique<FollowedIssuer>(loop, config.api.access.issuer,
@@ -64,6 +68,12 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
         return tl::unexpected(audit::OpenError{api.error()});
     }
     server->api_ = std::move(*api);
+    server->port_ = server->api_->port();
+    server->write_socket_inode();
+    if (!config.api.access.required && !io::has_sock_diag()) {
+        spdlog::warn("requests without a token are slow, because sock_diag does not answer: add "
+                     "AF_NETLINK to the unit's RestrictAddressFamilies, or set api.auth to required");
+    }
     server->stream_watch_ = std::make_unique<streamwatch::Watch>(
         server->api_->submitter(), server->api_->streams(),
         node::highest_limits(config.node.limits, disk_plan_of(config)).streams_bytes_max);
@@ -105,6 +115,29 @@ Result<> ApiServer::write_token(api::AccessOptions& access) const {
     }
     access.local_token_sha256 = access::hash_of(text);
     return {};
+}
+
+// By this file the command line knows the one server to which it may send the token.
+void ApiServer::write_socket_inode() const {
+    const std::string path = config_.node.data_dir + "/api-socket";
+    const auto listener = io::find_listening_socket({config_.api.bind.host, port_});
+    const auto written =
+        listener ? write_private(path, std::to_string(listener->inode) + "\n")
+                 : fail("the kernel does not say who owns a socket");
+    if (!written) {
+        std::error_code ignored;
+        std::filesystem::remove(path, ignored);
+        spdlog::warn("{}; commands may need --token @{}/api-token", written.error().message,
+                     config_.node.data_dir);
+    }
+}
+
+bool ApiServer::is_own_user(std::string_view peer) const {
+    const auto from = parse_endpoint(std::string(peer));
+    const auto socket =
+        from ? io::find_connected_socket({from->host, from->port}, {config_.api.bind.host, port_})
+             : std::nullopt;
+    return socket && (socket->user == 0 || socket->user == own_user_);
 }
 
 void ApiServer::record_own_rules(std::span<const rules::SourceFile> before,

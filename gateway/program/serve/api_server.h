@@ -4,8 +4,11 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 
+#include "core/io/local_socket.h"
 #include "core/io/timer.h"
 #include "gateway/admin/api/api.h"
 #include "gateway/admin/audit/log.h"
@@ -25,7 +28,7 @@ public:
         io::Loop& loop, const Config& config, ApiTls& tls, api::ApiParts parts,
         api::MoreMetrics more, api::EvaluatedRules rules);
 
-    [[nodiscard]] std::uint16_t port() const { return api_->port(); }
+    [[nodiscard]] std::uint16_t port() const { return port_; }
     // Where browsers reach it.
     [[nodiscard]] std::string public_url() const;
     [[nodiscard]] api::Api& served() { return *api_; }
@@ -41,8 +44,9 @@ public:
                           std::span<const rules::SourceFile> after);
     // Every set can be reached, and the hub has what `bootstrap_file` gives it.
     [[nodiscard]] bool available() const {
-        return api_->available() && (!bootstrap_ || bootstrap_->done());
+        return api_->available() && !awaits_bootstrap();
     }
+    [[nodiscard]] bool awaits_bootstrap() const { return bootstrap_ && !bootstrap_->done(); }
     [[nodiscard]] bool awaits_control_group() const { return api_->awaits_control_group(); }
     // Effect: certificates, CAs and revocation lists that changed, or all, are read again. An error
     // leaves those in force and is logged.
@@ -53,9 +57,13 @@ private:
         : config_(config), tls_(tls), timer_(loop, [this] { refresh_tls(false); }) {}
     tl::expected<void, audit::OpenError> open_log();
     Result<> write_token(api::AccessOptions& access) const;
+    void write_socket_inode() const;
+    [[nodiscard]] bool is_own_user(std::string_view peer) const;
 
     const Config& config_;
     ApiTls& tls_;
+    const std::optional<std::uint32_t> own_user_ = io::distinct_own_user();
+    std::uint16_t port_ = 0;  // written before the loops run
     std::unique_ptr<audit::Log> log_;
     std::unique_ptr<FollowedIssuer> provider_;  // null: there is no api.oidc
     std::unique_ptr<api::Api> api_;

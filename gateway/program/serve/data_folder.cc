@@ -21,9 +21,10 @@ constexpr fs::perms kOthersPass = fs::perms::group_exec | fs::perms::others_exec
 // What the hub keeps in its data directory. Whatever else is there belongs to somebody who put it
 // there, and may be for others.
 constexpr const char* kOwnFolders[] = {"wal", "store", "audit", "last-good", "restored"};
-constexpr const char* kOwnFiles[] = {
-    "identity",       "membership",     "control",     "level",         "api-token",   "ports.json",
-    "jwks-keys.json", "oidc-keys.json", "backup-mark", "restored-from", "bridges.json"};
+constexpr const char* kOwnFiles[] = {"identity",       "membership",     "control",
+                                     "level",          "api-token",      "ports.json",
+                                     "jwks-keys.json", "oidc-keys.json", "backup-mark",
+                                     "restored-from",  "bridges.json",   "api-socket"};
 
 // True: nobody but the owner may use it now.
 bool close_to_others(const fs::path& path, fs::perms taken = kOthers) {

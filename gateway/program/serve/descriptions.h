@@ -39,7 +39,7 @@ See docs/operate/balancers.md.
 That is so if the node's loops answer within 5 s, and it is served by every set that has a leader
 and makes progress. It must be served by half of all sets, or else be served by some and hear half
 of the core nodes. After a start, its replicas must have caught up once, and the core nodes that it
-reaches must have reached it.
+reaches must have reached it. A new hub must have taken the logins of its `bootstrap_file`.
 
 A node is not ready while it leaves, or while it sends clients away in a rebalance. A low disk
 leaves it ready, so that apps can still fetch what fills the disk. Nodes must be able to find each

@@ -96,8 +96,11 @@ private:
         if (lines.empty() && api_.awaits_control_group()) {
             lines.emplace_back("this node has yet to catch up with the control group");
         }
-        const bool may_excuse =
-            !strict && status.founding.empty() && !status.stands_by && !api_.awaits_control_group();
+        if (api_.awaits_bootstrap()) {
+            lines.emplace_back("the hub has yet to take the logins of bootstrap_file");
+        }
+        const bool may_excuse = !strict && status.founding.empty() && !status.stands_by &&
+                                !api_.awaits_control_group() && !api_.awaits_bootstrap();
         if (lines.empty() ? (strict ? was_strictly_ready_ : caught_up_) : !may_excuse) {
             take(lines);
             return;

@@ -19,6 +19,7 @@
 #include "core/curl/url.h"
 #include "core/io/text_file.h"
 #include "gateway/program/cli/shared/api_url.h"
+#include "gateway/program/cli/shared/own_token.h"
 
 namespace causeway::root {
 namespace {
@@ -127,7 +128,8 @@ HttpAnswer answer_from(const std::string& to, curl::Reply reply) {
 void add_access_options(CLI::App& app) {
     app.add_option("--token", access().token,
                    "Token for the HTTP API, or @FILE with it (mode 600); better than here in the "
-                   "environment, where ps does not show it")
+                   "environment, where ps does not show it [on loopback the hub's DATA/api-token, "
+                   "if this user may read it]")
         ->envname("CAUSEWAY_TOKEN");
     app.add_option("--api-ca", access().ca, "PEM file of the CA of the API's certificate")
         ->envname("CAUSEWAY_API_CA");
@@ -141,11 +143,54 @@ void add_access_options(CLI::App& app) {
 const std::string& api_ca_file() { return access().ca; }
 
 struct HttpClient::Handle {
-    explicit Handle(curl::Options options) : client(std::move(options)) {}
-    curl::BlockingClient client;
+    using Send = std::function<curl::Reply(curl::BlockingClient&, const curl::Call&)>;
+
+    explicit Handle(curl::Options given) : options(std::move(given)), client(options) {}
+    // Without credentials, a 401 of a hub on this machine is followed by a try with its own token.
+    curl::Reply call(const std::string& method, const std::string& url, const Send& send);
+    curl::Reply call_once(curl::Call call, const Send& send);
+
+    curl::Options options;
+    std::optional<curl::BlockingClient> client;  // never empty
     std::vector<std::pair<std::string, std::string>> headers;
+    std::optional<OwnToken> own_token;
     std::string fault;
 };
+
+curl::Reply HttpClient::Handle::call_once(curl::Call call, const Send& send) {
+    if (auto checked = own_token ? own_token->checked_url(call.url) : std::nullopt) {
+        call.url = std::move(*checked);
+        call.headers.emplace_back("Authorization", "Bearer " + own_token->text());
+    } else {
+        own_token.reset();
+        call.headers.emplace_back("Causeway-Find-Token", "1");
+    }
+    return send(*client, call);
+}
+
+curl::Reply HttpClient::Handle::call(const std::string& method, const std::string& url,
+                                     const Send& send) {
+    if (!access().token.empty() || !access().certificate.empty() || !OwnToken::may_apply_to(url)) {
+        return send(*client, {url, method, headers});
+    }
+    curl::Reply reply = call_once({url, method, headers}, send);
+    if (reply.status != 401) {
+        return reply;
+    }
+    auto refusal = nlohmann::json::parse(reply.body, nullptr, false);
+    if (!refusal.is_object() || !refusal["data_dir"].is_string() || !refusal["error"].is_string()) {
+        return reply;
+    }
+    auto found = OwnToken::read(refusal["data_dir"].get<std::string>(), url);
+    if (!found) {
+        refusal["error"] = refusal["error"].get<std::string>() + "; " + found.error().message;
+        reply.body = refusal.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+        return reply;
+    }
+    own_token = std::move(*found);
+    client.emplace(options);  // The open connection may lead to whoever had the port before.
+    return call_once({url, method, headers}, send);
+}
 
 HttpClient::HttpClient() {
     const Access& given = access();
@@ -181,9 +226,9 @@ HttpAnswer HttpClient::request(const std::string& method, const std::string& url
         return answer;
     }
     const std::string to = with_scheme(url);
-    curl::Reply reply =
-        handle_->client.request({to, method, handle_->headers}, body.value_or(std::string()));
-    return answer_from(to, std::move(reply));
+    return answer_from(to, handle_->call(method, to, [&](auto& client, const curl::Call& call) {
+        return client.request(call, body ? std::string_view(*body) : std::string_view(""));
+    }));
 }
 
 HttpAnswer HttpClient::follow(const std::string& url,
@@ -193,7 +238,9 @@ HttpAnswer HttpClient::follow(const std::string& url,
     }
     const std::string to = with_scheme(url);
     return answer_from(to.substr(0, to.find('?')),
-                       handle_->client.follow({to, "GET", handle_->headers}, take));
+                       handle_->call("GET", to, [&](auto& client, const curl::Call& call) {
+                           return client.follow(call, take);
+                       }));
 }
 
 HttpAnswer send_request(const std::string& method, const std::string& url,
@@ -238,8 +285,8 @@ std::optional<std::string> good(const HttpAnswer& answer) {
             std::cerr << "It has moved: --api must name where " << answer.location << " is\n";
         }
         if (answer.status == 401) {
-            std::cerr << "Use --token, CAUSEWAY_TOKEN or --api-cert; on the hub's own machine "
-                         "--token @DATA/api-token\n";
+            std::cerr << "Use --token, CAUSEWAY_TOKEN or --api-cert; root on the hub's own machine "
+                         "has --token @DATA/api-token\n";
         }
         return std::nullopt;
     }

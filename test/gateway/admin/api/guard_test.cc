@@ -14,6 +14,7 @@ protected:
 
     explicit GuardTest(bool required = false) {
         options_.required = required;
+        options_.is_own_user = [](std::string_view peer) { return peer.ends_with(":9"); };
         options_.operators = {{"ann", access::Role::kAdmin}};
     }
     // What GET /v1/queues is answered; 200: it was let in.
@@ -42,12 +43,14 @@ protected:
     std::uint64_t foreign_ = 0;
 };
 
-TEST_F(GuardTest, WhoIsOnThisMachineIsAnAdminByItsNames) {
+TEST_F(GuardTest, TheHubsOwnUserIsAnAdminByTheMachinesNames) {
     EXPECT_EQ(ask({}), 200);
     EXPECT_EQ(ask({{"Host", "localhost:8080"}}), 200);
     EXPECT_EQ(ask({{"Host", "127.0.0.1"}, {"Origin", "http://127.0.0.1"}}), 200);
     EXPECT_EQ(ask({{"Host", "[::1]:8080"}}, "", "[::1]:9"), 200);
     EXPECT_EQ(ask({}, "", "10.0.0.7:9"), 401);
+    EXPECT_EQ(ask({}, "", "127.0.0.1:10"), 401);
+    EXPECT_EQ(ask({{"x-forwarded-for", "127.0.0.1"}}), 401);
 }
 
 TEST_F(GuardTest, APageOfAnotherOriginIsNot) {

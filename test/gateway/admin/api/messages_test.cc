@@ -130,7 +130,13 @@ protected:
     Marking marking{loop, nullptr};
     Routes routes;
     registry::Directory directory;
-    Guard guard{loop, {}, directory, nullptr};
+    Guard guard{loop,
+                [] {
+                    AccessOptions options;
+                    options.is_own_user = [](std::string_view) { return true; };
+                    return options;
+                }(),
+                directory, nullptr};
     MessagesApi messages{set, marking, guard, routes, nullptr};
     SetClient sets{set, [] { return MonoMs{1}; }};
     queues::Client client{sets};
