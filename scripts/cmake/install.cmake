@@ -10,7 +10,8 @@ endif()
 
 install(FILES ${causeway_root}/scripts/packaging/causeway.sysusers DESTINATION lib/sysusers.d RENAME causeway.conf)
 install(PROGRAMS ${causeway_root}/scripts/packaging/setup DESTINATION share/causeway)
-install(FILES ${causeway_root}/scripts/packaging/causeway.json DESTINATION share/causeway)
+install(FILES ${causeway_root}/scripts/packaging/causeway.json ${causeway_root}/scripts/packaging/bootstrap.json
+        DESTINATION share/causeway)
 install(DIRECTORY ${causeway_root}/docs/examples DESTINATION share/causeway)
 install(PROGRAMS ${causeway_root}/scripts/show_hooks DESTINATION share/causeway/examples)
 install(DIRECTORY ${causeway_root}/docs DESTINATION share/doc/causeway)

@@ -18,7 +18,7 @@ x-environment: &environment
   CAUSEWAY_API_CA: /setup/certs/ca.crt
 
 services:
-  # Writes certificates and configurations at the first start, and prints the first credentials.
+  # Writes certificates and configurations at the first start, and prints the commands that make credentials.
   setup:
     <<: *container
     command: [init, /var/lib/causeway, --nodes, "n1,n2,n3", --if-missing]

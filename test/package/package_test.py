@@ -49,7 +49,8 @@ def until(debian, line):
 
 def has_its_data(debian):
     until(debian, "causeway cluster status")
-    assert 'causeway_queue_messages{queue="readings"} 1\n' in debian.sh("curl -s http://127.0.0.1:8080/metrics")
+    assert 'causeway_queue_messages{queue="readings"} 1\n' in debian.sh(
+        'curl -s -H "Authorization: Bearer $(cat /var/lib/causeway/api-token)" http://127.0.0.1:8080/metrics')
     debian.sh("cmp first-ca.crt /etc/causeway/certs/ca.crt")
 
 
@@ -66,6 +67,29 @@ def the_first_installation_starts_and_says_what_to_type(debian):
     debian.sh("! mosquitto_pub -h localhost -p 8883 --cafile /etc/causeway/certs/ca.crt -t a -m b -q 1")
     debian.sh("systemd-analyze security --offline=true --threshold=15 /lib/systemd/system/causeway.service")
     debian.sh("cp /etc/causeway/certs/ca.crt first-ca.crt")
+
+
+def publish_as(debian, name, topic):
+    """Whether the hub accepts it from the certificate of that name."""
+    return "received PUBACK (Mid: 1, RC:0)" in debian.sh(
+        f"cd /etc/causeway/certs; mosquitto_pub -V 5 -h localhost -p 8883 --cafile ca.crt --cert devices/{name}.crt "
+        f"--key devices/{name}.key -q 1 -t {topic} -n -d", None).replace("RC:16", "RC:0")
+
+
+def status_for(debian, user, path):
+    return debian.sh(f"runuser -u {user} -- curl -so /dev/null -w %{{http_code}} http://127.0.0.1:8080{path}")
+
+
+def a_new_installation_is_closed(debian):
+    debian.sh("apt install curl")
+    assert [status_for(debian, user, "/v1/tokens") for user in ("nobody", "root")] == ["401", "401"]
+    assert "Permission denied" in debian.sh("runuser -u nobody -- causeway token create admin", 2)
+    debian.sh("runuser -u causeway -- causeway token list")
+    debian.sh("causeway cert issue-device --dir /etc/causeway/certs --id unknown")
+    assert not publish_as(debian, "unknown", "devices/unknown/up")
+    assert publish_as(debian, "first", "devices/first/up") and not publish_as(debian, "first", "devices/other/up")
+    debian.sh("causeway device disable devices/first")
+    wait_until("it is shut out", lambda: not publish_as(debian, "first", "devices/first/up"), 60, 0.5)
 
 
 def the_lines_of_the_first_message_work(debian):
@@ -127,7 +151,7 @@ def removal_keeps_data_and_configuration(debian):
 
 
 def data_that_a_purge_kept_waits_for_its_configuration(debian):
-    assert "are kept" in debian.sh("apt purge causeway")
+    assert "are kept" in debian.sh("apt purge causeway") and not debian.path(CONFIG).exists()
     said = debian.sh(INSTALL)
     debian.sh(UPGRADE)
     assert (unit(debian, "ActiveState"), unit(debian, "UnitFileState")) == ("inactive", "disabled"), said
@@ -189,6 +213,27 @@ def a_purge_deletes_the_data_when_asked(debian):
         assert not os.path.lexists(debian.path(name)), name
 
 
+def an_upgrade_keeps_a_conffile_that_nobody_has_edited(debian):
+    """Up to 1.22, the configuration was a conffile. The older package here has that file, and today's program."""
+    old = (ROOT / "test/package/conffile_of_1.22.json").read_text()
+    debian.sh("dpkg-deb --raw-extract causeway_*.deb old; sed -i 's/^Version: .*/Version: 1.22.2/' old/DEBIAN/control")
+    debian.write(f"/root/old{CONFIG}", old)
+    debian.write("/root/old/DEBIAN/conffiles", f"{CONFIG}\n")
+    debian.sh("dpkg-deb -Znone --build old old.deb; dpkg --install old.deb; rm -r old old.deb")
+    debian.sh("causeway cert issue-device --dir /etc/causeway/certs --id pump")
+    for _ in range(2):
+        assert "Causeway is running" in debian.sh(UPGRADE)
+        assert debian.path(CONFIG).read_text() == old and publish_as(debian, "pump", "any/topic")
+    assert not debian.path("/etc/causeway/bootstrap.json").exists()
+    # That file leaves api.auth at loopback, and the hub must tell users apart from within its sandbox.
+    assert [status_for(debian, user, "/v1/tokens") for user in ("nobody", "causeway", "root")] == ["401", "200", "200"]
+    assert status_for(debian, "nobody", "/metrics") == "200"
+    debian.write(f"{DROP_INS}/older.conf", "[Service]\nRestrictAddressFamilies=~AF_NETLINK\n")  # as in a copied unit
+    debian.sh("systemctl daemon-reload; systemctl restart causeway; test -s /var/lib/causeway/api-socket")
+    assert [status_for(debian, user, "/v1/tokens") for user in ("nobody", "causeway", "root")] == ["401", "200", "200"]
+    a_purge_deletes_the_data_when_asked(debian)
+
+
 def without_systemd_it_says_how_to_start(debian):
     start, *rest = lines_to_type(debian.sh(INSTALL).split("systemd does not run here")[1])
     type_in(debian, [start])
@@ -221,14 +266,15 @@ def live_through(package, folder, suite=SUITE):
     # The leak check of a test build needs ptrace, which the unit forbids.
     debian.write(f"{DROP_INS}/sanitizer.conf", "[Service]\nEnvironment=ASAN_OPTIONS=detect_leaks=0\n")
     with debian.booted():
-        take_steps(debian, the_first_installation_starts_and_says_what_to_type, the_lines_of_the_first_message_work,
-                   the_lines_of_the_manual_work, the_watchdog_restarts_a_hub_that_hangs,
+        take_steps(debian, the_first_installation_starts_and_says_what_to_type, a_new_installation_is_closed,
+                   the_lines_of_the_first_message_work, the_lines_of_the_manual_work,
+                   the_watchdog_restarts_a_hub_that_hangs,
                    an_upgrade_does_not_stop_a_hub_that_could_not_start_again,
                    an_upgrade_does_not_start_a_hub_that_was_stopped, removal_keeps_data_and_configuration,
                    a_taken_port_is_named, data_that_a_purge_kept_waits_for_its_configuration)
     with debian.booted():  # every process was killed
         take_steps(debian, has_its_data, an_upgrade_hands_the_leadership_over_first,
-                   a_purge_deletes_the_data_when_asked)
+                   a_purge_deletes_the_data_when_asked, an_upgrade_keeps_a_conffile_that_nobody_has_edited)
     with debian.booted(systemd=False):
         take_steps(debian, without_systemd_it_says_how_to_start)
 

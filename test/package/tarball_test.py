@@ -76,15 +76,17 @@ def it_does_the_first_message_with_tls_and_postgresql(user, database, certificat
     user.debian.write(BUNDLES[0], pathlib.Path(certificates.ca).read_text())
     config = (ROOT / "scripts/packaging/causeway.json").read_text()
     (user.home / "causeway.json").write_text(config.replace("/etc/causeway/", "").replace("/var/lib/", ""))
+    (user.home / "bootstrap.json").write_text((ROOT / "scripts/packaging/bootstrap.json").read_text())
     user.sh("causeway cert init --dir certs; causeway cert issue-server --dir certs --name localhost;"
-            "causeway cert crl --dir certs; causeway cert issue-device --dir certs --id dev7;"
+            "causeway cert crl --dir certs;"
             "mkdir rules causeway-output; cp causeway_*/share/causeway/examples/rules/*.json rules")
     (user.home / "rules/database.json").write_text(sinks(database))
     database.sql("TRUNCATE readings")
-    clients = [line for line in lines_to_type(section("docs/start/first-message.md", "Publish and subscribe"))
-               if line.startswith("mosquitto_")]
+    lines = lines_to_type(section("docs/start/first-message.md", "Publish and subscribe"))
+    clients = [line for line in lines if line.startswith("mosquitto_")]
     hook = Hook(port=8099)
     with hook.server, user.serving() as process:
+        user.sh("\n".join(line.replace("--dir .", "--dir certs") for line in lines if re.search(" add |issue-", line)))
         said = run("timeout", "60", "sh", "-ec", "\n".join(clients), cwd=user.home / "certs")
         assert said.startswith('alarm/7 {"device":"7","t":31,'), said
         assert '"t":31' in user.sh("causeway queue receive alarms --max 10 --wait 10s")

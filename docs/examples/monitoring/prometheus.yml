@@ -8,10 +8,11 @@ rule_files:
 
 scrape_configs:
   - job_name: causeway
-    # Beyond loopback, the API wants TLS and a token that may read:
+    # Where api.auth is "required", as with the package, give it the token of `causeway token create read-only`:
+    # authorization: {credentials_file: /etc/prometheus/causeway-token}
+    # Beyond loopback, the API also wants TLS:
     # scheme: https
     # tls_config: {ca_file: /etc/prometheus/causeway-ca.crt}
-    # authorization: {credentials_file: /etc/prometheus/causeway-token}
     static_configs:
       - targets: ["127.0.0.1:8080"]
         labels: {cluster: causeway}

@@ -45,7 +45,7 @@ by variables, and the number of replicas is not in it, so scaling restarts no po
 {{- $config := dict
       "node" (dict "roles" $roles "data_dir" "/var/lib/causeway/data")
       "cluster" (merge $cluster $own)
-      "api" (merge (dict "bind" (printf "%s:8080" $bind)) $own)
+      "api" (merge (dict "bind" (printf "%s:8080" $bind) "auth" "required") $own)
       "listeners" $listeners
       "rules_dir" "/etc/causeway/rules" -}}
 {{- if not (include "causeway.isBefore114" $) -}}
