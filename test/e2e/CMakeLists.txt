@@ -72,6 +72,9 @@ causeway_e2e(issuer quick 35 1 THREADS)
 causeway_e2e(outside_logins_first quick 5 1 THREADS SCRIPT outside_logins
              test_rules_see_the_tags_of_a_login_unless_there_is_a_record test_permissions_only_narrow)
 causeway_e2e(neighbours quick 60 3 THREADS)
+causeway_e2e(local_access_first quick 8 2 THREADS SCRIPT local_access test_only_root_and_the_hubs_user_are_admins
+             test_a_closed_socket_is_not_taken_for_roots test_the_token_goes_to_no_other_server)
+causeway_e2e(local_access operating 20 2)
 causeway_e2e(auth_first quick 15 2 SCRIPT auth --only credentials)
 causeway_e2e(passwords_first quick 10 2 SCRIPT passwords test_a_fleet_returns_behind_the_address_of_a_guesser)
 causeway_e2e(users_first quick 10 2 SCRIPT users test_a_session_belongs_to_its_user)
@@ -98,7 +101,8 @@ causeway_e2e(live quick 30 2 THREADS)
 causeway_e2e(sessions_first quick 10 3 SCRIPT sessions test_lists_are_in_order_and_filters_combine
              test_kick_ban_and_why)
 causeway_e2e(device_cli quick 20 3 THREADS)
-causeway_e2e(init_first quick 10 3 SCRIPT init test_the_printed_commands_work)
+causeway_e2e(init_first quick 10 3 SCRIPT init test_the_printed_commands_work test_a_log_gets_no_secret
+             test_the_first_token_works_once_the_hub_is_ready test_the_package_has_what_init_writes)
 causeway_e2e(console_first quick 20 4 SCRIPT console ${downloads}/browser-first signing_in publish_and_subscribe)
 causeway_add_test(console_bundle SECONDS 10
                   COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/console_bundle_test.py ${downloads}/web)

@@ -518,6 +518,7 @@ def test_compose():
         said = terminal.type(rest.replace(f"{COMPOSE} logs setup", f"cat {containers['setup'].folder}/log")
                              .replace(f"{COMPOSE} cp n1:/setup", f"cp {site.folder}/setup")
                              .replace(f"{COMPOSE} exec", f"{EXEC} {site.folder}"))
+        assert not re.search("cwp?_", (containers["setup"].folder / "log").read_text()) and "cwp_" in said, said
         (token,) = set(re.findall(r"cw_[\w-]+", said))
         for name in ("n1", "n2", "n3"):
             _, api = (port["target"] for port in model["services"][name]["ports"])

@@ -2,10 +2,13 @@
 
 Usage: init_test.py PATH_OF_CAUSEWAY [TEST...]
 """
+import contextlib
+import http.client
 import itertools
 import json
 import os
 import pathlib
+import pty
 import re
 import shutil
 import socket
@@ -275,6 +278,60 @@ def test_nothing_is_overwritten():
         said = site.sh("causeway init second >/dev/null; cd second; mkdir data; touch data/identity;"
                        "causeway serve --check --config ../hub/causeway.json")
         assert f"data in {site.folder}/hub/data" in said and "working directory" not in said, said
+
+
+def test_a_log_gets_no_secret():
+    with Site() as site:
+        site.ports, api = {"tls": reserved_port()}, reserved_port()
+        site.environment |= {"CAUSEWAY__LISTENERS__0__BIND": f"127.0.0.1:{site.ports['tls']}",
+                             "CAUSEWAY__API__BIND": f"127.0.0.1:{api}"}
+        site.starts = ["causeway serve --init hub"]
+        logs = [site.start().log(), site.sh("causeway init other --if-missing")]
+        assert not [log for log in logs if "cw_" in log or "cwp_" in log], logs
+        commands = "\n".join(re.findall(r"(?m)^    (causeway .*)$", logs[0]))
+        said = site.sh(f". hub/env; CAUSEWAY_API=https://localhost:{api}\n{commands}")
+        for user, password in zip(("dev1", "apps/app1"), re.findall(r"cwp_[\w-]+", said), strict=True):
+            wait_until(user, lambda: Login(site, "127.0.0.1", "tls", user, password).code == 0, 60, 1)
+        site.admin(f"token list --api https://localhost:{api} --token " + re.search(r"cw_[\w-]+", said)[0])
+        # A person at a terminal gets them. The start then fails, because the ports are taken.
+        ours, theirs = pty.openpty()
+        subprocess.run([PROGRAM, "serve", "--init", "third"], cwd=site.folder, env=site.environment | SMALL,
+                       stdout=subprocess.DEVNULL, stderr=theirs, timeout=120)
+        assert (site.folder / "third/admin-token").read_bytes().strip() in os.read(ours, 4096)
+
+
+def test_the_first_token_works_once_the_hub_is_ready():
+    with Site() as site:
+        site.init("--sets 8")
+        hub = site.folder / "hub"
+        link = http.client.HTTPSConnection(re.search(r"https://(\S+)/", site.said)[1], timeout=60,
+                                           context=ssl.create_default_context(cafile=hub / "certs/ca.crt"))
+
+        def status_of(path, **headers):
+            with contextlib.suppress(OSError):
+                link.request("GET", path, headers=headers)
+                answer = link.getresponse()
+                answer.read()
+                return answer.status
+            link.close()
+
+        with open(site.folder / "0.log", "w") as log:
+            site.hubs[0] = subprocess.Popen([PROGRAM, "serve", "--config", hub / "causeway.json"], stdout=log,
+                                            stderr=log, env=site.environment | SMALL)
+        wait_until("/readyz", lambda: status_of("/readyz") == 200, 120, 0.001)
+        assert status_of("/v1/tokens", Authorization="Bearer " + (hub / "admin-token").read_text().strip()) == 200
+
+
+def test_the_package_has_what_init_writes():
+    def read(path):
+        return json.loads(re.sub(r"(?m)^ *//.*", "", path.read_text()).replace("/etc/causeway/", ""))
+
+    with Site() as site:
+        site.sh("causeway init hub --certificates --bind 127.0.0.1")
+        both = site.folder / "hub", pathlib.Path(__file__).resolve().parents[2] / "scripts/packaging"
+        for name, key in (("bootstrap", "products"), ("causeway", "listeners"), ("causeway", "bootstrap_file")):
+            written, packaged = (read(folder / f"{name}.json")[key] for folder in both)
+            assert written == packaged, (written, packaged)
 
 
 def test_a_cluster_takes_the_bootstrap_file_once():

@@ -133,7 +133,7 @@ def it_is_small_and_has_one_volume(image):
         assert blob.endswith(hashlib.sha256((image.layout / blob).read_bytes()).hexdigest())
 
 
-def without_a_configuration_it_is_closed_and_tells_its_credentials_once(image):
+def without_a_configuration_it_is_closed_and_logs_no_credentials(image):
     hub = Container(image, "plain")
     with hub.started("CAUSEWAY_INIT_HOST=hub.example.com,10.0.0.5") as said:
         status = pathlib.Path(f"/proc/{hub.pid}/status").read_text()
@@ -141,7 +141,9 @@ def without_a_configuration_it_is_closed_and_tells_its_credentials_once(image):
         assert re.search(r"(?m)^NSpid:.*\t1$", status), status
         assert re.search(r"(?m)^\S+ / \S+ ro,", pathlib.Path(f"/proc/{hub.pid}/mounts").read_text())
         assert set(re.findall(r"\S+:\d+", run("ss", "-Hltn"))) == {"0.0.0.0:8080", "0.0.0.0:8883"}
-        device, token = login(said, "dev1"), re.search(r"token (cw_\S+)", said)[1]
+        assert "cw_" not in said and "cwp_" not in said and "causeway token create admin" in said, said
+        device = "-u dev1 -P " + re.search(r"cwp_[\w-]+", hub.type_from_the_page("device rotate"))[0]
+        token = hub.type_from_the_page("token create").strip()
         hub.mqtt("pub", f"{device} -q 1 -t devices/dev1/up -m hello")
         for wrong in ("", "-u dev1", "-u dev1 -P guess"):
             assert "Refused" in hub.mqtt("pub", f"{wrong} -t devices/dev1/up -m hello", status=None)
@@ -158,7 +160,6 @@ def without_a_configuration_it_is_closed_and_tells_its_credentials_once(image):
         for command, user in (("device add", "dev2"), ("device rotate", "dev1")):
             password = re.search(r"cwp_[\w-]+", hub.type_from_the_page(command))[0]
             wait_until("the new password", lambda: not hub.mqtt("pub", f"-u {user} -P {password} -t a -n", None), 60, 1)
-        assert hub.get("/v1/tokens", hub.type_from_the_page("token create").strip())[0] == 200
         hub.type_from_the_page("cert issue-server")
 
 
@@ -207,7 +208,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="causeway-image-") as folder:
         image = Image(pathlib.Path(sys.argv[2]), pathlib.Path(folder))
         run_tests([functools.wraps(test)(functools.partial(test, image)) for test in (
-            it_is_small_and_has_one_volume, without_a_configuration_it_is_closed_and_tells_its_credentials_once,
+            it_is_small_and_has_one_volume, without_a_configuration_it_is_closed_and_logs_no_credentials,
             it_does_the_job_of_the_readme, rules_know_the_time_zones, a_volume_of_another_user_is_named)])
 
 

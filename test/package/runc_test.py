@@ -80,8 +80,11 @@ class Bundle:
                    "--cafile", self.volume / "certs/ca.crt", "-q", "1", "-t", "devices/dev1/up", *line.split())
 
 
-def login(said, user):
-    return f"-u {user} -P " + re.search(rf" {user}  password (\S+)", said)[1]
+def logins(hub, log):
+    """Runs the commands of the first start's log, and returns the options of the device and of the app."""
+    said = "".join(map(hub.exec, re.findall(r"(?m)^    (causeway .*)$", log)))
+    return [f"-u {user} -P {password}"
+            for user, password in zip(("dev1", "apps/app1"), re.findall(r"cwp_[\w-]+", said), strict=True)]
 
 
 def give_to_group(volume, group):
@@ -99,10 +102,11 @@ def it_serves_and_keeps_its_data(hub):
         status = pathlib.Path(f"/proc/{hub.pid}/status").read_text()
         for line in ("Uid:\t65532\t65532", "CapBnd:\t0000000000000000", "NoNewPrivs:\t1"):
             assert line in status, status
-        hub.mqtt("pub", f"{login(said, 'dev1')} -r -m hello")
+        device, app = logins(hub, said)
+        hub.mqtt("pub", f"{device} -r -m hello")
         assert "dev1" in hub.exec("causeway device list")
     with hub.started(volume):
-        assert hub.mqtt("sub", f"{login(said, 'apps/app1')} -C 1 -W 60") == "hello\n"
+        assert hub.mqtt("sub", f"{app} -C 1 -W 60") == "hello\n"
 
 
 def it_starts_again_under_a_plain_fs_group(hub):
@@ -111,11 +115,12 @@ def it_starts_again_under_a_plain_fs_group(hub):
         volume.mkdir()
         give_to_group(volume, group)
         with hub.started(volume, [group]) as said:
-            hub.mqtt("pub", f"{login(said, 'dev1')} -r -m hello")
+            device, app = logins(hub, said)
+            hub.mqtt("pub", f"{device} -r -m hello")
         give_to_group(volume, group)
         with hub.started(volume, [group]) as again:
             assert " error " not in again  # as when it falls back on the copies of its last good start
-            assert hub.mqtt("sub", f"{login(said, 'apps/app1')} -C 1 -W 60") == "hello\n"
+            assert hub.mqtt("sub", f"{app} -C 1 -W 60") == "hello\n"
             assert "cwp_" in hub.exec("causeway device add devices/dev2 --generate-password")
             assert "dev2" in hub.exec("causeway device list --token @admin-token")
             hub.exec("causeway cert issue-server --dir certs --force --name hub.example.com --name localhost")

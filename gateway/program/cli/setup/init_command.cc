@@ -1,4 +1,6 @@
 // `causeway init`.
+#include <unistd.h>
+
 #include <iostream>
 #include <memory>
 
@@ -28,6 +30,11 @@ int run_init(const InitArguments& arguments) {
     if (!plan) {
         std::cerr << "causeway init: " << one_line(plan.error().message) << "\n";
         return 2;
+    }
+    // This is the form that a container or a unit runs at each start.
+    if (arguments.if_missing && !may_show_secrets(STDOUT_FILENO)) {
+        std::cout << init_credential_commands_text(*plan);
+        return 0;
     }
     std::cout << init_credentials_text(*plan) << "\n" << init_next_steps_text(*plan);
     return end_output(
@@ -76,7 +83,8 @@ void add_init_command(CLI::App& app, int& exit_code) {
     command->add_option("--kafka-port", options.kafka_port,
                         "Also take Kafka's clients with TLS and tokens, usually on 9093");
     command->add_flag("--if-missing", arguments->if_missing,
-                      "Do nothing, and succeed, if DIR has a configuration");
+                      "Do nothing, and succeed, if DIR has a configuration; print credentials only "
+                      "to a terminal");
     command->footer(
         "Examples:\n"
         "  causeway init hub\n"

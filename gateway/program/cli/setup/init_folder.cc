@@ -211,6 +211,8 @@ bool is_initialized(const std::string& dir) {
            init_exists(fs::path(dir) / "n1" / "causeway.json");
 }
 
+bool may_show_secrets(int descriptor) { return ::isatty(descriptor) == 1 && ::getpid() != 1; }
+
 Result<InitPlan> initialize_folder(InitOptions options) {
     if (options.hosts.empty() && options.nodes.empty() && !io::is_loopback(options.bind)) {
         options.hosts = init_own_names();

@@ -12,6 +12,10 @@ namespace causeway::root {
 // Whether `dir` has the configuration of a hub alone, or those of a cluster.
 [[nodiscard]] bool is_initialized(const std::string& dir);
 
+// Whether a person reads what is written to this descriptor, and no log keeps it. A container's
+// engine logs what its first process writes, even to a terminal.
+[[nodiscard]] bool may_show_secrets(int descriptor);
+
 // Effect: the folder's keys and credentials that this user owns are closed to their group again.
 // Kubernetes opens every file of a volume to the pod's `fsGroup` when it mounts that.
 void close_secrets_to_group(const std::string& dir);

@@ -273,6 +273,30 @@ std::string init_start_text(const InitPlan& plan) {
     return text;
 }
 
+// What the first logins may do, and where.
+std::string init_access_text(const InitPlan& plan) {
+    const InitNode& node = plan.nodes.front();
+    const std::string& product = plan.options.product;
+    std::vector<std::string> names = node.certified;
+    for (const InitNode& other : plan.nodes) {
+        std::erase_if(names, [&](const std::string& name) {
+            return std::ranges::count(other.certified, name) == 0;
+        });
+    }
+    std::string text = absl::StrCat(
+        "A device may publish to ", product, "/NAME/up/# and subscribe to ", product,
+        "/NAME/down/#.\nAn app may read everything, and publish to ", product,
+        "/+/down/#.\nClients verify the hub with ", init_path(plan, "certs/ca.crt"),
+        plan.nodes.size() > 1 ? ", under a node's own address or" : ",",
+        " under these names: ", absl::StrJoin(names, " "), "\nThe console is at https://",
+        Endpoint{node.host, plan.options.api_port}.text(), "/ and takes the token.\n");
+    if (plan.options.plaintext_port) {
+        absl::StrAppend(&text, "On port ", *plan.options.plaintext_port,
+                        ", passwords and messages cross the network unencrypted.\n");
+    }
+    return text;
+}
+
 }  // namespace
 
 Result<InitPlan> plan_init(InitOptions options) {
@@ -360,27 +384,21 @@ std::string init_credentials_text(const InitPlan& plan) {
         }
         text += "\n";
     }
-    const InitNode& node = plan.nodes.front();
-    const std::string& product = plan.options.product;
-    std::vector<std::string> names = node.certified;
-    for (const InitNode& other : plan.nodes) {
-        std::erase_if(names, [&](const std::string& name) {
-            return std::ranges::count(other.certified, name) == 0;
-        });
+    return absl::StrCat(text, "  admin  token ", plan.token, "\n\n", init_access_text(plan));
+}
+
+std::string init_credential_commands_text(const InitPlan& plan) {
+    std::string text = absl::StrCat(
+        "No credentials are shown, because this output may be kept in a log. Once the hub runs,\n"
+        "these commands print new ones. Run them in its container, or else after `. ",
+        init_path(plan, "env"), "`:\n\n");
+    for (const InitLogin& login : plan.logins) {
+        if (!login.password.empty()) {
+            absl::StrAppend(&text, "    causeway device rotate ", login.product, "/", login.name,
+                            " --grace 0\n");
+        }
     }
-    absl::StrAppend(&text, "  admin  token ", plan.token, "\n\n", "A device may publish to ",
-                    product, "/NAME/up/# and subscribe to ", product,
-                    "/NAME/down/#.\nAn app may read everything, and publish to ", product,
-                    "/+/down/#.\nClients verify the hub with ", init_path(plan, "certs/ca.crt"),
-                    plan.nodes.size() > 1 ? ", under a node's own address or" : ",",
-                    " under these names: ", absl::StrJoin(names, " "),
-                    "\nThe console is at https://",
-                    Endpoint{node.host, plan.options.api_port}.text(), "/ and takes the token.\n");
-    if (plan.options.plaintext_port) {
-        absl::StrAppend(&text, "On port ", *plan.options.plaintext_port,
-                        ", passwords and messages cross the network unencrypted.\n");
-    }
-    return text;
+    return absl::StrCat(text, "    causeway token create admin\n\n", init_access_text(plan));
 }
 
 std::string init_next_steps_text(const InitPlan& plan) {

@@ -65,7 +65,8 @@ struct InitPlan {
 [[nodiscard]] std::string init_bootstrap_text(const InitPlan& plan);
 // Environment variables for a shell. `full_dir`: the folder's full path.
 [[nodiscard]] std::string init_env_text(const InitPlan& plan, const std::string& full_dir);
-// These two texts are for people to read.
+// These texts are for people to read. The first holds no secret, and so may go into a log.
+[[nodiscard]] std::string init_credential_commands_text(const InitPlan& plan);
 [[nodiscard]] std::string init_credentials_text(const InitPlan& plan);
 [[nodiscard]] std::string init_next_steps_text(const InitPlan& plan);
 

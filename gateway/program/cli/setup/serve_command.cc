@@ -1,3 +1,5 @@
+#include <unistd.h>
+
 #include <csignal>
 #include <cstdlib>
 #include <iostream>
@@ -37,10 +39,14 @@ bool initialize_if_new(const std::string& dir) {
         options.hosts = absl::StrSplit(hosts, absl::ByAnyChar(", "), absl::SkipEmpty());
     }
     const auto plan = initialize_folder(options);
-    std::cerr << (plan ? init_credentials_text(*plan)
-                       : "causeway: cannot start: " + one_line(plan.error().message))
+    if (!plan) {
+        std::cerr << "causeway: cannot start: " << one_line(plan.error().message) << "\n";
+        return false;
+    }
+    std::cerr << (may_show_secrets(STDERR_FILENO) ? init_credentials_text(*plan)
+                                                  : init_credential_commands_text(*plan))
               << "\n";
-    return plan.has_value();
+    return true;
 }
 
 int print_key_description(const std::string& key) {
@@ -104,8 +110,9 @@ void add_serve_command(CLI::App& app, int& exit_code) {
             ->excludes("--check");
     command->footer(
         "Without --config: plaintext on 127.0.0.1:1883, TLS on 127.0.0.1:8883 when\n"
-        "DATA/certs holds a server certificate, the HTTP API on 127.0.0.1:8080, open to\n"
-        "everyone on this machine. SIGHUP reads the rules again; SIGTERM stops in order.\n"
+        "DATA/certs holds a server certificate, and the HTTP API on 127.0.0.1:8080, where\n"
+        "only root and this user need no token. SIGHUP reads the rules again; SIGTERM stops.\n"
+        "--init prints the first credentials only to a terminal, and else how to make them.\n"
         "A variable sets any key, with or without a file: CAUSEWAY__NODE__ID=hub1 is node.id.\n"
         "--check changes nothing, so it may run beside the hub: exit code 0 all is good,\n"
         "1 a file, an address or the data is refused, 2 the configuration is wrong.\n"
