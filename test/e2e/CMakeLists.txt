@@ -70,7 +70,11 @@ causeway_e2e(stream_rules_first quick 10 3 SCRIPT stream_rules test_a_capture_st
 causeway_e2e(many_retained quick 10 4 1200 12000)
 causeway_e2e(issuer quick 35 1 THREADS)
 causeway_e2e(outside_logins_first quick 5 1 THREADS SCRIPT outside_logins
-             test_rules_see_the_tags_of_a_login_unless_there_is_a_record test_permissions_only_narrow)
+             test_rules_see_the_tags_of_a_login_unless_there_is_a_record test_permissions_only_narrow
+             test_a_namesake_gets_no_record_that_has_credentials_of_its_own)
+causeway_e2e(providers_first quick 8 1 THREADS SCRIPT providers
+             test_okta_names_the_client_once_and_has_its_groups_in_userinfo
+             test_a_key_that_the_file_leaves_out_is_withdrawn_for_good)
 causeway_e2e(neighbours quick 60 3 THREADS)
 causeway_e2e(local_access_first quick 8 2 THREADS SCRIPT local_access test_only_root_and_the_hubs_user_are_admins
              test_a_closed_socket_is_not_taken_for_roots test_the_token_goes_to_no_other_server)
@@ -126,7 +130,8 @@ causeway_e2e(membership cluster 90 3)
 causeway_e2e(gateways cluster 25 3 THREADS)
 causeway_e2e(moving cluster 45 3)
 causeway_e2e(users moving 60 3)
-causeway_e2e(outside_logins identity 25 3)
+causeway_e2e(outside_logins identity 30 3)
+causeway_e2e(providers identity 45 1)
 causeway_e2e(higher_limits released 20 3)
 causeway_e2e(outage cluster 110 3)
 causeway_e2e(recover cluster 95 3 test_the_only_survivor_becomes_a_cluster_again test_a_survivor_that_lacks_a_set_says_so

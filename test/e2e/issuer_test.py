@@ -84,7 +84,7 @@ def test_keys_outlast_an_outage_a_restart_and_bad_answers():
         hub.await_logged("/keys: HTTP 503; no token of it is taken")
         provider.down = False
         wait_until("the keys", lambda: log_in(hub, provider, OLD) == 0, 60, 0.2)
-        provider.keys = [{"kty": "oct", "k": b64url(b"k" * 32)}]
+        provider.keys = [OLD, {"kty": "oct", "k": b64url(b"k" * 32)}]
         hub.await_logged("has a shared secret")
         provider.down = True
         hub.stop()

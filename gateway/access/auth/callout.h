@@ -3,6 +3,7 @@
 // gateway/access/callout.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -25,6 +26,7 @@ struct CalloutAnswer {
     Result result = Result::kUnavailable;
     std::string device_key;  // kAllow; empty: the user name is that of the device
     std::string json{};      // kAllow: the whole answer, if it may bring something (brought.h)
+    std::uint32_t status = 0;  // of HTTP
 };
 
 class Callout {

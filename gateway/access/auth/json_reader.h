@@ -26,8 +26,8 @@ inline std::string text_of(const nlohmann::json& object, const char* key) {
 // too, such as URLs and the ids of clients.
 [[nodiscard]] const nlohmann::json* claim_at(const nlohmann::json& object, const std::string& path);
 
-// Whether `name` is the claim "email" or "phone_number", and the claims do not say that the provider
-// has verified it («OpenID Connect Core 1.0» §5.1). Its owner may then have typed in anybody's.
+// Whether `name` is the claim "email" or "phone_number", and the claims do not say that the
+// provider has verified it («OpenID Connect Core 1.0» §5.1). It may then be anybody's.
 [[nodiscard]] bool is_unverified(const nlohmann::json& claims, const std::string& name);
 // The strings of a claim, quoted and shortened for one line of a message; "none" if it is null.
 [[nodiscard]] std::string shown_claim(const nlohmann::json* claim);

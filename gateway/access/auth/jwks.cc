@@ -10,6 +10,8 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
+#include <set>
 #include <utility>
 
 #include <nlohmann/json.hpp>
@@ -197,8 +199,10 @@ std::string read_key(const Json& json, Jwks::Key& out) {
     const Form* form = form_of(json);
     if (form == nullptr) {
         return "is for none of HS256, RS256 to RS512, PS256 to PS512, ES256 to ES512 and EdDSA "
-               "(Ed25519): it has `kty` " + shown_claim(claim_at(json, "kty")) + ", `alg` " +
-               shown_claim(claim_at(json, "alg")) + " and `crv` " + shown_claim(claim_at(json, "crv"));
+               "(Ed25519): it has `kty` " +
+               shown_claim(claim_at(json, "kty")) + ", `alg` " +
+               shown_claim(claim_at(json, "alg")) + " and `crv` " +
+               shown_claim(claim_at(json, "crv"));
     }
     out.algorithm = form->algorithm;
     out.names_algorithm = json.contains("alg");
@@ -222,18 +226,6 @@ Json keys_in(std::string_view text) {
     Json json = text.size() > kJwksBytesMax ? Json() : Json::parse(text, nullptr, false);
     const auto keys = json.find("keys");
     return keys != json.end() && keys->is_array() ? std::move(*keys) : Json();
-}
-
-// The marks of all usable keys, however many; nullopt: the text is no key set.
-std::optional<std::vector<std::string>> listed_keys(std::string_view text) {
-    const Json keys = keys_in(text);
-    std::vector<std::string> marks;
-    for (const Json& one : keys) {
-        if (Jwks::Key key; read_key(one, key).empty()) {
-            marks.push_back(std::move(key.mark));
-        }
-    }
-    return keys.is_null() ? std::nullopt : std::optional(std::move(marks));
 }
 
 // Of a key of somebody else's: for a log.
@@ -299,11 +291,12 @@ bool Jwks::Key::has_signed(JwtAlgorithm used, std::string_view input,
     const EVP_MD* digest = form.digest == nullptr ? nullptr : form.digest();
     const DigestContextPtr context(EVP_MD_CTX_new());
     EVP_PKEY_CTX* padding = nullptr;  // belongs to `context`
-    const bool ok = context != nullptr &&
-                    EVP_DigestVerifyInit(context.get(), &padding, digest, nullptr, key.get()) == 1 &&
-                    (!form.name.starts_with("PS") || use_pss(padding)) &&
-                    EVP_DigestVerify(context.get(), octets_of(signature), signature.size(),
-                                     octets_of(input), input.size()) == 1;
+    const bool ok =
+        context != nullptr &&
+        EVP_DigestVerifyInit(context.get(), &padding, digest, nullptr, key.get()) == 1 &&
+        (!form.name.starts_with("PS") || use_pss(padding)) &&
+        EVP_DigestVerify(context.get(), octets_of(signature), signature.size(), octets_of(input),
+                         input.size()) == 1;
     ERR_clear_error();
     return ok;
 }
@@ -329,7 +322,8 @@ Result<std::shared_ptr<const Jwks>> Jwks::parse(std::string_view json_text) {
             jwks->passed_over_.push_back((path + kid).append(fault));
         }
         if (jwks->keys_.size() > kJwksKeysMax) {
-            return fail(path + ": at most " + std::to_string(kJwksKeysMax) + " keys can be used, and the set lists " + std::to_string(keys.size()));
+            return fail(path + ": at most " + std::to_string(kJwksKeysMax) +
+                        " keys can be used, and the set lists " + std::to_string(keys.size()));
         }
     }
     if (jwks->keys_.empty()) {
@@ -340,23 +334,20 @@ Result<std::shared_ptr<const Jwks>> Jwks::parse(std::string_view json_text) {
     return jwks;
 }
 
-bool is_empty_jwks(std::string_view json_text) {
-    const auto listed = listed_keys(json_text);
-    return listed && listed->empty();
-}
+bool is_empty_jwks(std::string_view json_text) { return keys_in(json_text) == Json::array(); }
 
 std::shared_ptr<const Jwks> Jwks::without_withdrawn(std::string_view json_text) const {
-    const auto listed = listed_keys(json_text);
-    if (!listed) {
-        return nullptr;
-    }
-    auto rest = std::make_shared<Jwks>();
-    for (const Key& key : keys_) {
-        if (std::ranges::find(*listed, key.mark) != listed->end()) {
-            rest->keys_.push_back(key);
+    const Json listed = keys_in(json_text);
+    std::set<std::string> marks;
+    for (const Json& one : listed) {
+        if (Key key; read_key(one, key).empty()) {
+            marks.insert(std::move(key.mark));
         }
     }
-    return rest->keys_.size() == keys_.size() ? nullptr : rest;
+    auto rest = std::make_shared<Jwks>();
+    std::ranges::copy_if(keys_, std::back_inserter(rest->keys_),
+                         [&marks](const Key& key) { return marks.contains(key.mark); });
+    return listed.is_null() || rest->keys_.size() == keys_.size() ? nullptr : rest;
 }
 
 std::string Jwks::to_json() const {

@@ -18,7 +18,19 @@ namespace causeway::auth {
 inline constexpr std::size_t kJwksBytesMax = std::size_t{256} * 1024;
 inline constexpr std::size_t kJwksKeysMax = 32;
 
-enum class JwtAlgorithm : std::uint8_t { kHs256, kRs256, kRs384, kRs512, kPs256, kPs384, kPs512, kEs256, kEs384, kEs512, kEdDsa };
+enum class JwtAlgorithm : std::uint8_t {
+    kHs256,
+    kRs256,
+    kRs384,
+    kRs512,
+    kPs256,
+    kPs384,
+    kPs512,
+    kEs256,
+    kEs384,
+    kEs512,
+    kEdDsa
+};
 // The algorithm with a name such as "RS256"; nullopt: it is not supported.
 [[nodiscard]] std::optional<JwtAlgorithm> jwt_algorithm_of(std::string_view name);
 
@@ -63,7 +75,7 @@ private:
     std::vector<std::string> passed_over_;
 };
 
-// Whether `json` is a well-formed key set without a usable key, such as {"keys": []}.
+// Whether `json` is a well-formed key set without keys: {"keys": []}.
 [[nodiscard]] bool is_empty_jwks(std::string_view json);
 
 }  // namespace causeway::auth

@@ -53,8 +53,8 @@ enum class JwtFault : std::uint8_t {
     kNotYet,
     kIssuer,
     kAudience,
-    kUnverified,  // the claim is an e-mail address or phone number that the provider has not checked
-    kDevice,  // the claim names none
+    kUnverified,  // the claim is an e-mail address or phone number that nobody has checked
+    kDevice,      // the claim names none
 };
 inline constexpr std::size_t kJwtFaults = 12;
 

@@ -33,15 +33,6 @@ curl::Options client_options(const HttpCalloutOptions& options) {
     return made;
 }
 
-std::string body_of(const CalloutQuestion& question) {
-    const Json json{{"client_id", question.client_id},
-                    {"user_name", question.user_name},
-                    {"password", question.password},
-                    {"host", question.host},
-                    {"certificate_name", question.certificate_name}};
-    return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
-
 // Anything but a clear yes or no is none.
 CalloutAnswer read_answer(const std::string& body) {
     CalloutAnswer answer;
@@ -63,6 +54,26 @@ CalloutAnswer read_answer(const std::string& body) {
         (json.contains("acl") || json.contains("client_attrs") || json.contains("expire_at"))) {
         answer.json = body;
     }
+    return answer;
+}
+
+// As in EMQX, 204 allows, and no other status than 200 does. A denial is told from an outage, since
+// only it counts towards a lockout.
+CalloutAnswer answer_in(const curl::Reply& reply) {
+    CalloutAnswer answer;
+    if (reply.fault != curl::Fault::kNone) {
+        return answer;
+    }
+    if (reply.status == 200) {
+        answer = read_answer(reply.body);
+    } else if (reply.status == 204) {
+        answer.result = CalloutAnswer::Result::kAllow;
+    } else if (reply.status == 401 || reply.status == 403 ||
+               (reply.status / 100 == 4 &&
+                read_answer(reply.body).result == CalloutAnswer::Result::kDeny)) {
+        answer.result = CalloutAnswer::Result::kDeny;
+    }
+    answer.status = reply.status;
     return answer;
 }
 
@@ -106,11 +117,15 @@ public:
     void ask(CalloutQuestion question, Answered answered) override {
         auto request = std::make_shared<Request>();
         request->key = key_of(question);
-        request->body = body_of(question);
+        request->body = body_for(options_.request, question);
+        curl::Call call{url_for(options_.url, question), options_.request.get ? "GET" : "POST",
+                        options_.request.headers};
+        if (!options_.request.get) {
+            call.headers.emplace_back("Content-Type", "application/json");
+        }
         request->answered = std::move(answered);
         request->user_name = std::move(question.user_name);
         request->host = io::responsible_for(question.host);
-        const curl::Call call{options_.url, "POST", {{"Content-Type", "application/json"}}};
         if (has_room_for(*request) && client_.start(call, request->body,
                            [this, request](const curl::Reply& reply) { ended(*request, reply); })) {
             ++under_way_;
@@ -182,10 +197,7 @@ private:
         --under_way_;
         count_down(of_user_, request.user_name);
         count_down(of_host_, request.host);
-        CalloutAnswer answer;
-        if (reply.fault == curl::Fault::kNone && reply.status == 200) {
-            answer = read_answer(reply.body);
-        }
+        const CalloutAnswer answer = answer_in(reply);
         if (answer.result == CalloutAnswer::Result::kUnavailable) {
             tell(fault_of(reply));
         } else {

@@ -11,6 +11,7 @@
 
 #include "core/io/loop.h"
 #include "gateway/access/auth/callout.h"
+#include "gateway/access/callout/login_request.h"
 #include "gateway/access/callout/outage_log.h"
 
 namespace causeway::callout {
@@ -23,6 +24,7 @@ struct HttpCalloutOptions {
     std::uint32_t requests_max = 64;   // under way; the reserve on top is for those with few
     std::size_t cached_max = 16'384;   // answers kept
     std::shared_ptr<OutageLog> log{};  // null: nothing is logged
+    LoginRequest request{};
 };
 
 std::unique_ptr<auth::Callout> make_http_callout(io::Loop& loop, HttpCalloutOptions options);

@@ -34,17 +34,21 @@ std::string why_no_document(const curl::Reply& reply) {
                                          curl::shown_url(reply.location));
 }
 
-// Of a text that Jwks::parse() refuses: it is a key set, but none of its keys can be used.
-bool withdraws_all(const std::string& body) {
-    const auto json = nlohmann::json::parse(body, nullptr, false);
-    const auto keys = json.find("keys");
-    return keys != json.end() && keys->is_array() && keys->size() <= auth::kJwksKeysMax;
+// Whether the provider takes the client's secret only in the form. Basic is the default.
+bool wants_secret_in_form(const nlohmann::json& discovery) {
+    const auto* methods = auth::claim_at(discovery, "token_endpoint_auth_methods_supported");
+    const auto offers = [methods](const char* method) {
+        return methods != nullptr &&
+               std::find(methods->begin(), methods->end(), method) != methods->end();
+    };
+    return offers("client_secret_post") && !offers("client_secret_basic");
 }
 
-std::string marks_of(const auth::Jwks& keys) {
+// Equal for sets with the same keys in any order.
+std::string fingerprint_of(const auth::Jwks& keys) {
     std::vector<std::string> each;
     for (const auth::Jwks::Key& key : keys.keys()) {
-        each.push_back(key.mark + std::to_string(static_cast<int>(key.algorithm)) + key.id);
+        each.push_back(key.json);
     }
     std::sort(each.begin(), each.end());
     return nlohmann::json(each).dump();
@@ -71,7 +75,6 @@ Issuer::Issuer(io::Loop& loop, IssuerOptions options, std::string_view kept, Eve
     const auto json = nlohmann::json::parse(kept, nullptr, false);
     if (json.is_object() && auth::text_of(json, "source") == options_.source()) {
         keys_ = auth::Jwks::parse(auth::text_of(json, "jwks")).value_or(nullptr);
-        marks_ = keys_ ? marks_of(*keys_) : "";
     }
     timer_.start(0);
 }
@@ -135,40 +138,43 @@ std::string Issuer::take_discovery(const std::string& body) {
     if (!json.is_object()) {
         return "is no JSON object";
     }
-    if (const std::string named = auth::text_of(json, "issuer"); named != options_.issuer) {
-        return "names the issuer " + curl::shown_url(named) + ", and both must be spelled alike";
+    if (auth::text_of(json, "issuer") != options_.issuer) {
+        return "names the issuer " + auth::shown_claim(auth::claim_at(json, "issuer")) +
+               ", and both must be spelled alike";
     }
     for (const char* key : {"jwks_uri", "authorization_endpoint", "token_endpoint"}) {
         if (!is_protected_url(auth::text_of(json, key))) {
-            return std::string(key) + ": must begin with https://";
+            return std::string(key) + ": must begin with https://, and is " +
+                   auth::shown_claim(auth::claim_at(json, key));
         }
     }
+    const std::string userinfo = auth::text_of(json, "userinfo_endpoint");
     endpoints_ = {auth::text_of(json, "authorization_endpoint"),
-                  auth::text_of(json, "token_endpoint")};
+                  auth::text_of(json, "token_endpoint"), is_protected_url(userinfo) ? userinfo : "",
+                  wants_secret_in_form(json)};
     get(auth::text_of(json, "jwks_uri"), &Issuer::take_keys);
     return "";
 }
 
 std::string Issuer::take_keys(const std::string& body) {
-    auto keys = auth::Jwks::parse(body);
-    std::string fault = keys ? "" : keys.error().message;
-    if (!keys && !withdraws_all(body)) {
-        return fault;
+    auto parsed = auth::Jwks::parse(body);
+    if (parsed && (*parsed)->holds_secrets()) {
+        parsed = fail("has a shared secret, with which anybody who reads it could sign");
     }
-    keys = keys.value_or(std::make_shared<const auth::Jwks>());
-    if ((*keys)->holds_secrets()) {
-        return "has a shared secret, with which anybody who reads it could sign";
+    auto keys = parsed.value_or(nullptr);
+    if (keys == nullptr && keys_ != nullptr) {
+        keys = keys_->without_withdrawn(body);
     }
-    if (std::string marks = marks_of(**keys); marks != marks_) {
-        marks_ = std::move(marks);
+    if (keys != nullptr && (keys_ == nullptr || fingerprint_of(*keys) != fingerprint_of(*keys_))) {
         {
             const std::lock_guard lock(mutex_);
-            keys_ = *keys;
+            keys_ = keys;
         }
-        events_.changed(nlohmann::json{{"source", options_.source()}, {"jwks", body}}.dump(
-            -1, ' ', false, nlohmann::json::error_handler_t::replace));
+        events_.changed(
+            nlohmann::json{{"source", options_.source()}, {"jwks", keys->to_json()}}.dump(
+                -1, ' ', false, nlohmann::json::error_handler_t::replace));
     }
-    return fault;
+    return parsed ? "" : parsed.error().message;
 }
 
 void Issuer::end_fetch(std::string fault) {

@@ -51,6 +51,8 @@ public:
     struct Endpoints {
         std::string authorization;
         std::string token;
+        std::string userinfo;         // empty: there is none, or it is not protected
+        bool secret_in_form = false;  // The token endpoint takes no Basic header.
     };
     static constexpr std::size_t kWaitersMax = 4'096;
 
@@ -97,7 +99,6 @@ private:
     Events events_;
     Endpoints endpoints_;
     std::string fault_;
-    std::string marks_;  // of the keys, with their ids
     std::string told_fault_;
     MonoMs told_at_ = 0;
     MonoMs fetched_at_ = 0;

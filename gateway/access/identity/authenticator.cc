@@ -261,7 +261,8 @@ std::optional<Verdict> Authenticator::ask_callback(std::uint64_t nonce,
     }
     if (attempt->answer->result == auth::CalloutAnswer::Result::kDeny) {
         return deny(Denial::kBadCredentials, presented, text(presented.user_name), 0,
-                    "auth.http_url denies it");
+                    "auth.http_url denies it",
+                    "it answers with HTTP " + std::to_string(attempt->answer->status));
     }
     std::string& key = attempt->claim.device_key = attempt->answer->device_key;
     if (key.empty()) {

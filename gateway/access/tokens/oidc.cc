@@ -4,6 +4,7 @@
 #include <array>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include <nlohmann/json.hpp>
 
@@ -22,82 +23,144 @@ struct Verified {
     std::uint64_t ends_s = 0;
 };
 
-OidcRefusal refusal_of(auth::JwtFault fault, const OidcPolicy& policy,
-                       const std::string& audience) {
+OidcRefusal refusal_of(auth::JwtFault fault, std::string_view token, const auth::JwtPolicy& checks,
+                       std::uint64_t now_s) {
     const std::array<std::string, auth::kJwtFaults> texts = {
         "the token cannot be read",
-        "the token is larger than 32 KiB",
-        "the token's algorithm is not that of the issuer's key",
-        "no key of " + policy.issuer + " has the token's `kid`",
-        "the token's signature fits no key of " + policy.issuer,
+        "the token is larger than 32 KiB, so have the provider put fewer groups into it",
+        "the token's algorithm is not supported, or is not that of the issuer's key",
+        "no key of " + checks.issuer + " has the token's `kid`",
+        "the token's signature fits no key of " + checks.issuer,
         "the token has expired, or has no `exp`",
         "the token is good for too long",
-        "the token is not good yet (`nbf`); compare the clocks",
-        "the token's issuer is not " + policy.issuer,
-        "the token's audience is not " + audience + "; have the provider add it to `aud`",
+        "the token is not good yet, so compare the clocks",
+        "the token's issuer is not " + checks.issuer,
+        "the token's audience is not " + checks.audience +
+            ", so have the provider add that to `aud`",
         "the token's name is not verified",
         "the token names nobody"};
-    return {401, texts.at(static_cast<std::size_t>(fault)), {}, fault == auth::JwtFault::kKey};
+    return {401,
+            texts.at(static_cast<std::size_t>(fault)) + "; " +
+                auth::found_in_refused(token, fault, checks, now_s),
+            {},
+            fault == auth::JwtFault::kKey};
 }
 
-// An empty `audience` stands for any.
-tl::expected<Verified, OidcRefusal> verified(std::string_view token, const std::string& audience,
+tl::expected<Verified, OidcRefusal> verified(std::string_view token, auth::AudienceRule rule,
                                              const auth::Jwks* keys, const OidcPolicy& policy,
                                              std::uint64_t now_s) {
     if (keys == nullptr) {
         return tl::unexpected(
             OidcRefusal{503, policy.issuer + " has not given its keys yet; see the log", {}, true});
     }
-    auth::JwtPolicy checks{policy.issuer, audience};
-    if (audience.empty()) {
-        checks.audience_rule = auth::AudienceRule::kAny;
-    }
+    const auth::JwtPolicy checks{
+        .issuer = policy.issuer,
+        .audience = rule == auth::AudienceRule::kIdToken ? policy.client_id : policy.audience,
+        .audience_rule = rule};
     const auto read = auth::read_jwt(token, *keys, checks, now_s);
     if (!read) {
-        return tl::unexpected(refusal_of(read.error(), policy, audience));
+        return tl::unexpected(refusal_of(read.error(), token, checks, now_s));
     }
     return Verified{Claims::parse(read->json, nullptr, false), read->expires_s + checks.leeway_s};
 }
 
+// Null: it is missing, or is an address or number that anybody may have typed in.
+const Claims* proven_claim(const Claims& claims, const std::string& name) {
+    return auth::is_unverified(claims, name) ? nullptr : auth::claim_at(claims, name);
+}
+
+// Whether a role claim has `wanted`: as itself, in its list, or as a key of its object. Only scopes
+// are split at blanks, since the name of a group may hold one.
+bool has_value(const Claims& claim, const std::string& wanted, bool of_scopes) {
+    if (claim.is_object()) {
+        const auto found = claim.find(wanted);
+        return found != claim.end() && (found->is_structured() || *found == true);
+    }
+    if (of_scopes && claim.is_string()) {
+        return (" " + claim.get<std::string>() + " ").find(" " + wanted + " ") != std::string::npos;
+    }
+    return std::find(claim.begin(), claim.end(), wanted) !=
+           claim.end();  // A single value is its own list.
+}
+
 // The highest that the claims give.
 std::optional<Role> role_in(const Claims& claims, const OidcPolicy& policy) {
-    const Claims* values = auth::claim_at(claims, policy.role_claim);
+    const Claims* claim = proven_claim(claims, policy.role_claim);
+    const bool of_scopes = policy.role_claim == "scope" || policy.role_claim == "scp";
     std::optional<Role> highest;
-    if (values == nullptr || values->is_object()) {
-        return highest;
-    }
-    for (const Claims& value : *values) {  // A single value is its own list.
-        const auto role =
-            value.is_string() ? policy.roles.find(value.get<std::string>()) : policy.roles.end();
-        if (role != policy.roles.end()) {
-            highest = std::max(highest.value_or(role->second), role->second);
+    for (const auto& [value, role] : policy.roles) {
+        if (claim != nullptr && has_value(*claim, value, of_scopes)) {
+            highest = std::max(highest.value_or(role), role);
         }
     }
     return highest;
 }
 
-Vouched operator_of(const Verified& token, std::optional<Role> role, const OidcPolicy& policy) {
-    const Claims* named = auth::claim_at(token.claims, policy.name_claim);
-    const std::string name = named != nullptr && named->is_string()
-                                 ? named->get<std::string>()
-                                 : auth::text_of(token.claims, "sub");
+// What the provider says of one person, in the order in which it counts. The first is a token.
+using Sources = std::vector<const Claims*>;
+
+// Entra ID puts a pointer in the place of more than 200 groups.
+bool is_left_out(const Claims& token, const OidcPolicy& policy) {
+    const Claims* pointers = auth::claim_at(token, "_claim_names");
+    return (pointers != nullptr && pointers->contains(policy.role_claim)) ||
+           (policy.role_claim == "groups" && token.contains("hasgroups"));
+}
+
+std::string why_no_role(const Sources& sources, const OidcPolicy& policy) {
+    const std::string the_claim = "the claim " + policy.role_claim;
+    if (is_left_out(*sources.front(), policy)) {
+        return "the provider has left out " + the_claim +
+               " (`_claim_names`), as it does for too many groups; have it send only the groups "
+               "that are assigned to this application, or use application roles";
+    }
+    for (const Claims* claims : sources) {
+        if (const Claims* claim = auth::claim_at(*claims, policy.role_claim)) {
+            return auth::is_unverified(*claims, policy.role_claim)
+                       ? the_claim + " counts only if " + policy.role_claim + "_verified is true"
+                       : the_claim + " has no value that api.oidc.roles names; it has " +
+                             auth::shown_claim(claim);
+        }
+    }
+    return "the provider does not send " + the_claim +
+           ", so check api.oidc.role_claim and api.oidc.scope; the token has " +
+           auth::shown_claim(sources.front());
+}
+
+std::string name_in(const Sources& sources, const OidcPolicy& policy) {
+    for (const Claims* claims : sources) {
+        if (const Claims* name = proven_claim(*claims, policy.name_claim);
+            name != nullptr && name->is_string()) {
+            return name->get<std::string>();
+        }
+    }
+    return auth::text_of(*sources.front(), "sub");
+}
+
+Vouched operator_of(const Sources& sources, std::uint64_t ends_s, const OidcPolicy& policy) {
+    const std::string name = name_in(sources, policy);
     const auto is_control = [](char c) { return static_cast<unsigned char>(c) < ' ' || c == 0x7F; };
     if (name.empty() || name.size() > kUserNameBytesMax || std::ranges::any_of(name, is_control)) {
-        return tl::unexpected(OidcRefusal{
-            401, "the token's claim " + policy.name_claim + " is no name of 1 to 200 bytes"});
+        const Claims found = name;
+        return tl::unexpected(OidcRefusal{401, "the token's claim " + policy.name_claim +
+                                                   " is no name of 1 to 200 bytes; it has " +
+                                                   auth::shown_claim(&found)});
     }
     Principal who;
     who.id = "oidc:" + name;
-    if (!role) {
-        return tl::unexpected(OidcRefusal{403,
-                                          name + " has no role here: the claim " +
-                                              policy.role_claim +
-                                              " has no value that api.oidc.roles names",
-                                          who.id});
+    who.ends_s = ends_s;
+    for (const Claims* claims : sources) {
+        if (const auto role = role_in(*claims, policy)) {
+            who.role = *role;
+            return who;
+        }
     }
-    who.role = *role;
-    who.ends_s = token.ends_s;
-    return who;
+    return tl::unexpected(
+        OidcRefusal{403, name + " has no role here: " + why_no_role(sources, policy), who.id});
+}
+
+// «RFC 6750» §2.1, loosely: nothing that could end a header.
+bool fits_a_header(std::string_view token) {
+    return std::ranges::all_of(token, [](char c) { return c > ' ' && c < 0x7F; });
 }
 
 std::string derived(std::string_view secret, std::string_view purpose) {
@@ -108,11 +171,11 @@ std::string derived(std::string_view secret, std::string_view purpose) {
 
 Vouched bearer_of(std::string_view token, const auth::Jwks* keys, const OidcPolicy& policy,
                   std::uint64_t now_s) {
-    const auto read = verified(token, policy.audience, keys, policy, now_s);
+    const auto read = verified(token, auth::AudienceRule::kAccessToken, keys, policy, now_s);
     if (!read) {
         return tl::unexpected(read.error());
     }
-    return operator_of(*read, role_in(read->claims, policy), policy);
+    return operator_of({&read->claims}, read->ends_s, policy);
 }
 
 OidcAttempt::OidcAttempt(std::string_view secret)
@@ -121,29 +184,52 @@ OidcAttempt::OidcAttempt(std::string_view secret)
       verifier(derived(secret, "verifier")),
       challenge(to_base64url(crypto::sha256(verifier))) {}
 
-Vouched signed_in_by(std::string_view answer, const OidcAttempt& attempt, const auth::Jwks* keys,
-                     const OidcPolicy& policy, std::uint64_t now_s) {
+Vouched signed_in_by(std::string_view answer, std::string_view userinfo, const OidcAttempt& attempt,
+                     const auth::Jwks* keys, const OidcPolicy& policy, std::uint64_t now_s) {
     const Claims tokens = Claims::parse(answer, nullptr, false);
     if (!tokens.is_object() || auth::text_of(tokens, "id_token").empty()) {
         return tl::unexpected(
             OidcRefusal{401, "the provider gave no ID token: api.oidc.scope must have openid"});
     }
-    const auto id =
-        verified(auth::text_of(tokens, "id_token"), policy.client_id, keys, policy, now_s);
+    const auto id = verified(auth::text_of(tokens, "id_token"), auth::AudienceRule::kIdToken, keys,
+                             policy, now_s);
     if (!id) {
         return tl::unexpected(id.error());
     }
     if (!crypto::equal_secrets(auth::text_of(id->claims, "nonce"), attempt.nonce)) {
         return tl::unexpected(OidcRefusal{401, "the token's nonce is that of another sign-in"});
     }
-    std::optional<Role> role = role_in(id->claims, policy);
-    if (!role) {
-        const auto other = verified(auth::text_of(tokens, "access_token"), "", keys, policy, now_s);
-        if (other && auth::text_of(other->claims, "sub") == auth::text_of(id->claims, "sub")) {
-            role = role_in(other->claims, policy);
-        }
+    const auto is_of_same_person = [&id](const Claims& claims) {
+        return auth::text_of(claims, "sub") == auth::text_of(id->claims, "sub");
+    };
+    Sources sources{&id->claims};
+    const std::string access_token = auth::text_of(tokens, "access_token");
+    const auto access = verified(access_token, auth::AudienceRule::kAny, keys, policy, now_s);
+    if (access && is_of_same_person(access->claims)) {
+        sources.push_back(&access->claims);
     }
-    return operator_of(*id, role, policy);
+    // An opaque access token comes with its scopes beside it.
+    const Claims granted{{"scope", auth::text_of(tokens, "scope")}};
+    if (tokens.contains("scope")) {
+        sources.push_back(&granted);
+    }
+    const Claims person = Claims::parse(userinfo, nullptr, false);
+    if (!userinfo.empty()) {
+        // «OpenID Connect Core 1.0» §5.3.2
+        if (!person.is_object() || !is_of_same_person(person)) {
+            return tl::unexpected(OidcRefusal{
+                401, person.is_object()
+                         ? "the provider's UserInfo is of another `sub` than the ID token"
+                         : "the provider's UserInfo is no JSON object; turn its signing off"});
+        }
+        sources.push_back(&person);
+    }
+    Vouched who = operator_of(sources, id->ends_s, policy);
+    if (!who && who.error().status == 403 && userinfo.empty() && !is_left_out(id->claims, policy) &&
+        fits_a_header(access_token)) {
+        who.error().access_token = access_token;
+    }
+    return who;
 }
 
 }  // namespace causeway::access

@@ -31,8 +31,9 @@ struct OidcPolicy {
 struct OidcRefusal {
     int status = 401;
     std::string text;
-    std::string who{};       // empty: it is not known
-    bool lacks_key = false;  // The provider may have a newer one.
+    std::string who{};           // empty: it is not known
+    bool lacks_key = false;      // The provider may have a newer one.
+    std::string access_token{};  // not empty: with it, the UserInfo endpoint may tell a role
 };
 using Vouched = tl::expected<Principal, OidcRefusal>;
 
@@ -52,9 +53,10 @@ struct OidcAttempt {
 };
 
 // Who has signed in, by the token endpoint's answer. The role is taken from the ID token, or else
-// from the access token, where some providers keep it.
-[[nodiscard]] Vouched signed_in_by(std::string_view answer, const OidcAttempt& attempt,
-                                   const auth::Jwks* keys, const OidcPolicy& policy,
-                                   std::uint64_t now_s);
+// from the access token, or else from `userinfo`, the body of that endpoint's answer; it is empty
+// if that was not asked.
+[[nodiscard]] Vouched signed_in_by(std::string_view answer, std::string_view userinfo,
+                                   const OidcAttempt& attempt, const auth::Jwks* keys,
+                                   const OidcPolicy& policy, std::uint64_t now_s);
 
 }  // namespace causeway::access

@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "core/base/digits.h"
+#include "core/base/one_line.h"
 #include "core/crypto/crypto.h"
 #include "core/curl/url.h"
+#include "gateway/access/auth/jwt.h"
 #include "gateway/admin/api/sweep.h"
 #include "gateway/admin/live/answers.h"
 #include "gateway/http/system.h"
@@ -18,6 +20,7 @@ constexpr std::string_view kAttemptCookie = "causeway-oidc";
 constexpr std::uint64_t kAttemptS = 1'800;
 constexpr std::size_t kProviderBodyBytesMax = 8'192;  // anybody may send it
 constexpr std::size_t kExchangesMax = 16;
+constexpr const char* kTooManyExchanges = "too many sign-ins wait for the provider: try again";
 constexpr MonoMs kLookForTokenMs = 20;
 constexpr MonoMs kAwaitTokenMs = 5'000;
 
@@ -40,7 +43,7 @@ access::OidcRefusal refusal_by_provider(const curl::Reply& reply) {
     const Json body = api::parse_json(reply.body);
     const std::string said = text_in(body, "error") + " " + text_in(body, "error_description");
     return {401, "the provider refuses the sign-in with HTTP " + std::to_string(reply.status) +
-                     ": " + said.substr(0, kShownBytesMax) +
+                     ": " + first_words(said, kShownBytesMax) +
                      "; try again, or check api.oidc.client_id and its secret"};
 }
 
@@ -57,6 +60,8 @@ ProviderApi::ProviderApi(io::Loop& loop, node::Node& node, api::Guard& guard, Se
     if (issuer_ != nullptr) {
         curl::Options options;
         options.ca_file = issuer_->options().ca_file;
+        // An answer may have an ID token, an access token and a refresh token.
+        options.reply_bytes_max = options.reply_bytes_kept = 4 * auth::kJwtBytesMax;
         client_ = std::make_unique<curl::Client>(loop, options, kExchangesMax);
     }
 }
@@ -123,42 +128,70 @@ void ProviderApi::finish(api::Call& call) {
     curl::Call request{issuer_->endpoints().token,
                        "POST",
                        {{"Content-Type", "application/x-www-form-urlencoded"}}};
-    if (!policy_.client_secret.empty()) {  // «RFC 6749» §2.3.1
+    const auto exchange = std::make_shared<Exchange>(Exchange{std::move(call), attempt});
+    exchange->form = form_of({{"grant_type", "authorization_code"},
+                              {"code", text_in(body, "code")},
+                              {"redirect_uri", redirect},
+                              {"code_verifier", attempt.verifier}});
+    // The client is named in one place only («RFC 6749» §2.3), or Okta refuses the request.
+    if (policy_.client_secret.empty()) {
+        exchange->form += "&" + form_of({{"client_id", policy_.client_id}});
+    } else if (issuer_->endpoints().secret_in_form) {
+        exchange->form += "&" + form_of({{"client_id", policy_.client_id},
+                                         {"client_secret", policy_.client_secret}});
+    } else {
         request.headers.emplace_back("Authorization",
                                      "Basic " + to_base64(curl::escape(policy_.client_id) + ":" +
                                                           curl::escape(policy_.client_secret)));
     }
-    const auto form =
-        std::make_shared<const std::string>(form_of({{"grant_type", "authorization_code"},
-                                                     {"client_id", policy_.client_id},
-                                                     {"code", text_in(body, "code")},
-                                                     {"redirect_uri", redirect},
-                                                     {"code_verifier", attempt.verifier}}));
-    const auto waiting = std::make_shared<api::Call>(std::move(call));
-    const auto take = [this, waiting, attempt, form](const curl::Reply& reply) {
+    const auto take = [this, exchange](const curl::Reply& reply) {
         if (reply.fault == curl::Fault::kNone && reply.status == 200) {
-            judge(std::move(*waiting), attempt, reply.body, true);
+            exchange->tokens = reply.body;
+            judge(exchange);
         } else {
-            refuse(*waiting, refusal_by_provider(reply));
+            refuse(exchange->call, refusal_by_provider(reply));
         }
     };
-    if (!client_->start(request, *form, take)) {
-        refuse(*waiting, {503, "too many sign-ins wait for the provider: try again"});
+    if (!client_->start(request, exchange->form, take)) {
+        refuse(exchange->call, {503, kTooManyExchanges});
     }
 }
 
-void ProviderApi::judge(api::Call call, const access::OidcAttempt& attempt,
-                        const std::string& answer, bool may_wait) {
+void ProviderApi::judge(const std::shared_ptr<Exchange>& exchange) {
     const access::Vouched who =
-        access::signed_in_by(answer, attempt, issuer_->keys().get(), policy_, api::now_s());
+        access::signed_in_by(exchange->tokens, exchange->userinfo, exchange->attempt,
+                             issuer_->keys().get(), policy_, api::now_s());
     if (who) {
-        make_token(std::move(call), *who);
-    } else if (who.error().lacks_key && may_wait) {
-        issuer_->await_keys(loop_, [this, waited = std::move(call), attempt, answer](bool) mutable {
-            judge(std::move(waited), attempt, answer, false);
-        });
+        make_token(std::move(exchange->call), *who);
+    } else if (who.error().lacks_key && !std::exchange(exchange->awaited_keys, true)) {
+        issuer_->await_keys(loop_, [this, exchange](bool) { judge(exchange); });
+    } else if (!who.error().access_token.empty() && !issuer_->endpoints().userinfo.empty()) {
+        ask_userinfo(exchange, who.error());
     } else {
-        refuse(call, who.error());
+        refuse(exchange->call, who.error());
+    }
+}
+
+void ProviderApi::ask_userinfo(const std::shared_ptr<Exchange>& exchange,
+                               access::OidcRefusal refusal) {
+    const curl::Call request{
+        issuer_->endpoints().userinfo,
+        "GET",
+        {{"Accept", "application/json"}, {"Authorization", "Bearer " + refusal.access_token}}};
+    auto take = [this, exchange, no_role = std::move(refusal)](const curl::Reply& reply) mutable {
+        if (reply.fault != curl::Fault::kNone || reply.status >= 500) {
+            refuse(exchange->call, refusal_by_provider(reply));
+        } else if (reply.status != 200 || reply.body.empty()) {
+            no_role.text +=
+                "; the UserInfo endpoint tells nothing, with HTTP " + std::to_string(reply.status);
+            refuse(exchange->call, no_role);
+        } else {
+            exchange->userinfo = reply.body;
+            judge(exchange);
+        }
+    };
+    if (!client_->start(request, {}, std::move(take))) {
+        refuse(exchange->call, {503, kTooManyExchanges});
     }
 }
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <list>
+#include <memory>
 #include <string>
 
 #include "cluster/node/node.h"
@@ -24,6 +25,15 @@ public:
     void finish(api::Call& call);
 
 private:
+    // A sign-in that waits for the provider.
+    struct Exchange {
+        api::Call call;
+        access::OidcAttempt attempt;
+        std::string form{};      // sent to the token endpoint
+        std::string tokens{};    // its answer
+        std::string userinfo{};  // empty: that endpoint was not asked
+        bool awaited_keys = false;
+    };
     // The control group has its token, and this node is yet to hear of that.
     struct Granted {
         api::Call call;
@@ -34,8 +44,8 @@ private:
 
     // The body's redirect_uri. Empty: the call is answered.
     std::string redirect_of(api::Call& call, const api::Json& body);
-    void judge(api::Call call, const access::OidcAttempt& attempt, const std::string& answer,
-               bool may_wait);
+    void judge(const std::shared_ptr<Exchange>& exchange);
+    void ask_userinfo(const std::shared_ptr<Exchange>& exchange, access::OidcRefusal refusal);
     void make_token(api::Call call, const access::Principal& who);
     void answer_granted();
     void refuse(api::Call& call, const access::OidcRefusal& refusal);

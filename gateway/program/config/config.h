@@ -83,6 +83,7 @@ struct AuthConfig {
     callout::IssuerOptions issuer;     // in the place of that file; an empty jwks_url: none
     auth::Settings settings;           // without those keys
     callout::HttpCalloutOptions http;  // an empty url: there is no callback
+    std::string http_headers_file;
 };
 
 // Who may use the HTTP API, and by what certificate it shows itself.

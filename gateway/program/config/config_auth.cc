@@ -81,13 +81,52 @@ void read_login_limits(Section& section, net::AuthOptions& loop) {
                     "How long a lockout for too many CONNECTs lasts.");
 }
 
+void read_login_request(Section& section, AuthConfig& out) {
+    callout::LoginRequest& request = out.http.request;
+    std::size_t method = 0;
+    section.word("http_method", method, {"post", "get"},
+                 "The method of a request to the login service. With `get` there is no body, so "
+                 "put the values into the query of `auth.http_url`.");
+    request.get = method == 1;
+    const Json* body = section.take(
+        "http_body", "object",
+        "The members of the JSON body, instead of the usual ones. Each is a text that may hold "
+        "[placeholders](../devices/devices.md#the-http-callback), as in "
+        "`{\"user\": \"${username}\", \"pass\": \"${password}\"}`.");
+    if (body != nullptr && request.get) {
+        section.fault("http_body", "a GET has none; put the values into the query of http_url");
+    } else if (body != nullptr && (!body->is_object() || body->empty())) {
+        section.fault("http_body", R"(must be an object such as {"user": "${username}"})");
+    } else if (body != nullptr) {
+        for (const auto& [name, value] : body->items()) {
+            const std::string text = value.is_string() ? value.get<std::string>() : "";
+            const std::string fault =
+                value.is_string() ? callout::check_placeholders(text) : "must be a string";
+            if (!fault.empty()) {
+                section.fault("http_body." + name, fault);
+            }
+            request.body.emplace_back(name, text);
+        }
+    }
+    if (request.get && out.http.url.find("${") == std::string::npos) {
+        section.fault("http_url", "needs a query such as ?username=${username} with a GET");
+    }
+    section.text("http_headers_file", out.http_headers_file,
+                 "A [file with a secret](#files-with-a-secret) that has further headers for the "
+                 "login service, one `Name: value` in each line. It is read at the start.");
+}
+
 void read_login_service(Section& section, AuthConfig& out) {
     section.text("http_url", out.http.url,
                  "The URL of your [login service](../devices/devices.md#the-http-callback). The "
-                 "scheme `http` needs it.");
+                 "scheme `http` needs it. Its query may hold placeholders.");
     if (!out.http.url.empty() && !is_http_url(out.http.url)) {
         section.fault("http_url", "must begin with https:// or http:// and name a host");
     }
+    if (const std::string fault = callout::check_url_placeholders(out.http.url); !fault.empty()) {
+        section.fault("http_url", fault);
+    }
+    read_login_request(section, out);
     section.text("http_ca_file", out.http.ca_file,
                  "A PEM file with the CA of the login service. By default the system's CAs are "
                  "used.");
@@ -124,22 +163,26 @@ std::string read_roles(const Json& json, const std::string& path,
 
 std::string read_auth(const Json& json, AuthConfig& out, net::ShardOptions& shard) {
     Section section(json, "auth");
-    section.text("jwks_file", out.jwks_file,
-                 "A JWKS file with the keys that sign tokens. The scheme `jwt` needs this or "
-                 "`auth.jwks_url`. It may hold `oct` keys of at least 32 bytes, RSA keys of at "
-                 "least 2048 bits, EC keys on P-256 or P-384, and Ed25519 keys. Other keys are "
-                 "skipped and logged. With an `oct` key it is a [file with a "
-                 "secret](#files-with-a-secret). The hub can start with `{\"keys\": []}`, and "
-                 "reads new keys within 1 s. A running hub rejects a file without a usable key "
-                 "and keeps its keys, so to withdraw the only key, replace it or restart the "
-                 "hub.");
+    section.text(
+        "jwks_file", out.jwks_file,
+        "A JWKS file with the keys that sign tokens. The scheme `jwt` needs this or "
+        "`auth.jwks_url`. It may hold `oct` keys of at least 32 bytes, RSA keys of at "
+        "least 2048 bits, EC keys on P-256, P-384 or P-521, and Ed25519 keys. Other keys are "
+        "skipped and logged. With an `oct` key it is a [file with a "
+        "secret](#files-with-a-secret). The hub can start with `{\"keys\": []}`, and "
+        "reads changes within 1 s. A key that the file no longer lists is withdrawn, even "
+        "if it was the last. While the file is missing or is no key set, the keys stay.");
     section.text("jwt_issuer", out.settings.jwt.issuer, "If set, a token's `iss` must equal this.");
-    section.text("jwt_audience", out.settings.jwt.audience,
-                 "If set, a token's `aud` must equal or contain this.");
+    section.text(
+        "jwt_audience", out.settings.jwt.audience,
+        "A token's `aud` must equal or contain this. In a token without `aud`, `client_id` "
+        "must equal it. If this is not set, every token with an `aud` is refused.");
     read_jwks_url(section, out);
-    section.text("jwt_claim", out.settings.jwt.claim,
-                 "The claim that holds the device's `PRODUCT/NAME`, or its plain name on a "
-                 "listener with a `product`.");
+    section.text(
+        "jwt_claim", out.settings.jwt.claim,
+        "The claim that holds the device's `PRODUCT/NAME`, or its plain name on a "
+        "listener with a `product`. `email` and `phone_number` count only if the token says "
+        "that they are verified.");
     section.number("jwt_leeway_s", out.settings.jwt.leeway_s, 0, 3600,
                    "The clock skew that is tolerated when a token's times are checked.");
     section.number("jwt_lifetime_max_s", out.settings.jwt.lifetime_max_s, 0, kSecondsMax,
@@ -179,7 +222,8 @@ std::string read_oidc(const Json& json, ApiAccessConfig& out) {
                  "The claim with the name for the audit log. If a token lacks it, `sub` is used.");
     section.text("role_claim", policy.role_claim,
                  "The claim with a person's roles or groups. Dots select nested objects, as in "
-                 "`realm_access.roles`.");
+                 "`realm_access.roles`. It may be [a list, an object or "
+                 "`scope`](../devices/identity-providers.md#roles).");
     if (const Json* roles = section.take(
             "roles", "object",
             "Required. The hub's role for each value of the role claim, such as "

@@ -148,6 +148,7 @@ std::vector<ConfigPath> paths_of(Config& config) {
         {"api.oidc.ca_file", PathKind::kFile, &config.api.access.issuer.ca_file},
         {"api.oidc.client_secret_file", PathKind::kFile, &config.api.access.client_secret_file},
         {"auth.http_ca_file", PathKind::kFile, &config.auth.http.ca_file},
+        {"auth.http_headers_file", PathKind::kFile, &config.auth.http_headers_file},
         {"trace.otlp_ca_file", PathKind::kFile, &config.trace.otlp_ca_file},
         {"api.certificate", PathKind::kFile, &config.api.access.certificate},
         {"api.private_key", PathKind::kFile, &config.api.access.private_key},

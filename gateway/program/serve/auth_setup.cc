@@ -60,6 +60,30 @@ Result<std::shared_ptr<const auth::Settings>> AuthSetup::read_copy() const {
     return before.read(true);
 }
 
+bool AuthSetup::drop_withdrawn() {
+    auto rest = settings_->jwks->without_withdrawn(
+        io::read_text(config_.jwks_file, auth::kJwksBytesMax).value_or(""));
+    if (rest == nullptr) {
+        return false;
+    }
+    spdlog::warn("{}: withdraws {} of {} keys", config_.jwks_file,
+                 settings_->jwks->keys().size() - rest->keys().size(),
+                 settings_->jwks->keys().size());
+    if (kept_ != nullptr) {
+        warn_unless_kept(kept_->keep_as(config_.jwks_file, rest->to_json()));
+    }
+    auto settings = std::make_shared<auth::Settings>(config_.settings);
+    settings->jwks = std::move(rest);
+    settings_ = std::move(settings);
+    return true;
+}
+
+void AuthSetup::log_refused_file() const {
+    spdlog::error("{}; {}", error_,
+                  settings_->jwks->keys().empty() ? "no token is taken until that is mended"
+                                                  : "the keys before it stay");
+}
+
 // libcurl reads it at each handshake.
 Result<std::string> AuthSetup::choose_http_ca() {
     if (config_.http.ca_file.empty()) {
@@ -105,8 +129,14 @@ std::vector<Standing> AuthSetup::standings() const {
     if (followed_) {
         return {followed_->standing()};
     }
-    return config_.jwks_file.empty() ? std::vector<Standing>{}
-                                     : std::vector<Standing>{{"tokens", error_}};
+    if (config_.jwks_file.empty()) {
+        return {};
+    }
+    Standing standing{"tokens", error_};
+    if (settings_->jwks->keys().empty()) {
+        standing.effect = "no key is in force, so all tokens are refused; the log says why";
+    }
+    return {standing};
 }
 
 Result<> AuthSetup::open(const AuthConfig& config, registry::Directory& directory,
@@ -120,24 +150,25 @@ Result<> AuthSetup::open(const AuthConfig& config, registry::Directory& director
     auto settings = read();
     if (settings) {
         keep(config_.jwks_file);
+        settings_ = std::move(*settings);
     } else {
         error_ = settings.error().message;
-        seen_.clear();          // tried again
-        auto old = read(true);  // it may get its keys later, and those it had are withdrawn
-        const bool none = old.has_value();
-        if (none) {
-            keep(config_.jwks_file);
-        } else {
-            old = read_copy();
+        seen_.clear();  // tried again
+        auto old = read_copy();
+        if (!old) {
+            old = read(true);  // It may get its keys later.
+            if (old) {
+                keep(config_.jwks_file);
+            }
         }
         if (!old) {
             return tl::unexpected(settings.error());
         }
-        spdlog::error("{}; {}", error_,
-                      none ? "no token is taken until it has one" : "the keys before it stay");
-        settings = std::move(old);
+        settings_ = std::move(*old);
+        drop_withdrawn();
+        log_refused_file();
     }
-    out.settings = std::move(*settings);
+    out.settings = settings_;
     out.refusals =
         std::make_shared<net::RefusalLog>([](std::string_view line) { spdlog::warn("{}", line); });
     out.make_registry = [&directory](io::Loop& loop, Submitter& submitter) {
@@ -152,6 +183,18 @@ Result<> AuthSetup::open(const AuthConfig& config, registry::Directory& director
     }
     callout::HttpCalloutOptions http = config.http;
     http.ca_file = *ca_file;
+    if (!config.http_headers_file.empty()) {
+        const auto text = read_secret_file(config.http_headers_file);
+        if (!text) {
+            return fail("auth.http_headers_file: " + text.error().message);
+        }
+        auto headers = callout::parse_headers(*text);
+        if (!headers) {
+            return fail("auth.http_headers_file: " + config.http_headers_file + ": " +
+                        headers.error().message);
+        }
+        http.request.headers = std::move(*headers);
+    }
     http.log = std::make_shared<callout::OutageLog>(
         [](std::string_view line) { spdlog::warn("{}", line); });
     out.make_callout = [http](io::Loop& loop) { return callout::make_http_callout(loop, http); };
@@ -169,18 +212,20 @@ std::shared_ptr<const auth::Settings> AuthSetup::read_again() {
     auto settings = read();
     if (!settings) {
         // Tried again the next time: what failed may have been this process's, not the file's.
-        if (settings.error().message != error_) {
-            spdlog::error("{}; the keys before it stay", settings.error().message);
+        const bool dropped = drop_withdrawn();
+        if (dropped || settings.error().message != error_) {
+            error_ = settings.error().message;
+            log_refused_file();
         }
-        error_ = settings.error().message;
-        return nullptr;
+        return dropped ? settings_ : nullptr;
     }
     // As it was before it was read: a change in between shows up the next time.
     seen_ = now;
     error_.clear();
     keep(config_.jwks_file);
     spdlog::info("{}: read again", config_.jwks_file);
-    return *settings;
+    settings_ = std::move(*settings);
+    return settings_;
 }
 
 void AuthSetup::refresh(net::Gateway& gateway) {

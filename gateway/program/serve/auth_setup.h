@@ -30,7 +30,7 @@ public:
     void follow_issuer(io::Loop& loop, const std::string& data_dir, net::AuthOptions& out,
                        Take take);
     // Effect: reads the file again if it is another; one that cannot be read is told once and tried
-    // again each time, and the keys that were good stay.
+    // again each time. The keys that were good then stay, except those that a key set leaves out.
     void refresh(net::Gateway& gateway);
     // Effect: the same, but returns what is new; null: nothing.
     std::shared_ptr<const auth::Settings> read_again();
@@ -41,6 +41,10 @@ private:
     // `empty_too`: a set without keys is one.
     [[nodiscard]] Result<std::shared_ptr<const auth::Settings>> read(bool empty_too = false) const;
     [[nodiscard]] Result<std::shared_ptr<const auth::Settings>> read_copy() const;
+    // Effect: drops the keys that the refused file no longer lists, also from its copy. Returns
+    // whether there were any.
+    bool drop_withdrawn();
+    void log_refused_file() const;
     // The file with the CA of auth.http_url, or its copy.
     Result<std::string> choose_http_ca();
     void keep(const std::string& file);
@@ -48,6 +52,7 @@ private:
     AuthConfig config_;
     KeptFiles* kept_ = nullptr;
     std::shared_ptr<FollowedIssuer> followed_;
+    std::shared_ptr<const auth::Settings> settings_;  // in force, unless keys come from a URL
     std::string seen_;   // changes when the file does
     std::string error_;  // the last one
 };

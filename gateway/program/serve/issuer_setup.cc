@@ -67,8 +67,18 @@ Result<> check_ca_file(const callout::IssuerOptions& options) {
     return read ? Result<>() : tl::unexpected(read.error());
 }
 
+Result<std::string> read_secret_file(const std::string& path) {
+    constexpr std::size_t kSecretBytesMax = 8'192;
+    auto text = io::read_text(path, kSecretBytesMax);
+    struct stat file {};
+    if (!text || ::stat(path.c_str(), &file) != 0) {
+        return text;
+    }
+    const std::string fault = secret_file_fault(path, file.st_mode, file.st_uid);
+    return fault.empty() ? text : fail(path + ": " + fault);
+}
+
 Result<access::OidcPolicy> read_oidc_files(const ApiAccessConfig& config) {
-    constexpr std::size_t kSecretBytesMax = 4'096;
     if (const auto good = check_ca_file(config.issuer); !good) {
         return tl::unexpected(good.error());
     }
@@ -77,20 +87,15 @@ Result<access::OidcPolicy> read_oidc_files(const ApiAccessConfig& config) {
     if (path.empty()) {
         return policy;
     }
-    auto text = io::read_text(path, kSecretBytesMax);
+    auto text = read_secret_file(path);
     if (!text) {
         return fail("api.oidc.client_secret_file: " + text.error().message);
     }
-    struct stat file {};
-    std::string fault =
-        ::stat(path.c_str(), &file) == 0 ? secret_file_fault(path, file.st_mode, file.st_uid) : "";
     policy.client_secret = std::move(*text);
     absl::StripAsciiWhitespace(&policy.client_secret);
-    if (fault.empty() && policy.client_secret.empty()) {
-        fault = "is empty; leave the key out for a public client";
-    }
-    if (!fault.empty()) {
-        return fail("api.oidc.client_secret_file: " + path + ": " + fault);
+    if (policy.client_secret.empty()) {
+        return fail("api.oidc.client_secret_file: " + path +
+                    ": is empty; leave the key out for a public client");
     }
     return policy;
 }

@@ -35,6 +35,9 @@ private:
 // Error: the options name a file of CAs that cannot be read.
 Result<> check_ca_file(const callout::IssuerOptions& options);
 
+// The text of a small file. Error: it cannot be read, or others may read it.
+Result<std::string> read_secret_file(const std::string& path);
+
 // The policy with the client's secret. Error: one line that names a file of "api.oidc".
 Result<access::OidcPolicy> read_oidc_files(const ApiAccessConfig& config);
 

@@ -134,6 +134,10 @@ Result<> KeptFiles::keep(const std::vector<std::string>& files) {
     return {};
 }
 
+Result<> KeptFiles::keep_as(const std::string& file, const std::string& bytes) {
+    return enabled_ ? write(name_of(kFiles, {file}) + ".0", bytes) : Result<>();
+}
+
 std::optional<std::vector<std::string>> KeptFiles::copies_of(
     const std::vector<std::string>& files) {
     if (!enabled_) {

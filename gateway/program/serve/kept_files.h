@@ -33,6 +33,8 @@ public:
     // Effect: there are copies of `files`, which belong together, as they are now. Errors: one
     // cannot be read or written; then there may be copies of some only.
     Result<> keep(const std::vector<std::string>& files);
+    // Effect: the copy of `file` has these bytes, instead of those of the file.
+    Result<> keep_as(const std::string& file, const std::string& bytes);
     // The copies in the order of `files`; nullopt: there are none of just these. A sealed copy
     // is opened into a file in memory, which lives until that copy is asked for with other content.
     [[nodiscard]] std::optional<std::vector<std::string>> copies_of(

@@ -207,6 +207,28 @@ TEST(Jwt, IssuerAudienceDevice) {
     EXPECT_TRUE(verify_jwt(hs256(claims(R"(,"device":"a/b")")), *jwks, policy, kNow));
 }
 
+TEST(Jwt, OnlyAnAccessTokenMayNameItsClientInstead) {
+    const std::string token = hs256(claims(R"(,"client_id":"hub")"));
+    JwtPolicy policy;
+    policy.audience = "hub";
+    EXPECT_TRUE(verify_jwt(token, *secret_key(), policy, kNow));
+    EXPECT_EQ(fault(hs256(claims(R"(,"aud":{"x":"hub"})")), *secret_key(), policy),
+              JwtFault::kAudience);
+    policy.audience_rule = AudienceRule::kIdToken;
+    EXPECT_EQ(fault(token, *secret_key(), policy), JwtFault::kAudience);
+    EXPECT_EQ(fault(hs256(claims(R"(,"aud":"")")), *secret_key()), JwtFault::kAudience);
+}
+
+// Whoever has no key chooses these claims, and copying or printing JSON recurses.
+TEST(Jwt, ARefusalShowsLittleOfAStrangersClaims) {
+    const auto found = [](const std::string& issuer) {
+        return found_in_refused(hs256(R"({"iss":)" + issuer + "}"), JwtFault::kKey, {}, kNow);
+    };
+    EXPECT_EQ(found(std::string(12'000, '[') + std::string(12'000, ']')),
+              "it has `kid` none and `iss` a JSON array");
+    EXPECT_LT(found('"' + std::string(20'000, 'x') + '"').size(), 130U);
+}
+
 TEST(Jwt, Malformed) {
     const auto jwks = secret_key();
     const std::string good = hs256(claims());
@@ -259,6 +281,7 @@ TEST(Jwks, WhatCannotBeUsedIsPassedOver) {
 TEST(Jwks, FurtherAlgorithms) {
     const KeyPtr rsa = make_rsa();
     const KeyPtr ec = make_ec("P-384");
+    const KeyPtr large = make_ec("P-521");
     const KeyPtr ed(EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519"), EVP_PKEY_free);
     std::string raw(32, '\0');
     std::size_t size = raw.size();
@@ -271,6 +294,9 @@ TEST(Jwks, FurtherAlgorithms) {
              R"({"kty":"EC","crv":"P-384","kid":"e","x":")" +
              number(ec.get(), OSSL_PKEY_PARAM_EC_PUB_X, 48) + R"(","y":")" +
              number(ec.get(), OSSL_PKEY_PARAM_EC_PUB_Y, 48) + R"("},)" +
+             R"({"kty":"EC","crv":"P-521","kid":"l","x":")" +
+             number(large.get(), OSSL_PKEY_PARAM_EC_PUB_X, 66) + R"(","y":")" +
+             number(large.get(), OSSL_PKEY_PARAM_EC_PUB_Y, 66) + R"("},)" +
              R"({"kty":"OKP","crv":"Ed25519","kid":"o","x":")" + to_base64url(raw) + "\"}");
     struct One {
         const char* header;
@@ -280,6 +306,7 @@ TEST(Jwks, FurtherAlgorithms) {
     for (const One& one : {One{R"({"alg":"RS384","kid":"r3"})", rsa.get(), EVP_sha384()},
                            One{R"({"alg":"RS512","kid":"r5"})", rsa.get(), EVP_sha512()},
                            One{R"({"alg":"ES384","kid":"e"})", ec.get(), EVP_sha384()},
+                           One{R"({"alg":"ES512","kid":"l"})", large.get(), EVP_sha512()},
                            One{R"({"alg":"EdDSA","kid":"o"})", ed.get(), nullptr}}) {
         const std::string input = unsigned_token(one.header, claims());
         std::string signature = sign(one.key, input, one.digest);

@@ -77,7 +77,7 @@ TEST_F(HttpCalloutTest, KeepsAnAnswerForTheVerySameQuestion) {
 }
 
 TEST_F(HttpCalloutTest, WhatIsNoAnswerIsInTheLog) {
-    std::string reply = answer(401, "secret");
+    std::string reply = answer(404, "secret");
     HttpServer service(loop, [&](const auto&) { return reply; });
     std::vector<std::string> lines;
     const auto log_every = [&](std::uint64_t ms) {
@@ -94,7 +94,7 @@ TEST_F(HttpCalloutTest, WhatIsNoAnswerIsInTheLog) {
     }
     ASSERT_EQ(lines.size(), 1U);
     EXPECT_EQ(lines[0], place +
-                            ": HTTP 401, and an answer has 200; who logs in by it is refused "
+                            ": HTTP 404, and an answer has 200; who logs in by it is refused "
                             "(0x88)");
     reply = answer(200, R"({"result":"deny"})");
     ask(*seldom);

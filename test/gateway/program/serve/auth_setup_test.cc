@@ -93,11 +93,13 @@ TEST_F(AuthSetupTest, AForeignKeyDoesNotHoldUpARotation) {
     EXPECT_EQ(settings->jwks->keys().front().id, "k2");
 }
 
-// A job that failed to fetch the keys must not throw everybody out.
-TEST_F(AuthSetupTest, ASetWithoutKeysReplacesNone) {
+TEST_F(AuthSetupTest, ASetWithoutKeysWithdrawsAll) {
     const std::string fresh = config_.jwks_file + ".new";
     std::ofstream(fresh) << R"({"keys":[]})";
     std::filesystem::rename(fresh, config_.jwks_file);
+    const auto settings = setup_.read_again();
+    ASSERT_NE(settings, nullptr);
+    EXPECT_TRUE(settings->jwks->keys().empty());
     EXPECT_EQ(setup_.read_again(), nullptr);
     EXPECT_EQ(setup_.standings().at(0).fault, config_.jwks_file + ": holds no key");
     write("k2");
@@ -117,7 +119,7 @@ TEST_F(AuthSetupTest, AHubStartsWithASetThatGetsItsKeysLater) {
     EXPECT_NE(setup.read_again(), nullptr);
 }
 
-// The only key is known to others. A running hub keeps it; a restart is how it is withdrawn.
+// The only key is withdrawn while the hub is down.
 TEST_F(AuthSetupTest, ARestartWithoutKeysTakesNoCopyOfThem) {
     KeptFiles kept(folder_ + "/last-good", true);
     const auto start = [&] {
