@@ -98,7 +98,7 @@ def test_wrong_tokens_of_devices_are_refused_with_their_cause():
     refused(token(client="shop"), "`aud` is not auth.jwt_audience")
     refused(token(of="other"), "has its token's `kid`")
     unsigned = b64url(json.dumps({**part(good, 0), "alg": "none"}).encode()) + "." + good.split(".")[1] + "."
-    refused(unsigned, "`alg` is not that of the key")
+    refused(unsigned, 'is not that of its key; it has "none"')
     assert log_in(auth_clients.token(b"k" * 32, header={"kid": part(good, 0)["kid"]}, **part(good, 1))) == BAD
     brief = token(client="brief-devices")
     wait_until("the token ends", lambda: log_in(brief) != 0, 60, 0.3)
