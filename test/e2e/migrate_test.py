@@ -427,6 +427,26 @@ def test_default_listeners_and_limits_of_emqx():
                 assert client.subscribe("a/b/c", 1) == 1 and client.subscribe("a/b/c/d", 1) == 0x8F
 
 
+def test_a_product_that_lacks_a_denial_is_disabled():
+    with Desk() as desk:
+        desk.write("users.csv", "user_id,password\nann,pw\n")
+        desk.write("redis.conf", "authorization.sources = [{type = redis}]\n")
+        desk.hash_passwords("passwd", {"ann": "pw"})
+        desk.write("acl", "pattern readwrite #\n")
+        desk.write("mosquitto.conf", "listener 1883\npassword_file passwd\nacl_file acl\nplugin /usr/lib/ldap.so\n")
+        for rule, inputs, enabled in (('{allow, {ipaddr, "10.0.0.0/8"}, all, ["a"]}.', "emqx users.csv acl.conf", True),
+                                      ('{deny, {ipaddr, "10.0.0.0/8"}, all, ["#"]}.', "emqx users.csv acl.conf", False),
+                                      ('{deny, {clientid, "c1"}, publish, ["a"]}.', "emqx users.csv acl.conf", False),
+                                      ('{deny, all, subscribe, [{eq, "#"}]}.', "emqx users.csv acl.conf", False),
+                                      ("", "emqx users.csv", False), ("", "emqx users.csv redis.conf", False),
+                                      ("", "mosquitto mosquitto.conf", False)):
+            desk.write("acl.conf", rule + "\n{allow, all}.\n")
+            said = desk.type(f"causeway migrate {inputs} --out hub --force", 1)
+            product = json.loads((desk.folder / "hub/products/users.json").read_text())
+            assert product.get("enabled", True) == enabled == ("is disabled" not in said), (rule, inputs, said)
+            assert ("causeway product enable users" in said) != enabled, said
+
+
 def test_the_page_moves_an_emqx():
     with Desk() as desk:
         with tarfile.open(desk.folder / "emqx-export-2026-01-31.tar.gz", "w:gz") as archive:

@@ -47,9 +47,8 @@ Json device_json(const std::string& product, const std::string& name, const User
     if (!user.pre_shared_key.empty()) {
         device["secrets"] = Json::array({to_base64(user.pre_shared_key)});
     }
-    if (!user.permissions.empty()) {
-        device["permissions"] = to_json(user.permissions);
-    }
+    // Also an empty list, or an import over an earlier migration would keep withdrawn rights.
+    device["permissions"] = to_json(user.permissions);
     return device;
 }
 
@@ -147,6 +146,12 @@ void Draft::warn(const Place& place, std::string text) {
 
 void Draft::not_carried(const Place& place, std::string text) {
     made_.notes.push_back({Note::Kind::kNotCarried, place, std::move(text)});
+}
+
+void Draft::denial_not_carried(ProductDraft& product, const Place& place, std::string text) {
+    product.enabled = false;
+    not_carried(place, std::move(text) + " The product " + product.name +
+                           " is disabled, so that nobody gets what was denied.");
 }
 
 void Draft::error(const Place& place, std::string text) {
@@ -341,6 +346,10 @@ void Draft::note_clashes(const ProductDraft& product) {
 
 void Draft::write_product(const ProductDraft& product, std::string& devices) {
     Json json{{"name", product.name}, {"auth", product.schemes}};
+    if (!product.enabled) {
+        json["enabled"] = false;
+        made_.disabled_products.push_back(product.name);
+    }
     if (product.schemes.contains("x509")) {
         json["any_certificate"] = true;
     }

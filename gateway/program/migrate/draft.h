@@ -42,6 +42,7 @@ struct ProductDraft {
     Place place;  // of its permissions
     std::set<std::string> schemes;
     bool filter_deliveries = true;
+    bool enabled = true;
     Permissions permissions;
     std::map<std::string, User> users;
 };
@@ -59,6 +60,8 @@ public:
     void warn(const Place& place, std::string text);
     void not_carried(const Place& place, std::string text);
     void error(const Place& place, std::string text);
+    // Like not_carried(), for rules that may deny what the product allows. Effect: disables it.
+    void denial_not_carried(ProductDraft& product, const Place& place, std::string text);
 
     // The lines of a text file that are neither blank nor comments with "#". A file that cannot be
     // read has none, and is an error of `named_at`.

@@ -75,6 +75,9 @@ public:
     }
 
     Migration run() && {
+        for (const auto& [place, text] : inputs_.missing_denials) {
+            draft_.denial_not_carried(product_, place, text);
+        }
         carry_users();
         const std::vector<EmqxRule> acl = rules_in_order();
         carry_authorization(acl);
@@ -208,8 +211,9 @@ private:
                                  source["rules"].text);
         }
         if (!inputs_.acl_conf) {
-            draft_.not_carried(
-                place, "EMQX also asks its acl.conf, which is not among the inputs. Name it.");
+            draft_.denial_not_carried(
+                product_, place,
+                "EMQX also asks its acl.conf, which is not among the inputs. Name it.");
         }
         return std::exchange(inputs_.acl_conf, std::nullopt).value_or(std::vector<EmqxRule>());
     }
@@ -239,7 +243,8 @@ private:
             } else if (type == "file") {
                 add(rules_of_file(place, source));
             } else {
-                draft_.not_carried(place, "The rules in " + in_quotes(type) +
+                draft_.denial_not_carried(product_, place,
+                                          "The rules in " + in_quotes(type) +
                                               " are not among the inputs, so they neither allow "
                                               "nor deny. Write them as acl.conf, and name that.");
             }

@@ -16,6 +16,8 @@ namespace {
 
 using rules::Block;
 
+constexpr const char* kBansAreNotRead = "Bans are not read. Add them with `causeway ban`.";
+
 Term word_term(std::string text) { return {Term::Kind::kWord, std::move(text)}; }
 Term string_term(std::string text) { return {Term::Kind::kString, std::move(text)}; }
 Term tuple_term(std::vector<Term> items) { return {Term::Kind::kTuple, "", std::move(items)}; }
@@ -84,12 +86,15 @@ void read_exported_table(Draft& draft, const Place& place, const std::string& by
         return;
     }
     std::size_t others = 0;
+    bool has_bans = false;
     for (const Term& row : *rows) {
         const std::string& table = row.items[0].text;
         if (table == "emqx_authn_mnesia" && row.items.size() >= 5 && row.items[1].is_tuple(2)) {
             read_user_row(draft, place, row, inputs);
         } else if (table == "emqx_acl" && row.is_tuple(3)) {
             read_rules_row(place, row, inputs);
+        } else if (table.starts_with("emqx_banned")) {
+            has_bans = true;
         } else if (is_among(table, "emqx_admin emqx_app")) {
             draft.not_needed(place,
                              "These are the logins of EMQX's dashboard and API. Make the hub's "
@@ -98,12 +103,15 @@ void read_exported_table(Draft& draft, const Place& place, const std::string& by
             ++others;
         }
     }
+    if (has_bans) {
+        inputs.missing_denials.push_back({place, kBansAreNotRead});
+    }
     if (others != 0) {
         draft.not_carried(place, absl::StrCat("Only users with passwords and their rules are read, "
                                               "and this table has ",
                                               others,
-                                              " other rows. Add bans with `causeway ban`, and "
-                                              "other logins with `causeway device add`."));
+                                              " other rows. Add other logins with `causeway device "
+                                              "add`."));
     }
 }
 
@@ -221,7 +229,9 @@ void read_export_of_version_4(Draft& draft, const Place& place, const Block& roo
             {place, term_of_listed_rule(row, who_term(row["type"].text, row["type_value"].text))});
     }
     for (const Block& part : root.children) {
-        if (!part.children.empty() && !part.is_among("auth_mnesia acl_mnesia")) {
+        if (!part.children.empty() && part.key == "blacklist") {
+            inputs.missing_denials.push_back({place, kBansAreNotRead});
+        } else if (!part.children.empty() && !part.is_among("auth_mnesia acl_mnesia")) {
             draft.not_carried(place, in_quotes(part.key) +
                                          " holds no users and no ACL. For rules, use `causeway "
                                          "rules convert`. Set the rest by hand.");
@@ -240,7 +250,8 @@ void read_emqx_blocks(Draft& draft, const Place& place, const std::string& text,
             read_listed(draft, place, entry, inputs);
         }
         if ((*root)["meta"]["hasnext"].flag().value_or(false)) {
-            draft.not_carried(place, "This is one page of several. Name the others, too.");
+            inputs.missing_denials.push_back(
+                {place, "This is one page of several. Name the others, too."});
         }
     } else if (!root->child({"auth_mnesia", "acl_mnesia"}).key.empty()) {
         read_export_of_version_4(draft, place, *root, inputs);

@@ -38,6 +38,7 @@ struct EmqxInputs {
     std::vector<EmqxUser> users;
     std::vector<EmqxRule> database;                 // the built-in one
     std::optional<std::vector<EmqxRule>> acl_conf;  // nullopt: it is not among the inputs
+    std::vector<Line> missing_denials;              // notes on bans and rules that were not read
 };
 
 // Effect: adds what the file or the unpacked export holds.

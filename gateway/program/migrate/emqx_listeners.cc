@@ -51,7 +51,6 @@ bool is_tuning_of_listener(const std::string& path, const std::string& value) {
                     "ssl_options.client_renegotiation ssl_options.honor_cipher_order "
                     "ssl_options.handshake_timeout ssl_options.hibernate_after "
                     "ssl_options.log_level ssl_options.gc_after_handshake") ||
-           (path == "access_rules" && value == "allow all") ||
            is_among(path + "=" + value,
                     "zone=default enable_authn=true enable_authn=quick_deny_anonymous "
                     "websocket.max_frame_size=infinity websocket.check_origin_enable=false "
@@ -190,6 +189,9 @@ private:
         std::string obstacle = type.has_tls ? carry_tls(path, listener) : "";
         if (values_.take(path + ".mountpoint").is_written) {
             obstacle = "It has a mountpoint, without which its clients share the topics of all.";
+        }
+        if (values_.take(path + ".access_rules").text.find("deny") != std::string::npos) {
+            obstacle = "Its access_rules deny some addresses, which needs a firewall here.";
         }
         if (!obstacle.empty()) {
             note_lack(draft_, whole,

@@ -107,7 +107,7 @@ std::string template_of_emqx_topic(const std::string& topic) {
 }
 
 // Effect: adds the permission for one topic of a rule, if there can be one.
-void add_emqx_topic(Draft& draft, const Place& place, const Term& written,
+void add_emqx_topic(Draft& draft, ProductDraft& product, const Place& place, const Term& written,
                     auth::Permission permission, Permissions& out) {
     const bool prefixed = written.text.starts_with("eq ");
     const std::string topic =
@@ -118,7 +118,8 @@ void add_emqx_topic(Draft& draft, const Place& place, const Term& written,
             return;  // No publish has such a topic.
         }
         if (!permission.allow) {
-            draft.not_carried(place, cause +
+            draft.denial_not_carried(product, place,
+                                     cause +
                                          ", so a client may now subscribe to it. Deny the "
                                          "topics that must stay hidden.");
             return;
@@ -137,7 +138,7 @@ void add_emqx_topic(Draft& draft, const Place& place, const Term& written,
     append(out, {permission});
 }
 
-Permissions permissions_of_emqx_rule(Draft& draft, const EmqxRule& rule) {
+Permissions permissions_of_emqx_rule(Draft& draft, ProductDraft& product, const EmqxRule& rule) {
     const std::vector<Term>& parts = rule.term.items;
     const bool allow = parts[0].text == "allow";
     if (parts.size() == 2) {
@@ -160,7 +161,7 @@ Permissions permissions_of_emqx_rule(Draft& draft, const EmqxRule& rule) {
     for (const auth::Permission& part : {publishing, subscribing}) {
         for (const Term& topic : parts[3].items.empty() ? std::vector{parts[3]} : parts[3].items) {
             if ((part.publish || part.subscribe) && topic.kind != Term::Kind::kList) {
-                add_emqx_topic(draft, rule.place, topic, part, permissions);
+                add_emqx_topic(draft, product, rule.place, topic, part, permissions);
             }
         }
     }
@@ -178,15 +179,20 @@ bool denies_part_of_a_filter(const Permissions& permissions) {
 }
 
 // The users of a rule that is not for all.
-Names users_of_rule(Draft& draft, const EmqxRule& rule, const ProductDraft& product) {
+Names users_of_rule(Draft& draft, const EmqxRule& rule, ProductDraft& product) {
     const std::string which = "The rule " + in_quotes(words_of(rule.term));
     auto names = users_meant(rule.term.items[1], product);
     if (!names) {
-        draft.not_carried(rule.place,
-                          which + " depends on more than the user name, so it now " +
-                              (rule.term.items[0].text == "allow" ? "allows" : "DENIES") +
-                              " nothing. Write it for users, or give those clients a listener "
-                              "with permissions of its own.");
+        const bool allow = rule.term.items[0].text == "allow";
+        std::string text = which + " depends on more than the user name, so it now " +
+                           (allow ? "allows" : "DENIES") +
+                           " nothing. Write it for users, or give those clients a listener with "
+                           "permissions of its own.";
+        if (allow) {
+            draft.not_carried(rule.place, std::move(text));
+        } else {
+            draft.denial_not_carried(product, rule.place, std::move(text));
+        }
         return {};
     }
     std::erase_if(*names, [&](const std::string& name) { return !product.users.contains(name); });
@@ -220,7 +226,7 @@ void carry_emqx_rules(Draft& draft, const std::vector<EmqxRule>& rules, ProductD
         if (!is_for_all && names.empty()) {
             continue;
         }
-        const Permissions permissions = permissions_of_emqx_rule(draft, rule);
+        const Permissions permissions = permissions_of_emqx_rule(draft, product, rule);
         if (!product.filter_deliveries && denies_part_of_a_filter(permissions)) {
             product.filter_deliveries = true;
             draft.warn(

@@ -58,6 +58,7 @@ struct Migration {
     std::vector<MadeFile> files;  // none after an error
     std::vector<Note> notes;      // by file and line
     std::vector<std::string> products;
+    std::vector<std::string> disabled_products;  // those that lack a denial of the old broker
     std::size_t listener_count = 0;
     std::size_t user_count = 0;
     std::size_t bridge_count = 0;  // They are in kBridgesFile.

@@ -471,6 +471,14 @@ private:
             if (realm.dynsec) {
                 realm.dynsec->add_to(*product);
             }
+            // Without an ACL file, the users of an unknown plugin are allowed nothing anyway.
+            const bool lacks_plugin = realm.has_plugin || (realm.dynsec_file && !realm.dynsec);
+            if ((lacks_plugin && (realm.acl_file || realm.dynsec)) ||
+                (realm.dynsec && realm.dynsec->lacks_denials)) {
+                draft_.denial_not_carried(
+                    *product, product->place,
+                    "A plugin may deny what these users are allowed. Add its denials to them.");
+            }
         }
     }
 

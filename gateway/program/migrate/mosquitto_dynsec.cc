@@ -206,6 +206,7 @@ private:
             return std::nullopt;
         }
         if (is_own_topic(topic) && !topic.starts_with("$SYS")) {
+            made_.lacks_denials = made_.lacks_denials || !allow;
             draft_.not_carried(place_, subject_ + "The ACL for " + in_quotes(topic) +
                                            " is left out, since the hub goes by the topics of "
                                            "the messages there. Write it for those.");

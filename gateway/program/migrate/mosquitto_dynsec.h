@@ -16,6 +16,7 @@ namespace causeway::migrate {
 struct DynamicSecurity {
     std::map<std::string, User> users;  // each with all the permissions that its roles give
     Permissions of_anonymous_clients;
+    bool lacks_denials = false;  // an ACL that denies is left out
 
     // Effect: adds the users, with their permissions in the place of any others. The product's
     // permissions go to those of its users that the plugin does not know.

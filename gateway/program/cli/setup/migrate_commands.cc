@@ -122,6 +122,10 @@ int finish_migration(const migrate::Migration& made, const MigrateArguments& arg
         std::cout << "  causeway device import " << in_folder("devices.jsonl")
                   << (arguments.force ? " --replace\n" : "\n");
     }
+    for (const std::string& product : made.disabled_products) {
+        std::cout << "  causeway product enable " << product
+                  << "    # only after you have replaced the denials that it lacks\n";
+    }
     std::cout << "  causeway migrate retained --from mqtt://HOST:PORT --user NAME "
                  "--password-file FILE\n"
               << "Then stop both, and start the hub on the old ports:\n"

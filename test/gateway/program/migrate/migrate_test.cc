@@ -366,9 +366,10 @@ TEST(FromDynsec, AClientThatIsDisabledOrBoundToAnIdStaysOut) {
         R"({"username": "a", "Disabled": true}, {"username": "b", "clientid": "b1"},
            {"username": "c", "password": "sesame", "salt": "", "iterations": 1}]})");
     EXPECT_EQ(file_of(made, "devices.jsonl"),
-              "{\"product\":\"users\",\"name\":\"a\",\"enabled\":false}\n"
-              "{\"product\":\"users\",\"name\":\"b\",\"enabled\":false,\"client_id\":\"b1\"}\n"
-              "{\"product\":\"users\",\"name\":\"c\",\"enabled\":false}\n");
+              R"({"product":"users","name":"a","enabled":false,"permissions":[]}
+{"product":"users","name":"b","enabled":false,"client_id":"b1","permissions":[]}
+{"product":"users","name":"c","enabled":false,"permissions":[]}
+)");
     EXPECT_THAT(notes_of(made, Note::Kind::kNotCarried),
                 ElementsAre(HasSubstr("device enable"), Not(HasSubstr("sesame"))));
 }
