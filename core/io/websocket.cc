@@ -112,8 +112,8 @@ struct WebSocket::Frames {
     bool in_frame = false;
 };
 
-WebSocket::WebSocket(std::span<const std::string_view> subprotocols)
-    : subprotocols_(subprotocols) {}
+WebSocket::WebSocket(std::span<const std::string_view> subprotocols, const WebOrigins* origins)
+    : subprotocols_(subprotocols), origins_(origins) {}
 WebSocket::~WebSocket() = default;
 
 WebSocket::Status WebSocket::take(std::string_view bytes, std::string& payload,
@@ -173,6 +173,10 @@ void WebSocket::upgrade(const HttpRequest& request, std::string& reply) {
     }
     if (const std::string_view objection = objection_to_host(request); !objection.empty()) {
         refuse(400, objection, reply);
+        return;
+    }
+    if (origins_ != nullptr && !is_from_allowed_page(request, *origins_)) {
+        refuse(403, kOriginIsNotAllowed, reply);
         return;
     }
     const auto chosen = std::find_if(subprotocols_.begin(), subprotocols_.end(), [&](auto one) {

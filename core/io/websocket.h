@@ -11,9 +11,9 @@
 #include <string>
 #include <string_view>
 
-namespace causeway::io {
+#include "core/io/web_origin.h"
 
-struct HttpRequest;
+namespace causeway::io {
 
 class WebSocket {
 public:
@@ -23,15 +23,17 @@ public:
         kEnded,  // what take() appended to `reply` is the last; close the stream behind it
     };
 
-    // The first of these that the client offers is chosen; static storage.
-    explicit WebSocket(std::span<const std::string_view> subprotocols);
+    // The first of these that the client offers is chosen; static storage. `origins` outlives
+    // this object, and null allows every web page.
+    explicit WebSocket(std::span<const std::string_view> subprotocols,
+                       const WebOrigins* origins = nullptr);
     ~WebSocket();
     WebSocket(const WebSocket&) = delete;
     WebSocket& operator=(const WebSocket&) = delete;
 
     // Effect: takes all of `bytes`; appends what the subprotocol gets to `payload` and what the
     // client must be sent (the handshake's answer, pongs, Close) to `reply`. After kEnded: none.
-    // Ends with 400, 426 or 431 when the request is no upgrade to the subprotocol, and with Close
+    // Ends with 400, 403, 426 or 431 when the request is no upgrade to the subprotocol, and with Close
     // 1002 (not RFC 6455), 1003 (not binary) or the client's own code. Bounds: 8 KiB of request
     // headers and 125 bytes of a control frame are held, nothing else.
     Status take(std::string_view bytes, std::string& payload, std::string& reply);
@@ -53,6 +55,7 @@ private:
     void end(std::uint16_t code, std::string& reply);
 
     std::span<const std::string_view> subprotocols_;
+    const WebOrigins* origins_;
     std::string request_;  // of the handshake, until it is complete
     std::unique_ptr<Frames> frames_;
     Status status_ = Status::kHandshaking;

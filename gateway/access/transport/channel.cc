@@ -60,7 +60,7 @@ Channel::Channel(Protocol& protocol, const Listener& listener, std::uint64_t non
       stream_(std::move(stream)),
       stage_(first_stage(listener.options)) {
     if (listener.options.websocket) {
-        websocket_ = std::make_unique<io::WebSocket>(subprotocols);
+        websocket_ = std::make_unique<io::WebSocket>(subprotocols, &listener.options.origins);
     }
 }
 

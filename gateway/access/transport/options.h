@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "core/base/datagram_gate.h"
+#include "core/io/web_origin.h"
 #include "gateway/access/auth/admit.h"
 
 struct ssl_ctx_st;
@@ -60,6 +61,7 @@ struct ListenerOptions {
     int backlog = 4096;           // connections the kernel holds until they are accepted
     // The listener's index among those that the loop's Driver serves. nullopt: it serves MQTT.
     std::optional<std::uint32_t> of_driver{};
+    io::WebOrigins origins{};  // of the web pages that may use WebSocket or HTTP
 };
 
 // The admission limits of one loop. docs/reference/configuration.md, "Limits of the gateway".

@@ -38,7 +38,8 @@ mqtt::Publish traced_publish_of(const Message& message, std::uint16_t packet_id,
 
 }  // namespace
 
-Translator::Translator(std::uint32_t packet_bytes_max) : packet_bytes_max_(packet_bytes_max) {}
+Translator::Translator(std::uint32_t packet_bytes_max, const io::WebOrigins* origins)
+    : packet_bytes_max_(packet_bytes_max), origins_(origins) {}
 
 void Translator::take(std::string_view bytes, MonoMs /*now*/, Output& out) {
     std::string& packets = out.packets;
@@ -93,6 +94,9 @@ tl::expected<void, Refusal> Translator::log_in(const io::HttpRequest& request,
 }
 
 tl::expected<void, Refusal> Translator::translate(io::HttpRequest request, std::string& packets) {
+    if (origins_ != nullptr && !io::is_from_allowed_page(request, *origins_)) {
+        return tl::unexpected(Refusal{403, std::string(io::kOriginIsNotAllowed)});
+    }
     if (request.header("Content-Encoding") &&
         packets.size() > kUnpackedAtOnce * packet_bytes_max_) {
         return tl::unexpected(

@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "core/io/http_parser.h"
+#include "core/io/web_origin.h"
 #include "gateway/devices/device_http/requests.h"
 #include "gateway/devices/translation/translator.h"
 
@@ -24,7 +25,8 @@ public:
     static constexpr std::size_t kUnderWayMax = 16'384;
     using Output = translation::Output;
 
-    explicit Translator(std::uint32_t packet_bytes_max);
+    // `origins` outlives the translator, and null allows every web page.
+    explicit Translator(std::uint32_t packet_bytes_max, const io::WebOrigins* origins = nullptr);
 
     void take(std::string_view bytes, MonoMs now, Output& out) override;
     void answer(std::string_view packets, MonoMs now, Output& out) override;
@@ -50,6 +52,7 @@ private:
     void end_with(const io::HttpResponse& response, Output& out);
 
     std::uint32_t packet_bytes_max_;
+    const io::WebOrigins* origins_;
     std::optional<io::HttpParser> parser_;  // between requests there is none
     std::string input_;
     std::size_t held_bytes_ = 0;

@@ -31,7 +31,7 @@ void Translators::add(const transport::Channel& channel, std::uint32_t packet_by
     if (options.translated == "coap") {
         made = std::make_unique<coap::Translator>(packet_bytes_max, options.tls != nullptr, seed);
     } else {
-        made = std::make_unique<device_http::Translator>(packet_bytes_max);
+        made = std::make_unique<device_http::Translator>(packet_bytes_max, &options.origins);
     }
 }
 

@@ -72,6 +72,7 @@ struct ListenerConfig {
     } handshake{};
     std::string psk_file;  // pre-shared keys of devices that are in no registry
     auth::ListenerPolicy policy;
+    io::WebOrigins origins;
 
     [[nodiscard]] bool takes_psk() const {
         return policy.schemes.has(auth::Scheme::kPsk) || !psk_file.empty();

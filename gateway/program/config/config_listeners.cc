@@ -2,6 +2,7 @@
 #include <set>
 
 #include "gateway/access/auth/product.h"
+#include "gateway/access/tokens/sign_in.h"
 #include "gateway/program/config/config_section.h"
 
 namespace causeway::root {
@@ -337,6 +338,40 @@ void read_listener_datagrams(Section& section, ListenerConfig& out) {
     }
 }
 
+// With `bind` and `anonymous` known.
+void read_listener_origins(Section& section, ListenerConfig& out) {
+    section.under("access");
+    const Json* origins = section.take(
+        "origins", "array of strings",
+        "The web pages that may use a WebSocket or HTTP listener, such as "
+        "`[\"https://app.example.com\"]`, or `[\"*\"]` for all. Others get 403. Pages on "
+        "localhost and clients that send no `Origin` header are always accepted. By default an "
+        "anonymous listener on loopback takes only those, and any other listener takes all.");
+    if (origins == nullptr) {
+        if (out.policy.anonymous && out.bind.is_loopback()) {
+            out.origins.emplace();
+        }
+        return;
+    }
+    if (!out.websocket && out.translated != "http") {
+        section.fault("origins", "belongs to a listener for WebSocket or HTTP");
+    }
+    if (*origins == Json::array({"*"})) {
+        return;
+    }
+    out.origins.emplace();
+    for (const Json& one : *origins) {
+        if (!origins->is_array() || !one.is_string() ||
+            !access::is_origin(one.get_ref<const std::string&>())) {
+            section.fault("origins",
+                          R"(must be ["*"], or an array such as ["https://app.example.com"], )"
+                          "without paths");
+            return;
+        }
+        out.origins->push_back(one.get<std::string>());
+    }
+}
+
 std::string read_listener(const Json& json, const std::string& path, ListenerConfig& out) {
     Section section(json, path);
     std::size_t type = 0;
@@ -373,6 +408,7 @@ std::string read_listener(const Json& json, const std::string& path, ListenerCon
     read_listener_output(section, out);
     read_listener_auth(section, out);
     read_listener_users(section, out.policy);
+    read_listener_origins(section, out);
     read_listener_tls(section, out);
     check_listener_tls(section, out);
     read_listener_datagrams(section, out);

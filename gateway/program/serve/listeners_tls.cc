@@ -202,6 +202,7 @@ std::vector<net::ListenerOptions> listener_options(const Config& config,
         made.backlog = static_cast<int>(config.gateway.listen_backlog);
         made.policy = listener.policy;
         made.websocket = listener.websocket;
+        made.origins = listener.origins;
         made.proxy_protocol = listener.proxy_protocol;
         made.output = listener.output;
         if (listener.kafka) {
