@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/message/client_id_record.h"
 #include "core/state/table/budgets.h"
 #include "core/state/table/ghost_rows.h"
 #include "core/state/table/tables.h"
@@ -90,14 +91,15 @@ ResultCode Records::put(const RecordPut& command, std::string& detail) {
     const std::uint64_t freed = fresh ? 0 : record_bytes(command.key, held.value);
     const std::uint64_t bytes = totals_.bytes - freed + record_bytes(command.key, command.value);
     const Account& account = context_.ledger.find(product_in(command.key));
-    if ((fresh && !admits(context_, {Budget::kDevices, totals_.count, account}, 1)) ||
+    const bool new_device = fresh && !is_client_id_record(command.key);
+    if ((new_device && !admits(context_, {Budget::kDevices, totals_.count, account}, 1)) ||
         (bytes > totals_.bytes && !admits(context_, {Budget::kDeviceBytes, totals_.bytes, account},
                                           bytes - totals_.bytes))) {
         return ResultCode::kQuotaExceeded;
     }
     enter(command.key, held, record_bytes(command.key, command.value));
     totals_.bytes = bytes;
-    totals_.count += fresh ? 1 : 0;
+    totals_.count += new_device ? 1 : 0;
     const std::uint64_t revision = totals_.next_revision++;
     record_.clear();
     encode(RecordRow{revision, command.value}, record_);
@@ -126,7 +128,7 @@ ResultCode Records::erase(const RecordDelete& command) {
 void Records::remove(std::string_view key, const Held& held) {
     enter(key, held, 0);
     totals_.bytes -= record_bytes(key, held.value);
-    --totals_.count;
+    totals_.count -= is_client_id_record(key) ? 0 : 1;
     dirty_ = true;
     context_.kv.erase(key_of(Table::kRecord, key));
     const std::string seen_key = key_of(Table::kLastSeen, key);
@@ -175,6 +177,12 @@ RecordsFound Records::read(const RecordQuery& query) const {
     std::string to = query.prefix ? after_prefix(from) : from + '\0';
     if (query.prefix && query.after > query.key) {
         from = key_of(Table::kRecord, query.after) + '\0';
+    }
+    if (query.prefix) {
+        to = std::min(to, key_of(Table::kRecord, kClientIdRecordPrefix));
+    }
+    if (from >= to) {
+        return found;
     }
     const std::size_t max = query.prefix ? std::min(query.max, kRecordScanMax) : 1;
     std::size_t bytes = 0;

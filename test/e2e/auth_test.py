@@ -56,7 +56,8 @@ def put(hub, path, body):
 
 
 def put_product(hub, name=PRODUCT, **more):
-    put(hub, f"/v1/products/{name}", {"name": name, "auth": ALL, "permissions": RULES, **more})
+    put(hub, f"/v1/products/{name}", {"name": name, "auth": ALL, "permissions": RULES, "enabled": True, "limits": None,
+                                      **more})
 
 
 def put_device(hub, name, product=PRODUCT, **more):

@@ -192,6 +192,9 @@ def test_forms_keep_what_they_do_not_know(walk, page):
     page.see("Change this in the JSON")
     page.answer("Cancel")
     assert saved("devices/lift/l1", {}) == {}
+    walk.api("PUT", "/v1/devices/lift/l2", {"client_id": "car-2", "limits": {"publish_rate_max": 5}})
+    assert saved("devices/lift/l2", {"A further client id": "", "Messages a second": ""}) == {
+        "client_id": None, "limits": None}
 
     with in_force(walk):
         walk.rules_run(walk.api("PUT", "/v1/rules", {"files": [{"name": "hall.json", "text": BY_HAND}]})["active"])

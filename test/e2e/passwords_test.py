@@ -183,7 +183,7 @@ def test_what_ends_a_known_login():
         change("POST", "devices/p/d/disable", {}, DISABLED)
         known_again("POST", "devices/p/d/enable", {})
         change("PUT", "products/p", {"auth": ["password"], "enabled": False}, DISABLED)
-        known_again("PUT", "products/p", {"auth": ["password"]})
+        known_again("PUT", "products/p", {"auth": ["password"], "enabled": True})
         change("PUT", "devices/p/d?cost=light", {"password": "two"}, BAD)
         wait_until("the new password", lambda: hub.login("d", "two") == 0)
         hub.stop()

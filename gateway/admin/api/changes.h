@@ -12,13 +12,6 @@
 
 namespace causeway::api {
 
-// Which credentials a request says, if only that there are none.
-struct NamedCredentials {
-    bool secrets = false;
-    bool passwords = false;
-    bool certificates = false;
-};
-
 // The text under `key`; empty: none.
 [[nodiscard]] std::string text_under(const Json& json, const char* key);
 
@@ -29,14 +22,21 @@ struct NamedCredentials {
 
 // Effect: takes out of a device's JSON what GET has put there and nobody can store: its key, its
 // revision, its presence, how many secrets it has. So what was read can be changed and sent back.
-NamedCredentials take_device_body(Json& device);
+void take_device_body(Json& device);
 // The same of a product.
 void take_product_body(Json& product);
 
-// Effect: `device` gets what `held` has of the credentials that were not named: they cannot be
-// read, so nobody could send them again.
-void keep_credentials(const auth::Device& held, const NamedCredentials& named,
-                      auth::Device& device);
+// A key that is null names its default. Returns the body without such keys, as the parsers want it.
+[[nodiscard]] Json without_nulls(Json body);
+
+// Effect: `device`, which was parsed from `body`, gets from `held` all that `body` does not name,
+// except the tags.
+void keep_unnamed(const auth::Device& held, const Json& body, auth::Device& device);
+// Effect: a credential that `held` has too keeps its expiry, unless `body` names its "until".
+void keep_expiries(const auth::Device& held, const Json& body, auth::Device& device);
+// Effect: `body` gets the restrictions and the registration secrets of the product `held` that it
+// does not name.
+void keep_unnamed_of_product(const Json& held, Json& body);
 
 // The revision to name when what is stored keeps a part of what was read at revision `read` (0:
 // there was none): the one that was read, where any is expected. nullopt: what was read is older

@@ -18,8 +18,8 @@ Statuses:
 - 404: There is no such product.
 
 # PUT /v1/products/{product}
-Creates or replaces a product. If the body has no `registration.secrets`, the product keeps those
-that it has. For the keys of the body, see docs/devices/devices.md.
+Creates or replaces a product. It keeps the restrictions and the `registration.secrets` that the
+body does not name. For these and the keys of the body, see docs/devices/devices.md.
 
 Statuses:
 - 409: The product has another revision, or a key needs a format level that is not in force yet.
@@ -112,7 +112,7 @@ answer comes when everything is durable. `causeway device import FILE` sends a l
 parallel batches, and prints the `--from-line` with which to continue if it is interrupted.
 
     POST /v1/devices/import?mode=create
-    200 {"done":1998,"failed":2,
+    200 {"done":1998,"created":1990,"changed":0,"unchanged":8,"failed":2,
          "failures":[{"line":7,"key":"pump/p7","error":"is there already, with other content"}]}
 
 Request:
@@ -126,6 +126,8 @@ Request:
 
 Answer:
 - `done`, `failed`, `failures`: How many lines succeeded and failed, and up to 100 of the failures.
+  A line fails if it repeats the name of an earlier one, or if another device has its `client_id`.
+- `created`, `changed`, `unchanged`: What the lines that succeeded did to their devices.
 - `again`: How many lines failed only because a set had no leader. You can send them again.
 - `secrets`: Each generated `secret` or `password`, which is shown only this once. Lines whose
   outcome is unknown are included. If you get two secrets for a device, the later one is right.
@@ -151,8 +153,8 @@ Statuses:
 - 404: There is no such device.
 
 # PUT /v1/devices/{product}/{device}
-Creates or replaces a device. It keeps the `secrets`, `passwords` and `certificates` that the body
-does not name, so send an empty list to remove them. It ignores the keys about last seen and
+Creates or changes a device. It keeps all that the body does not name, except its `tags`, so send an
+empty list or text to remove something. It ignores the keys about last seen and
 presence. Gateways notice a change within about a second, and after 4 s at the latest. For the keys
 of the body, see docs/devices/devices.md.
 
@@ -163,13 +165,14 @@ Request:
   docs/devices/passwords.md.
 
 Statuses:
-- 409: The device has another revision, or a key needs a format level that is not in force yet.
+- 409: The device has another revision, another device has its `client_id`, or a key needs a format
+  level that is not in force yet.
 - 413: The stored device would be larger than 64 KiB.
 - 507: The set holds as many devices as it may, the disk is full, or the product has reached its
   share or quota.
 
 # DELETE /v1/devices/{product}/{device}
-Deletes a device, together with its shadows.
+Deletes a device, together with its shadows, and frees its `client_id`.
 
 Statuses:
 - 404: There is no such device.

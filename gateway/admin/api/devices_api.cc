@@ -6,6 +6,7 @@
 
 #include "core/io/clock.h"
 #include "core/message/level.h"
+#include "gateway/admin/api/client_ids.h"
 #include "gateway/admin/api/descriptions_of_devices.h"
 #include "gateway/admin/api/devices_list.h"
 #include "gateway/admin/api/documents_api.h"
@@ -181,7 +182,8 @@ DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& recor
          "examined:int conditions:int missing_nodes:[text]}"},
         {"POST /v1/devices/import?mode:create|replace generate cost:full|light|none", kEdit,
          with_documents(directory_, by(this, &DevicesApi::import)), "Import devices",
-         "{done!:int failed!:int failures:[{line!:int error!}]}", "application/x-ndjson"},
+         "{done!:int created:int changed:int unchanged:int failed!:int "
+         "failures:[{line!:int error!}]}", "application/x-ndjson"},
         {"GET /v1/devices/{product}/{device}?presence:bool", kReader, use(&DevicesApi::show),
          "Show a device", "Device"},
         {"PUT /v1/devices/{product}/{device}?revision:int generate cost:full|light|none", kEdit,
@@ -240,11 +242,12 @@ void DevicesApi::put(const std::string& key, const io::HttpRequest& request,
         return;
     }
     auto replacement = std::make_shared<Replacement>();
-    replacement->named = take_device_body(json);
+    take_device_body(json);
     const auto parts = auth::parse_device_key(key);
     json.emplace("product", parts->product);
     json.emplace("name", parts->name);
-    auto device = auth::parse_device(compact_json(json), &replacement->password.text);
+    auto device =
+        auth::parse_device(compact_json(without_nulls(json)), &replacement->password.text);
     if (!device || device->key() != key) {
         responder.respond(error(
             400, device ? "product, name: are not those in the path" : device.error().message));
@@ -264,6 +267,7 @@ void DevicesApi::put(const std::string& key, const io::HttpRequest& request,
         replacement->generate = Generate::kPassword;
     }
     replacement->device = std::move(*device);
+    replacement->body = std::move(json);
     replacement->expected = *expected;
     replacement->done = [responder = std::move(responder)](Replacement& self,
                                                            io::HttpResponse answer) mutable {
@@ -287,10 +291,26 @@ void DevicesApi::erase(const std::string& key, const io::HttpRequest& request,
         responder.respond(expected ? unavailable() : error(400, "revision must be a number"));
         return;
     }
-    records_.erase({key, *expected}, [key, responder = std::move(responder)](
-                                         const RecordClient::Outcome& outcome) mutable {
-        responder.respond(outcome.code == ResultCode::kOk ? ok(Json{{"deleted", key}})
-                                                          : refusal_of(outcome));
+    records_.find(key, [this, key, revision = *expected,
+                        asker = std::move(responder)](const RecordsFound* found) mutable {
+        if (found == nullptr) {
+            asker.respond(unavailable());
+            return;
+        }
+        const auto device = found->records.empty()
+                                ? std::nullopt
+                                : auth::decode_device(key, found->records.front().value);
+        records_.erase({key, revision}, [this, key, client_id = device ? device->client_id : "",
+                                         to = std::move(asker)](
+                                            const RecordClient::Outcome& outcome) mutable {
+            if (outcome.code != ResultCode::kOk) {
+                to.respond(refusal_of(outcome));
+                return;
+            }
+            release_client_id(records_, {key, client_id}, [key, told = std::move(to)]() mutable {
+                told.respond(ok(Json{{"deleted", key}}));
+            });
+        });
     });
 }
 

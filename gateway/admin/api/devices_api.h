@@ -48,7 +48,7 @@ private:
     // A device that is to stand where one may be.
     struct Replacement {
         auth::Device device;  // as it was said
-        NamedCredentials named;
+        Json body;            // which tells what was named; null: all of it
         std::uint64_t expected = kAnyRevision;
         Generate generate = Generate::kNothing;
         ClearPassword password;
@@ -59,6 +59,9 @@ private:
         bool kept = false;    // none was generated: it had one
         std::string changes;  // for the audit log
         int tries = 0;
+        enum class Effect : std::uint8_t { kCreated, kChanged, kUnchanged };
+        Effect effect = Effect::kCreated;  // if the answer is 200
+        bool client_id_refused = false;
     };
 
     // What ?cost= says; else the answer to give.
@@ -77,6 +80,11 @@ private:
     // hash is not there yet, and the replacement goes on or ends by itself.
     bool complete(const std::shared_ptr<Replacement>& replacement, auth::Device& device,
                   const std::optional<auth::Device>& before);
+    // Effect: reserves the client id of `device`, and stores that over the revision `replaces`.
+    void reserve_and_store(const std::shared_ptr<Replacement>& replacement, auth::Device device,
+                           const std::string& former_client_id, std::uint64_t replaces);
+    void store(const std::shared_ptr<Replacement>& replacement, const auth::Device& device,
+               const std::string& former_client_id, std::uint64_t replaces);
     // devices_import.cc
     void import(const io::HttpRequest& request, io::HttpResponder responder);
     void go_on(const std::shared_ptr<Import>& import);

@@ -1,8 +1,10 @@
 // Many devices in one request, a JSON object a line. Each is one command; the request is answered
 // when the last of them is applied.
 #include <algorithm>
+#include <map>
 #include <utility>
 
+#include "core/base/concat.h"
 #include "gateway/access/auth/repeated_key.h"
 #include "gateway/admin/api/devices_api.h"
 #include "gateway/admin/api/secrets.h"
@@ -20,6 +22,36 @@ constexpr std::string_view kIsThereAlready = "is there already, with other conte
 
 }  // namespace
 
+// The lines of an import that have succeeded.
+struct ImportedLines {
+    std::size_t lines = 0;
+    std::size_t created = 0;
+    std::size_t changed = 0;
+    std::string first;  // keys, for the audit log
+    std::string last;
+};
+
+// Where each key and each client id of an import has first stood.
+class FirstLines {
+public:
+    // Returns what the device repeats, or an empty text.
+    std::string note(const auth::Device& device, std::size_t line) {
+        const char* what = "name";
+        std::size_t first = by_key_.try_emplace(device.key(), line).first->second;
+        if (first == line && !device.client_id.empty()) {
+            what = "client_id";
+            first = by_client_id_.try_emplace(device.client_id, line).first->second;
+        }
+        return first == line
+                   ? ""
+                   : concat(what, ": an earlier line has it too: give each device its own");
+    }
+
+private:
+    std::map<std::string, std::size_t> by_key_;
+    std::map<std::string, std::size_t> by_client_id_;
+};
+
 struct DevicesApi::Import {
     Import(io::HttpResponder to, std::string lines)
         : responder(std::move(to)), body(std::move(lines)) {}
@@ -34,15 +66,29 @@ struct DevicesApi::Import {
     bool reads = false;  // go_on() is at it, and what ends meanwhile needs no other
     std::size_t under_way = 0;
     std::size_t replacements = 0;  // of them: those whose record is read first
-    std::size_t done = 0;
+    ImportedLines done;
     std::size_t failed = 0;
     std::size_t again = 0;  // of them: their set was lost, the same line may do
     std::size_t kept = 0;   // of those done, with `generate`: had a secret, which is not told
     Json failures = Json::array();
     Json secrets = Json::array();
-    std::string first;
-    std::string last;
+    FirstLines first_lines;
 
+    // Effect: notes the device. If an earlier line has its key or its client id, it is a failure.
+    bool repeats(const auth::Device& device, std::size_t number) {
+        const std::string repeated = first_lines.note(device, number);
+        if (!repeated.empty()) {
+            add_failure(number, device.key(), repeated);
+        }
+        return !repeated.empty();
+    }
+    void add_done(const std::string& key, Replacement::Effect effect) {
+        ++done.lines;
+        done.created += effect == Replacement::Effect::kCreated ? 1 : 0;
+        done.changed += effect == Replacement::Effect::kChanged ? 1 : 0;
+        done.first = done.first.empty() ? key : done.first;
+        done.last = key;
+    }
     void add_failure(std::size_t number, std::string_view key, std::string_view why) {
         if (++failed <= kFailuresMax) {
             failures.push_back(Json{{"line", number}, {"key", key}, {"error", why}});
@@ -128,7 +174,10 @@ void DevicesApi::go_on(const std::shared_ptr<Import>& import) {
         return;
     }
     imports_.remove(import);
-    Json answer{{"done", import->done},
+    Json answer{{"done", import->done.lines},
+                {"created", import->done.created},
+                {"changed", import->done.changed},
+                {"unchanged", import->done.lines - import->done.created - import->done.changed},
                 {"failed", import->failed},
                 {"again", import->again},
                 {"failures", import->failures}};
@@ -137,10 +186,12 @@ void DevicesApi::go_on(const std::shared_ptr<Import>& import) {
         answer["kept"] = import->kept;
     }
     io::HttpResponse response = ok(answer);
-    response.notes = {{"done", std::to_string(import->done)},
+    response.notes = {{"done", std::to_string(import->done.lines)},
+                      {"created", std::to_string(import->done.created)},
+                      {"changed", std::to_string(import->done.changed)},
                       {"failed", std::to_string(import->failed)},
-                      {"first", import->first},
-                      {"last", import->last}};
+                      {"first", import->done.first},
+                      {"last", import->done.last}};
     import->responder.respond(std::move(response));
 }
 
@@ -150,6 +201,9 @@ void DevicesApi::submit(const std::shared_ptr<Import>& import, std::string_view 
     auto device = auth::parse_device(line, &password);
     if (!device) {
         import->add_failure(number, "", device.error().message);
+        return;
+    }
+    if (import->repeats(*device, number)) {
         return;
     }
     const std::string key = device->key();
@@ -166,13 +220,12 @@ void DevicesApi::submit(const std::shared_ptr<Import>& import, std::string_view 
     const auto compare = [this, import, number](auth::Device wanted, std::string clear) {
         auto replacement = std::make_shared<Replacement>();
         replacement->device = std::move(wanted);
-        replacement->named = {true, true, true};
         replacement->expected = kNoRecord;
         replacement->password.text = std::move(clear);
         submit_replacement(import, replacement, number);
     };
     const Generate generate = import->generate;
-    if (generate == Generate::kPassword || !password.empty()) {
+    if (generate == Generate::kPassword || !password.empty() || !device->client_id.empty()) {
         compare(std::move(*device), std::move(password));
         return;
     }
@@ -196,9 +249,7 @@ void DevicesApi::submit(const std::shared_ptr<Import>& import, std::string_view 
             import->add_secret(key, secret, false);
         }
         if (outcome.code == ResultCode::kOk) {
-            ++import->done;
-            import->first = import->first.empty() ? key : import->first;
-            import->last = key;
+            import->add_done(key, Replacement::Effect::kCreated);
         } else if (outcome.code == ResultCode::kConflict && secret.empty()) {
             compare(wanted, {});
             return;
@@ -224,10 +275,11 @@ void DevicesApi::submit_over(const std::shared_ptr<Import>& import, std::string_
     auto replacement = std::make_shared<Replacement>();
     replacement->expected = *expected;
     if (json.is_object()) {
-        replacement->named = take_device_body(json);
+        take_device_body(json);
     }
-    auto device = auth::parse_device(json.is_object() ? compact_json(json) : std::string(line),
-                                     &replacement->password.text);
+    auto device =
+        auth::parse_device(json.is_object() ? compact_json(without_nulls(json)) : std::string(line),
+                           &replacement->password.text);
     if (!device) {
         import->add_failure(number, "", device.error().message);
         return;
@@ -236,7 +288,11 @@ void DevicesApi::submit_over(const std::shared_ptr<Import>& import, std::string_
         import->add_failure(number, device->key(), fault);
         return;
     }
+    if (import->repeats(*device, number)) {
+        return;
+    }
     replacement->device = std::move(*device);
+    replacement->body = std::move(json);
     submit_replacement(import, replacement, number);
 }
 
@@ -253,11 +309,9 @@ void DevicesApi::submit_replacement(const std::shared_ptr<Import>& import,
         --import->replacements;
         import->add_secret(key, self.secret, self.generate == Generate::kPassword);
         if (answer.status == 200) {
-            ++import->done;
+            import->add_done(key, self.effect);
             import->kept += self.kept ? 1 : 0;
-            import->first = import->first.empty() ? key : import->first;
-            import->last = key;
-        } else if (answer.status == 409 && !import->replace) {
+        } else if (answer.status == 409 && !import->replace && !self.client_id_refused) {
             import->add_failure(number, key, kIsThereAlready);
         } else {
             import->again += answer.status == 503 ? 1 : 0;

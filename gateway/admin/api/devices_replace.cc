@@ -1,8 +1,10 @@
 // A device over the one that is there: by PUT, and by an import with mode=replace. What was not
-// said of its credentials stays, so the one that is there is read first.
+// named stays, so the one that is there is read first.
 #include <utility>
 
+#include "gateway/access/auth/authenticate.h"
 #include "gateway/admin/api/changes.h"
+#include "gateway/admin/api/client_ids.h"
 #include "gateway/admin/api/devices_api.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/api/user_level.h"
@@ -24,7 +26,7 @@ bool DevicesApi::complete(const std::shared_ptr<Replacement>& replacement, auth:
     ClearPassword& password = replacement->password;
     const bool given = !password.text.empty() && !password.generated;
     if (replacement->generate == Generate::kPassword && !given) {
-        replacement->kept = !replacement->named.passwords && !device.passwords.empty();
+        replacement->kept = replacement->device.passwords.empty() && !device.passwords.empty();
         if (!device.passwords.empty()) {
             return true;
         }
@@ -53,7 +55,7 @@ bool DevicesApi::complete(const std::shared_ptr<Replacement>& replacement, auth:
         replacement->secret = password.generated ? password.text : std::string();
     }
     if (replacement->generate == Generate::kSecret) {
-        replacement->kept = !replacement->named.secrets && !device.secrets.empty();
+        replacement->kept = replacement->device.secrets.empty() && !device.secrets.empty();
         if (device.secrets.empty()) {
             replacement->secret = new_secret();
             device.secrets.push_back({replacement->secret, 0});
@@ -93,27 +95,81 @@ void DevicesApi::replace(const std::shared_ptr<Replacement>& replacement) {
         }
         auth::Device device = replacement->device;
         device.incarnation = before ? before->incarnation : new_incarnation(directory_.level());
-        if (before) {
-            keep_credentials(*before, replacement->named, device);
+        const bool edits = before && replacement->body.is_object();
+        if (edits) {
+            keep_unnamed(*before, replacement->body, device);
         }
         if (!complete(replacement, device, before)) {
             return;
         }
+        if (edits) {
+            keep_expiries(*before, replacement->body, device);
+        }
+        using Effect = Replacement::Effect;
+        replacement->effect = !before             ? Effect::kCreated
+                              : device == *before ? Effect::kUnchanged
+                                                  : Effect::kChanged;
         replacement->changes = changes_of(before ? shown(*before) : Json(), shown(device));
-        const std::string value = auth::encode(device);
-        records_.put({key, *replaces, value}, [this, replacement,
-                                               key](const RecordClient::Outcome& outcome) {
-            if (outcome.code == ResultCode::kConflict && replacement->expected == kAnyRevision) {
-                replace(replacement);
-                return;
-            }
-            if (!outcome.may_be_done()) {
-                replacement->secret.clear();
-            }
+        reserve_and_store(replacement, std::move(device), before ? before->client_id : "",
+                          *replaces);
+    });
+}
+
+void DevicesApi::reserve_and_store(const std::shared_ptr<Replacement>& replacement,
+                                   auth::Device device, const std::string& former_client_id,
+                                   std::uint64_t replaces) {
+    const DeviceClientId wanted{device.key(), device.client_id};
+    const bool is_new = wanted.client_id != former_client_id;
+    const auto refuse = [replacement](io::HttpResponse answer) {
+        replacement->secret.clear();
+        replacement->client_id_refused = true;
+        replacement->done(*replacement, std::move(answer));
+    };
+    if (is_new && auth::is_device_client_id(*directory_.catalogue(), wanted.client_id) &&
+        !auth::is_client_id_of(wanted.client_id, wanted.device_key)) {
+        refuse(error(409,
+                     "client_id: it begins with a product's name, and so belongs to the device of "
+                     "that key: choose another"));
+        return;
+    }
+    if (wanted.client_id.empty() || directory_.level() < kLevelOfProvenNames) {
+        store(replacement, device, former_client_id, replaces);
+        return;
+    }
+    // Devices of earlier versions may share a client id. That must not keep them from other edits.
+    reserve_client_id(records_, wanted,
+                      [this, replacement, stored = std::move(device), former_client_id, replaces,
+                       is_new, refuse](std::optional<io::HttpResponse> refusal) {
+                          if (refusal && is_new) {
+                              refuse(std::move(*refusal));
+                          } else {
+                              store(replacement, stored, former_client_id, replaces);
+                          }
+                      });
+}
+
+void DevicesApi::store(const std::shared_ptr<Replacement>& replacement, const auth::Device& device,
+                       const std::string& former_client_id, std::uint64_t replaces) {
+    const std::string key = device.key();
+    const std::string value = auth::encode(device);
+    records_.put({key, replaces, value}, [this, replacement, key, client_id = device.client_id,
+                                          former_client_id](const RecordClient::Outcome& outcome) {
+        if (outcome.code == ResultCode::kConflict && replacement->expected == kAnyRevision) {
+            replace(replacement);
+            return;
+        }
+        if (!outcome.may_be_done()) {
+            replacement->secret.clear();
+        }
+        const bool stored = outcome.code == ResultCode::kOk;
+        std::string unused;  // While the outcome is unknown, the device may have either id.
+        if (client_id != former_client_id && (stored || !outcome.may_be_done())) {
+            unused = stored ? former_client_id : client_id;
+        }
+        release_client_id(records_, {key, unused}, [replacement, key, outcome, stored] {
             replacement->done(*replacement,
-                              outcome.code == ResultCode::kOk
-                                  ? ok(Json{{"key", key}, {"revision", outcome.revision}})
-                                  : refusal_of(outcome));
+                              stored ? ok(Json{{"key", key}, {"revision", outcome.revision}})
+                                     : refusal_of(outcome));
         });
     });
 }

@@ -34,30 +34,13 @@ Json product_json(const control::Document& document) {
     return json;
 }
 
-constexpr const char* kRegistration = "registration";
-constexpr const char* kSecrets = "secrets";
-
 bool limits_inflight(const Json& product) {
     const auto limits = product.find("limits");
     if (limits == product.end()) {
         return false;
     }
     const auto bytes = limits->find("inflight_bytes_max");
-    return bytes != limits->end() && *bytes != 0;
-}
-
-bool names_secrets(const Json& product) {
-    const auto registration = product.find(kRegistration);
-    return registration != product.end() &&
-           (!registration->is_object() || registration->contains(kSecrets));
-}
-
-// Effect: a product that does not name its registration secrets gets those it has.
-void keep_secrets(const Json& before, Json& product) {
-    const auto had = before.find(kRegistration);
-    if (had != before.end() && had->contains(kSecrets)) {
-        product[kRegistration][kSecrets] = (*had)[kSecrets];
-    }
+    return bytes != limits->end() && !bytes->is_null() && *bytes != 0;
 }
 
 // Tokens leave a sixth of the room to products, bans and sign-ins.
@@ -275,23 +258,21 @@ void DocumentsApi::put_product(const std::string& name, const io::HttpRequest& r
     });
 }
 
-// A product that does not name its registration secrets keeps those it has: nobody can read them to
-// send them again. They must still be the ones it has, and this node may not know the newest.
+// A product keeps the restrictions and secrets that the request does not name. They must still be
+// the ones it has, and this node may not know the newest.
 void DocumentsApi::replace(const std::shared_ptr<Replacement>& replacement) {
     const std::string& name = replacement->name;
     const control::Document* held = find(registry::kProductDocuments, name);
     const Json before = held == nullptr ? Json() : parse_json(held->text);
     Json json = replacement->product;
-    std::optional<std::uint64_t> replaces = replacement->expected;
-    if (!names_secrets(json)) {
-        keep_secrets(before, json);
-        replaces = revision_to_replace(replacement->expected, held == nullptr ? 0 : held->revision);
-    }
+    keep_unnamed_of_product(before, json);
+    const auto replaces =
+        revision_to_replace(replacement->expected, held == nullptr ? 0 : held->revision);
     if (!replaces) {
         replace_later(replacement);
         return;
     }
-    auto product = auth::parse_product(compact_json(json));
+    auto product = auth::parse_product(compact_json(without_nulls(std::move(json))));
     if (!product || product->name != name) {
         replacement->responder.respond(
             error(400, product ? "name: is not the one in the path" : product.error().message));

@@ -22,6 +22,10 @@ void RecordClient::put(const RecordPut& command, Done done) {
     submit(RecordPut{command.key, command.expected, stored}, std::move(done));
 }
 
+void RecordClient::put_unsealed(const RecordPut& command, Done done) {
+    submit(command, std::move(done));
+}
+
 Records::Take RecordClient::opening(Records::Take take) const {
     return [keys = keys_, take = std::move(take)](const RecordsFound* found) mutable {
         if (found == nullptr) {

@@ -37,6 +37,8 @@ public:
     [[nodiscard]] bool ready(std::string_view key) const;
     [[nodiscard]] bool has_room(GroupId set) const { return sets_->submitter.has_room(set); }
     void put(const RecordPut& command, Done done);
+    // For a value without secrets that no scan returns, and so nobody would seal with a new key.
+    void put_unsealed(const RecordPut& command, Done done);
     void erase(const RecordDelete& command, Done done);
     void find(std::string_view key, Records::Take take) {
         sets_->submitter.records()->find(key, opening(std::move(take)));

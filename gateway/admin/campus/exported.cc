@@ -11,6 +11,7 @@
 
 #include "cluster/campus/tail.h"
 #include "core/message/body.h"
+#include "core/message/client_id_record.h"
 #include "core/message/device_facts.h"
 #include "core/message/topic.h"
 #include "core/queue/attributes.h"
@@ -173,9 +174,11 @@ private:
             add_of_stream(stream);
         } else if (command.kind == CommandKind::kRecordPut ||
                    command.kind == CommandKind::kRecordDelete) {
-            note(
-                "the device ", in.string(),
-                command.kind == CommandKind::kRecordPut ? " was added or changed" : " was deleted");
+            if (const std::string_view key = in.string(); !is_client_id_record(key)) {
+                note("the device ", key,
+                     command.kind == CommandKind::kRecordPut ? " was added or changed"
+                                                             : " was deleted");
+            }
         }
     }
 

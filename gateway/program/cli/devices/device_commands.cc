@@ -209,7 +209,7 @@ void add_importing(CLI::App* device, const std::shared_ptr<DeviceArguments>& arg
         ->check(CLI::Range(1, 16));
     importing->add_flag(
         "--replace", import.replace,
-        "Replace devices that are there; credentials that a line does not name stay");
+        "Change devices that are there; what a line does not name stays, except tags");
     CLI::Option* generating = importing->add_flag(
         "--generate", import.generate,
         "Make secrets for devices without; each is printed once, a line of JSON");

@@ -11,9 +11,11 @@
 #include <thread>
 #include <vector>
 
+#include "core/base/concat.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/device_table.h"
 #include "gateway/program/cli/shared/harmless_output.h"
+#include "gateway/program/cli/shared/repeated_devices.h"
 #include "gateway/program/cli/shared/saved_lists.h"
 #include "gateway/program/cli/shared/standard_output.h"
 
@@ -38,6 +40,13 @@ struct Batch {
     std::string text;
 };
 
+// Of the devices that are there. The others were left alone.
+struct ImportEffects {
+    std::uint64_t created = 0;
+    std::uint64_t changed = 0;
+    bool counted = true;  // false: a node before version 1.23 has answered, which does not count
+};
+
 // What all threads share.
 class Import {
 public:
@@ -49,6 +58,7 @@ public:
 private:
     bool next(Batch& batch);
     void count_password();
+    void refuse(std::uint64_t line, const std::string& why);
     void work();
     bool send(HttpClient& client, const Batch& batch);
     void take(const Batch& batch, const Json& answer);
@@ -67,7 +77,9 @@ private:
     std::uint64_t line_ = 1;
     std::uint64_t read_bytes_ = 0;
     std::set<std::uint64_t> under_way_;  // first lines
+    RepeatedDevices seen_;
     std::uint64_t done_ = 0;
+    ImportEffects effects_;
     std::uint64_t failed_ = 0;
     std::uint64_t passwords_ = 0;  // clear ones that were read
     std::uint64_t kept_ = 0;       // secrets that were there and are not told
@@ -89,8 +101,13 @@ bool Import::next(Batch& batch) {
            passwords_ < passwords_end && in_.next(line)) {
         read_bytes_ += line.size() + 1;
         const std::uint64_t number = line_++;
+        const std::string repeated = seen_.note(line, number);
         if (number < arguments_.from_line) {
             continue;
+        }
+        if (!repeated.empty()) {
+            refuse(number, repeated);
+            line.clear();  // An empty line keeps the numbers of the others.
         }
         batch.first = batch.lines == 0 ? number : batch.first;
         ++batch.lines;
@@ -107,6 +124,13 @@ bool Import::next(Batch& batch) {
         under_way_.insert(batch.first);
     }
     return batch.lines != 0;
+}
+
+void Import::refuse(std::uint64_t line, const std::string& why) {
+    if (failed_++ < kFailuresShown && !arguments_.json) {
+        std::cerr << (progress_ ? unfiltered("\r\x1b[K") : "") << "line " << line << ": " << why
+                  << "\n";
+    }
 }
 
 void Import::count_password() {
@@ -135,6 +159,12 @@ bool Import::send(HttpClient& client, const Batch& batch) {
         const HttpAnswer answer = client.request("POST", url, batch.text);
         const Json json = Json::parse(answer.body, nullptr, false);
         const bool answered = answer.error.empty() && answer.status == 200 && json.is_object();
+        if (answered) {  // To a further attempt, these devices are unchanged.
+            const std::lock_guard lock(mutex_);
+            effects_.counted = effects_.counted && json.contains("created");
+            effects_.created += json.value("created", std::uint64_t{0});
+            effects_.changed += json.value("changed", std::uint64_t{0});
+        }
         // Lines whose set was without a leader for a moment; a line that is there is no failure.
         const bool again = answered && json.value("again", 0) != 0 && !arguments_.generates();
         if (answered && (!again || attempt + 1 == kTries)) {
@@ -161,14 +191,10 @@ void Import::take(const Batch& batch, const Json& answer) {
     kept_ += answer.value("kept", std::uint64_t{0});
     const std::uint64_t failed = answer.value("failed", std::uint64_t{0});
     for (const Json& failure : answer.value("failures", Json::array())) {
-        if (failed_++ < kFailuresShown && !arguments_.json) {
-            const std::string error = failure.value("error", "");
-            std::cerr << (progress_ ? unfiltered("\r\x1b[K") : "") << "line "
-                      << batch.first + failure.value("line", std::uint64_t{1}) - 1 << ": "
-                      << failure.value("key", "") << " " << error
-                      << (error.starts_with("is there already") ? "; --replace changes it" : "")
-                      << "\n";
-        }
+        const std::string error = failure.value("error", "");
+        refuse(batch.first + failure.value("line", std::uint64_t{1}) - 1,
+               concat(failure.value("key", ""), " ", error,
+                      error.starts_with("is there already") ? "; --replace changes it" : ""));
     }
     const std::uint64_t listed = answer.value("failures", Json::array()).size();
     failed_ += failed > listed ? failed - listed : 0;
@@ -226,8 +252,12 @@ int Import::run() {
     }
     std::cout.flush();
     resume_ = resume_ == 0 ? line_ : resume_;
+    const std::uint64_t unchanged = done_ - std::min(done_, effects_.created + effects_.changed);
     if (arguments_.json) {
         Json summary{{"done", done_}, {"failed", failed_}, {"seconds", seconds()}};
+        if (effects_.counted) {
+            summary.update({{"created", effects_.created}, {"changed", effects_.changed}, {"unchanged", unchanged}});
+        }
         if (arguments_.generates()) {
             summary["kept"] = kept_;
         }
@@ -237,7 +267,10 @@ int Import::run() {
         }
         std::cout << summary.dump() << "\n";
     } else if (stopped_.empty()) {
-        std::cerr << done_ << " devices are there, " << failed_ << " were refused\n";
+        std::cerr << (effects_.counted ? concat(effects_.created, " created, ", effects_.changed, " changed, ", unchanged,
+                                        " left alone: ")
+                               : "")
+                  << done_ << " devices are there, " << failed_ << " were refused\n";
     }
     if (kept_ != 0) {
         std::cerr << kept_

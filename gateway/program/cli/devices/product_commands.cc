@@ -48,6 +48,29 @@ Result<Json> read_product(const std::string& path) {
     return std::move(product->value);
 }
 
+// Tells what the stored product has though its file does not name it.
+void note_what_stays(const Json& file, const Json& stored) {
+    std::string kept;
+    const auto note = [&kept](const std::string& path, const Json& named, const Json& has) {
+        for (const auto& one : has.items()) {
+            if (!named.contains(one.key()) && one.value() != 0 && !one.value().is_object() &&
+                one.key() != "name" && one.key() != "enabled") {
+                kept += (kept.empty() ? "" : ", ") + path + one.key();
+            }
+        }
+    };
+    note("", file, stored);
+    note("limits.", file.value("limits", Json::object()), stored.value("limits", Json::object()));
+    if (!kept.empty()) {
+        std::cerr << "It keeps what the file does not name: " << kept
+                  << ". To remove a key, set it to null.\n";
+    }
+    if (!stored.value("enabled", true)) {
+        std::cerr << "It is disabled: causeway product enable " << stored.value("name", "")
+                  << " lets its devices in.\n";
+    }
+}
+
 // `over`: only the revision that the file was read from is replaced, if it says one.
 int store(ProductArguments& arguments, bool over) {
     auto read = read_product(arguments.file);
@@ -71,6 +94,7 @@ int store(ProductArguments& arguments, bool over) {
     }
     std::cout << (arguments.json ? done.dump(2) : "product " + arguments.name + " is stored")
               << "\n";
+    note_what_stays(product, done);
     return 0;
 }
 
@@ -117,7 +141,7 @@ void add_product_commands(CLI::App& app, int& exit_code) {
         "  causeway product put pump.json               refused if somebody else did, too\n"
         "  causeway product rotate pump --grace 3600    a new secret for registration\n"
         "The form of a product: docs/devices/devices.md. Exit code: 0 done, 2 the request failed.");
-    CLI::App* adding = command(product, "add", "Store a product, or replace it", *arguments, false);
+    CLI::App* adding = command(product, "add", "Store a product; restrictions that the file does not name stay", *arguments, false);
     adding->add_option("FILE", arguments->file, "Its JSON, or - for standard input")->required();
     adding->add_option("--name", arguments->name, "Its name, if the file does not say it");
     adding->callback([arguments, &exit_code] { exit_code = store(*arguments, false); });

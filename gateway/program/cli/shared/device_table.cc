@@ -40,6 +40,12 @@ constexpr std::array<std::string_view, 13> kKeysOnlyOfJson = {
 constexpr std::array<std::string_view, 12> kWordsOfExclusion = {
     "disabled", "inactive",  "deactivated", "blocked", "banned",  "locked",
     "revoked",  "suspended", "expired",     "retired", "deleted", "decommissioned"};
+// Of Excel in English and German, Google Sheets and LibreOffice.
+constexpr std::array<std::string_view, 15> kFormulaErrors = {
+    "#NAME?", "#VALUE!", "#REF!",  "#DIV/0!", "#N/A",    "#NUM!",   "#NULL!", "#SPILL!",
+    "#WERT!", "#BEZUG!", "#ZAHL!", "#NV",     "#ERROR!", "Err:501", "Err:509"};
+constexpr std::array<std::string_view, 7> kInvisibleSpaces = {
+    "\u00A0", "\u200B", "\u200E", "\u200F", "\u202F", "\u3000", "\uFEFF"};
 
 bool bears_on_logins(const std::string& key, const std::string& cell) {
     const bool state = key == "status" || key == "state";
@@ -117,6 +123,45 @@ bool is_read(const std::string& key) {
 }
 
 std::string quoted_title(const std::string& title) { return "'" + first_words(title, 64) + "'"; }
+
+// Digits, an optional fraction and an exponent such as "E+14", as a spreadsheet shows a long
+// number.
+bool is_rounded_number(std::string_view cell) {
+    constexpr std::string_view kDigits = "0123456789";
+    const std::size_t mark = std::min(cell.find("E+"), cell.find("e+"));
+    if (mark == std::string_view::npos ||
+        !absl::ascii_isdigit(static_cast<unsigned char>(cell[0]))) {
+        return false;
+    }
+    const std::string_view exponent = cell.substr(mark + 2);
+    return cell.find_first_not_of("0123456789.,") == mark && exponent.size() >= 2 &&
+           exponent.find_first_not_of(kDigits) == std::string_view::npos;
+}
+
+// What a spreadsheet or a copy from a web page has plainly done to the cell; empty: nothing.
+std::string_view damage_of(const std::string& key, std::string_view cell) {
+    if (is_rounded_number(cell)) {
+        return "is a number that a spreadsheet has rounded: take it from the original list, into a "
+               "column that is formatted as text";
+    }
+    if (std::ranges::count(kFormulaErrors, cell) != 0 ||
+        (cell.size() > 3 && cell.find_first_not_of('#') == std::string_view::npos)) {
+        return "is an error of a spreadsheet: take it from the original list, into a column that "
+               "is formatted as text";
+    }
+    if (cell.starts_with("=\"") && cell.ends_with('"')) {
+        return "is a formula: write only the text between its quotes";
+    }
+    if (cell.find("\uFFFD") != std::string_view::npos) {
+        return "has lost a character in a change of encoding: save the original list as CSV UTF-8";
+    }
+    const bool padded = std::ranges::any_of(kInvisibleSpaces, [cell](std::string_view space) {
+        return cell.starts_with(space) || cell.ends_with(space);
+    });
+    return padded && !key.starts_with("tags")
+               ? "begins or ends with an invisible character, such as a no-break space: remove it"
+               : "";
+}
 
 // Errors: what is wrong with the cell.
 Result<> take_cell(const std::string& key, const std::string& cell, nlohmann::json& device) {
@@ -222,6 +267,11 @@ Result<std::string> DeviceTable::device_of(const std::vector<std::string>& cells
         }
         if (!valid_utf8(cells[i])) {
             return fail("it is not UTF-8: save the table as CSV UTF-8");
+        }
+        // The cell may be a password, so the message does not repeat it.
+        if (const std::string_view damage = damage_of(keys_[i], cells[i]); !damage.empty()) {
+            return fail("the cell in the column " + quoted_title(titles_[i]) + " " +
+                        std::string(damage) + "; if it is meant so, import JSON");
         }
         if (keys_[i] != "tags" &&
             taken_cells.emplace(keys_[i], cells[i]).first->second != cells[i]) {

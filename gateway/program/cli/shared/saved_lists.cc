@@ -11,9 +11,11 @@
 #include <sstream>
 #include <string_view>
 
+#include "core/base/concat.h"
 #include "core/base/text.h"
 #include "core/io/text_file.h"
 #include "gateway/program/cli/shared/device_table.h"
+#include "gateway/program/cli/shared/repeated_devices.h"
 #include "rules/engine/json_text.h"
 
 namespace causeway::root {
@@ -203,6 +205,8 @@ Result<Lines> lines_of_table(const std::string& path, std::unique_ptr<std::strin
                              DeviceTable table) {
     std::uint64_t bytes = 0;
     std::string row;
+    RepeatedDevices seen;
+    std::uint64_t line_number = 0;
     for (DeviceTable trial = table;; bytes += row.size() + 1) {
         const Result<bool> more = trial.next(row);
         if (!more) {
@@ -210,6 +214,9 @@ Result<Lines> lines_of_table(const std::string& path, std::unique_ptr<std::strin
         }
         if (!*more) {
             break;
+        }
+        if (const std::string repeated = seen.note(row, ++line_number); !repeated.empty()) {
+            return fail(concat(path, ": line ", line_number, ": ", repeated));
         }
     }
     for (const std::string& note : table.notes()) {

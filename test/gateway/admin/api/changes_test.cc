@@ -16,10 +16,10 @@ TEST(Changes, WhatIsNotSaidOfCredentialsStays) {
     held.certificates = {{"print", 0}};
     Json body = Json::parse(R"({"tags": {"hall": "7"}, "passwords": [], "secrets": 1,
                                 "key": "pump/p7", "revision": 7})");
-    const NamedCredentials named = take_device_body(body);
+    take_device_body(body);
     EXPECT_EQ(body, Json::parse(R"({"tags": {"hall": "7"}, "passwords": []})"));
     auth::Device device;
-    keep_credentials(held, named, device);
+    keep_unnamed(held, body, device);
     EXPECT_EQ(device.secrets, held.secrets);
     EXPECT_EQ(device.certificates, held.certificates);
     EXPECT_TRUE(device.passwords.empty()) << "an empty list takes them away";
@@ -55,10 +55,10 @@ TEST(Changes, ADeviceThatWasReadCanBeSentBack) {
     device.secrets = {{"a-secret-of-16-bytes", 0}};
     device.certificates = {{std::string(64, 'a'), 9}};
     Json body = Json::parse(auth::to_json(device, auth::Secrets::kHidden));
-    const NamedCredentials named = take_device_body(body);
+    take_device_body(body);
     auto back = auth::parse_device(body.dump());
     ASSERT_TRUE(back) << back.error().message;
-    keep_credentials(device, named, *back);
+    keep_unnamed(device, body, *back);
     EXPECT_EQ(*back, device);
 }
 

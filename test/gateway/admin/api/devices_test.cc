@@ -88,8 +88,12 @@ private:
     ResultCode perform(const std::string& command, std::string& detail) {
         ByteReader in(command);
         CommandHeader header;
+        EXPECT_TRUE(decode_header(in, header));
+        if (RecordDelete erase; header.kind == CommandKind::kRecordDelete && decode(in, erase)) {
+            return held.erase(std::string(erase.key)) == 1 ? ResultCode::kOk : ResultCode::kNotFound;
+        }
         RecordPut put;
-        EXPECT_TRUE(decode_header(in, header) && decode(in, put));
+        EXPECT_TRUE(decode(in, put));
         const std::string key(put.key);
         const auto there = held.find(key);
         const std::uint64_t revision = there == held.end() ? kNoRecord : there->second.revision;
@@ -260,6 +264,38 @@ TEST_F(DevicesTest, WhatWasReadIsNotPutOverWhatOthersDid) {
     shown.erase("revision");
     EXPECT_EQ(ask("PUT", "pump/p", "", shown.dump())["status"], 200);
     EXPECT_TRUE(device("pump/p").enabled);
+}
+
+TEST_F(DevicesTest, ClientIdsAreReservedFromTheirLevelOnAndEarlierTwinsStayEditable) {
+    const std::string body = R"({"client_id": "x"})";
+    directory_.set_level(kLevelOfProvenNames - 1);
+    ASSERT_EQ(ask("PUT", "pump/a", "", body)["status"], 200);
+    ASSERT_EQ(ask("PUT", "pump/b", "", body)["status"], 200);
+    EXPECT_EQ(set_.held.size(), 2U) << "an older node would list a reservation as a device";
+    directory_.set_level(kLevelOfProvenNames);
+    EXPECT_EQ(ask("PUT", "pump/a", "", "{}")["status"], 200);
+    EXPECT_EQ(ask("PUT", "pump/c", "", body)["status"], 409);
+    EXPECT_EQ(ask("PUT", "pump/b", "", R"({"enabled": false})")["status"], 200);
+    EXPECT_EQ(ask("DELETE", "pump/b", "", "")["status"], 200);
+    EXPECT_EQ(ask("PUT", "pump/c", "", body)["status"], 409);
+    EXPECT_EQ(ask("DELETE", "pump/a", "", "")["status"], 200);
+    EXPECT_TRUE(set_.held.empty());
+}
+
+TEST_F(DevicesTest, AReservationWithoutItsDeviceIsTakenOverWhenItIsOld) {
+    const std::string body = R"({"client_id": "x"})";
+    set_.loses_answers = true;
+    ASSERT_EQ(ask("PUT", "pump/a", "", body)["status"], 503);
+    set_.loses_answers = false;
+    ASSERT_EQ(set_.held.size(), 1U);
+    EXPECT_EQ(ask("PUT", "pump/b", "", body)["status"], 409);
+    std::string& reservation = set_.held.begin()->second.value;
+    reservation.clear();
+    ByteWriter writer(reservation);
+    writer.string("pump/a");
+    writer.varint(1);  // when it was made
+    EXPECT_EQ(ask("PUT", "pump/b", "", body)["status"], 200);
+    EXPECT_EQ(ask("PUT", "pump/a", "", body)["status"], 409);
 }
 
 TEST_F(DevicesTest, ASecretThatWasTakenBackStaysAway) {

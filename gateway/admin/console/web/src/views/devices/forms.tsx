@@ -2,7 +2,7 @@
 import { useState } from "preact/hooks";
 import { change } from "../../hub/request";
 import { go, withQuery } from "../../route";
-import { pretty } from "../../text/json";
+import { isObject, pretty } from "../../text/json";
 import { type Question, Bound, Choices, Document, Input, More, Repeat, objectOf } from "../../ui";
 import { type Told, CredentialFields, reveal, waysOf } from "./credentials";
 import { type Device, type Product, SCHEMES, pathOf } from "./model";
@@ -14,6 +14,16 @@ const NEW_PRODUCT = `{
     {"effect": "allow", "action": "subscribe", "topics": ["\${product}/\${device}/down/#"]}
   ]
 }`;
+
+const RESTRICTIONS = [
+  "permissions",
+  "permissions_claim",
+  "bind_client_ids",
+  "devices_set_desired",
+  "limits",
+  "subject",
+  "client_id",
+];
 
 const EFFECTS: [string, string][] = [
   ["allow", "Allow"],
@@ -187,6 +197,16 @@ export const addDevice = (products: Product[], first?: string): Question => ({
 /** As the hub makes them: 256 bits in base64. It is sent with the new device, so that one request does all. */
 const newSecret = () => btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(32))));
 
+/** The hub keeps the restrictions that a request leaves out, so those that the form has removed are sent as null. */
+function namingRemovals(before: Record<string, unknown>, after: Record<string, unknown>) {
+  const named = { ...after };
+  for (const key of RESTRICTIONS) if (key in before) named[key] ??= null;
+  if (before.limits && isObject(named.limits)) {
+    named.limits = { ...Object.fromEntries(Object.keys(before.limits).map((key) => [key, null])), ...named.limits };
+  }
+  return named;
+}
+
 export const edit = (path: string, title: string, { revision, ...record }: Device | Product): Question => ({
   title: `Edit ${title}`,
   submit: "Save",
@@ -197,5 +217,6 @@ export const edit = (path: string, title: string, { revision, ...record }: Devic
       {"key" in record ? <DeviceFields /> : <ProductFields />}
     </Document>
   ),
-  run: ({ document }) => change("PUT", withQuery(path, { revision }), objectOf(document)).then(() => "Saved."),
+  run: ({ document }) =>
+    change("PUT", withQuery(path, { revision }), namingRemovals(record, objectOf(document))).then(() => "Saved."),
 });
