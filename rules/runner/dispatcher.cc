@@ -7,6 +7,8 @@
 
 #include "core/base/check.h"
 
+#include "rules/sink/public_reason.h"
+
 namespace causeway::rules {
 namespace {
 
@@ -36,7 +38,10 @@ void RecentAttempts::note(const DeliveryOutcome& outcome, MonoMs now) {
         return;
     }
     ++failed;
-    last_error = outcome.reason + (outcome.detail.empty() ? "" : "; " + outcome.detail);
+    const std::string& detail =
+        outcome.private_detail.empty() ? outcome.detail : outcome.private_detail;
+    last_error = outcome.reason + (detail.empty() ? "" : "; " + detail);
+    last_public_error = public_error(outcome);
     last_error_at = now;
     server_error = outcome.status == kServerError;
     failing_since = failing_since.value_or(now);

@@ -137,6 +137,7 @@ struct DispatchCounters {
 struct RecentAttempts {
     std::uint64_t failed = 0;
     std::string last_error;
+    std::string last_public_error;
     MonoMs last_error_at = 0;
     MonoMs last_delivery_at = 0;
     std::optional<MonoMs> failing_since;  // nothing was delivered after that failure

@@ -12,6 +12,7 @@
 #include "core/trace/notes.h"
 #include "rules/runner/sink_budget.h"
 #include "rules/sink/real_path.h"
+#include "rules/sink/public_reason.h"
 
 namespace causeway::rules {
 namespace {
@@ -30,7 +31,8 @@ void note_attempt(const trace::Mark& mark, std::string_view sink, std::uint32_t 
     const std::string success =
         outcome.status == 0 ? "written" : "http " + std::to_string(outcome.status);
     steps.add(mark, trace::StepKind::kSinkAttempt, {trace::Branch::kSink, sink},
-              "attempt " + std::to_string(attempt) + ": " + (delivered ? success : outcome.reason),
+              "attempt " + std::to_string(attempt) + ": " +
+                  (delivered ? success : public_reason(outcome.reason)),
               delivered ? trace::Outcome::kOk : trace::Outcome::kFailed);
 }
 

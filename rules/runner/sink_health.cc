@@ -32,6 +32,7 @@ SinkHealth health_of(std::span<const SinkStatus> sets, MonoMs now) {
         health.oldest_age_ms = std::max(health.oldest_age_ms, set.oldest_age_ms);
         if (recent.failed != 0 && (health.last_error.empty() || ago < health.last_error_ago_ms)) {
             health.last_error = recent.last_error;
+            health.last_public_error = recent.last_public_error;
             health.last_error_ago_ms = ago;
         }
         const bool holds = holds_deliveries(set);

@@ -35,8 +35,9 @@ struct SinkHealth {
     std::uint64_t oldest_age_ms = 0;               // 0: nothing is owed
     BreakerState breaker = BreakerState::kClosed;  // the worst of those that hold something back
     std::uint64_t in_flight = 0;
-    std::uint64_t failed = 0;  // attempts, since this node started
-    std::string last_error;    // empty: there was none
+    std::uint64_t failed = 0;       // attempts, since this node started
+    std::string last_error;         // empty: there was none
+    std::string last_public_error;  // the same as rules/sink/public_reason.h tells it
     std::uint64_t last_error_ago_ms = 0;
     std::string problem;  // why the sink cannot be made as configured
     std::optional<IncomingHealth> incoming{};

@@ -3,12 +3,13 @@
 #include <utility>
 
 #include "core/queue/parking.h"
+#include "rules/sink/public_reason.h"
 
 namespace causeway::rules {
 namespace {
 
 std::string text_of(std::string_view sink, const EndDelivery& end) {
-    std::string text = end.reason;
+    std::string text = public_reason(end.reason);
     if (!end.detail.empty()) {
         text.append("; ").append(end.detail);
     }
@@ -50,8 +51,8 @@ void SinkLog::fails(std::string_view sink, const DeliveryOutcome& outcome) {
         return;
     }
     failing_.insert_or_assign(std::string(sink), Failure{now});
-    write_("sink " + std::string(sink) + ": nothing gets through, deliveries wait: " +
-           outcome.reason + (outcome.detail.empty() ? "" : "; " + outcome.detail) +
+    write_("sink " + std::string(sink) +
+           ": nothing gets through, deliveries wait: " + public_error(outcome) +
            (outcome.kind == OutcomeKind::kPermanent
                 ? "; what is still refused when others go in is given up"
                 : ""));

@@ -9,7 +9,7 @@
 namespace causeway::rules {
 namespace {
 
-constexpr std::size_t kWordsBytesMax = 160;  // of an answer's, in the log
+constexpr std::size_t kWordsBytesMax = 160;  // of an answer
 
 std::string_view trimmed(std::string_view text) {
     const auto blank = [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; };
@@ -53,6 +53,15 @@ std::string_view advice_on(std::uint32_t status) {
         default:
             return "";
     }
+}
+
+std::string remedy_for(const curl::Reply& reply, bool path_hidden) {
+    if (reply.status < 300 || reply.status > 399) {
+        return std::string(advice_on(reply.status));
+    }
+    const std::string to = curl::shown_url(reply.location, path_hidden);
+    return "; redirects are not followed: the sink's \"url\" must be the new one" +
+           (to.empty() ? "" : ", " + to);
 }
 
 }  // namespace
@@ -110,6 +119,10 @@ DeliveryOutcome classify_transport(curl::Fault fault, std::string_view why) {
     return with(OutcomeKind::kRetry, "transport: ");
 }
 
+std::string public_detail_of(const curl::Reply& reply, const std::string& url) {
+    return curl::shown_url(url, true) + remedy_for(reply, true);
+}
+
 std::string detail_of(const curl::Reply& reply, const std::string& url, bool url_secret) {
     std::string detail = curl::shown_url(url, url_secret);
     if (reply.status == 0) {
@@ -117,12 +130,7 @@ std::string detail_of(const curl::Reply& reply, const std::string& url, bool url
     }
     const std::string words = first_words(reply.body, kWordsBytesMax);
     detail += words.empty() ? " gave no reason" : " said \"" + words + "\"";
-    if (reply.status >= 300 && reply.status <= 399) {
-        const std::string to = curl::shown_url(reply.location, url_secret);
-        return detail + "; redirects are not followed: the sink's \"url\" must be the new one" +
-               (to.empty() ? "" : ", " + to);
-    }
-    return detail.append(advice_on(reply.status));
+    return detail + remedy_for(reply, url_secret);
 }
 
 std::string printable_reason(std::string_view text) {

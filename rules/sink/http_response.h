@@ -33,8 +33,11 @@ struct RetryClasses {
 // time that fails may do better later; a request that cannot be made never will.
 [[nodiscard]] DeliveryOutcome classify_transport(curl::Fault fault, std::string_view why);
 
-// DeliveryOutcome::detail of a request to `url` that was not taken. Of the URL and of where it was
-// redirected to it says what shown_url() does; `url_secret`: no path.
+// DeliveryOutcome::detail of a request to `url` that was not taken: its host, and what to do.
+[[nodiscard]] std::string public_detail_of(const curl::Reply& reply, const std::string& url);
+
+// DeliveryOutcome::private_detail of a request to `url` that was not taken. Of the URL and of where
+// it was redirected to it says what shown_url() does; `url_secret`: no path.
 [[nodiscard]] std::string detail_of(const curl::Reply& reply, const std::string& url,
                                     bool url_secret);
 

@@ -224,7 +224,8 @@ DeliveryOutcome HttpSink::Impl::outcome_of(const Transfer& transfer, curl::Reply
     outcome.status = reply.status;
     if (outcome.kind != OutcomeKind::kDelivered) {
         reply.body = without_secrets(std::move(reply.body), secrets_in(transfer.call, options));
-        outcome.detail =
+        outcome.detail = public_detail_of(reply, transfer.call.url);
+        outcome.private_detail =
             detail_of(reply, transfer.call.url, options.url.from != SecretSource::From::kText);
     }
     return outcome;

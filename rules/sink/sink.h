@@ -35,12 +35,14 @@ struct DeliveryOutcome {
         0;               // kRetry: the receiver wants nothing before that; 0: it did not say
     std::string reason;  // one printable line, at most kReasonBytesMax; empty: delivered
     // For the log, beside the reason, and as short: where it went, what was answered, what to do.
-    // Without a secret; may be empty.
+    // Without a secret or the receiver's words; may be empty.
     std::string detail{};
     std::uint32_t status = 0;  // of HTTP; 0: there was none
     bool certain = false;      // kPermanent: no change at the receiver can help
     bool over_quota = false;   // kRetry: the receiver takes less in a second
     bool doubtful = false;     // kPermanent: the answer does not say that the delivery is at fault
+    // For operators, in the place of `detail`: with the URL's path and the receiver's words.
+    std::string private_detail{};
 };
 inline constexpr std::size_t kReasonBytesMax = 200;
 

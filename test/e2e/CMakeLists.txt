@@ -105,6 +105,8 @@ causeway_e2e(live quick 30 2 THREADS)
 causeway_e2e(sessions_first quick 10 3 SCRIPT sessions test_lists_are_in_order_and_filters_combine
              test_kick_ban_and_why)
 causeway_e2e(device_cli quick 20 3 THREADS)
+causeway_e2e(edits quick 10 2)
+causeway_e2e(disclosure quick 5 2)
 causeway_e2e(init_first quick 10 3 SCRIPT init test_the_printed_commands_work test_a_log_gets_no_secret
              test_the_first_token_works_once_the_hub_is_ready test_the_package_has_what_init_writes)
 causeway_e2e(console_first quick 20 4 SCRIPT console ${downloads}/browser-first signing_in publish_and_subscribe)

@@ -101,7 +101,7 @@ def test_what_a_sink_gives_up_is_in_the_log():
         wait_until("all are told", lambda: all(lines(name) for name in hooks))
         for name, hook in hooks.items():
             assert len(lines(name)) == 1, lines(name)
-            assert f"http {name[1:]}" in lines(name)[0] and hook.url + "/in" in lines(name)[0], lines(name)
+            assert f"http {name[1:]}" in lines(name)[0] and hook.url + "/…" in lines(name)[0], lines(name)
         assert "do-not-tell" not in hub.log_text()
 
 

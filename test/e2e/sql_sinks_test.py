@@ -196,6 +196,16 @@ def test_a_bad_row_is_given_up_alone_and_comes_back():
         wait_until("the mended row", redriven, 60, 0.5)
 
 
+def test_the_log_lacks_the_value_that_the_server_quotes():
+    sql(f"CREATE TABLE quoted ({ID}, kind " + ("uuid)" if POSTGRES else "varchar(20) UNIQUE)"))
+    with hub_for(into("quoted", "payload.kind")) as hub:
+        publish(hub, [("plant/7/up", {"kind": "blood-type-ab"})] * 2)
+        await_sink(hub, "quoted", lambda said: "blood-type-ab" in (said["last_error"] or {}).get("error", ""))
+        hub.await_logged("sink quoted: ")
+        assert "blood-type-ab" not in hub.log_text()
+        hub.await_logged("row: error " + ("22P02" if POSTGRES else "1062"))
+
+
 def test_the_server_rounds_as_for_any_insert():
     columns = f"n integer, price numeric(5, 2), at {'timestamp' if POSTGRES else 'datetime'}(0), day date"
     sql(f"CREATE TABLE rounded ({ID}, {columns}); INSERT INTO rounded VALUES "
@@ -421,6 +431,7 @@ def test_tls_and_another_certificate():
         first, second = Certificates(PROGRAM, one), Certificates(PROGRAM, two)
         run("cert", "issue-server", "--name", "localhost", "--dir", first.dir, "--force")
         trusted = {"ca_file": first.ca}
+        trial(into("secure"), 0, "ok login")
         trial(secure(trusted), 1, "FAILED TLS")
         trial(secure({"verify": False}), 1, "FAILED TLS")
         if POSTGRES:
@@ -429,6 +440,7 @@ def test_tls_and_another_certificate():
         sql("CREATE USER dev7 IN ROLE causeway" if POSTGRES else
             "CREATE USER dev7 REQUIRE X509; GRANT INSERT, SELECT ON plant.* TO dev7")
         serve(first)
+        trial(into("secure"), 0, "ok TLS", "not verified")
         trial(secure(trusted, host="127.0.0.1"), 1, "FAILED TLS")
         trial(secure(trusted, host="127.0.0.1", verify_name=False), 0, "ok TLS")
         trial(secure({"ca_file": second.ca}, verify_name=False), 1, "FAILED TLS")

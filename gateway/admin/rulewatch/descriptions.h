@@ -115,7 +115,8 @@ Answer:
 - `delivered`, `dead_lettered`: The deliveries that succeeded, and those that were given up,
   including the parked ones. These counts survive restarts.
 - `failed`, `last_error`: The attempts that failed since each node started, and the newest one with
-  `at_ms`, `node` and `error`, or `null`.
+  `at_ms`, `node` and `error`, or `null`. Only operators and admins with the area `rules` see the
+  paths of URLs and what the receiver has said of a message.
 - `incoming`: Only a bridge with `in` maps has it. Its `state` is `connected`, `connecting` or
   `idle`, and `node` holds the connection. `taken`, `dropped` and `returned` count messages since
   each node started. `sessions_lost` counts how often the other broker had forgotten the bridge.

@@ -131,8 +131,10 @@ void RuleWatch::Parts::answer_failures(api::Call& call) const {
 void RuleWatch::Parts::show_sinks(api::Call& call) {
     questions->ask_all("sinks", "",
                        [this, id = call.names.empty() ? "" : call.names[0],
+                        for_operator = access::may_see_rule_files(call.who),
                         to = std::move(call.responder)](const AllSay& said) mutable {
-                           const Json whole = whole_sinks(said, node->sets(), *documents);
+                           const Json whole =
+                               whole_sinks(said, node->sets(), *documents, for_operator);
                            to.respond(id.empty() ? api::ok(whole) : one_sink(id, whole));
                        });
 }

@@ -64,7 +64,8 @@ void put_health(const rules::SinkHealth& health, std::uint64_t wall_ms, Json& si
     }
     if (!health.last_error.empty()) {
         sink["last_error"] = {{"at_ms", wall_ms - health.last_error_ago_ms},
-                              {"error", health.last_error}};
+                              {"error", health.last_error},
+                              {"public_error", health.last_public_error}};
     }
 }
 
@@ -112,6 +113,20 @@ void add_part(const std::string& node, const Json& part, Json& sink) {
     if (error.is_object() && (last.is_null() || last["at_ms"] < error["at_ms"])) {
         last = std::move(error);
         last["node"] = node;
+    }
+}
+
+// Effect: drops "public_error", which was only for this choice.
+void choose_texts(bool for_operator, Json& sink) {
+    if (Json& last = sink["last_error"]; last.is_object()) {
+        if (!for_operator) {  // A node before version 1.23 has no such text.
+            last["error"] = last.value("public_error", "an operator can see why");
+        }
+        last.erase("public_error");
+    }
+    const std::string without_path = curl::shown_url(sink.value("target", ""), true);
+    if (!for_operator && !without_path.empty()) {
+        sink["target"] = without_path;
     }
 }
 
@@ -164,7 +179,7 @@ Json own_sinks(std::span<const rules::SinkConfig> configs,
 }
 
 Json whole_sinks(const std::vector<api::NodeSays>& said, std::span<const GroupId> sets,
-                 const control::Documents& documents) {
+                 const control::Documents& documents, bool for_operator) {
     std::map<std::string, Json> sinks;
     std::set<Json> led;
     Json whole{{"sinks", Json::array()},
@@ -189,6 +204,7 @@ Json whole_sinks(const std::vector<api::NodeSays>& said, std::span<const GroupId
     for (auto& [id, sink] : sinks) {
         const bool paused = !sink["paused"].is_null();  // so every sink has the member
         if (paused || !sink.value("kind", "").empty() || sink["backlog"] != 0) {
+            choose_texts(for_operator, sink);
             whole["sinks"].push_back(std::move(sink));
         }
     }

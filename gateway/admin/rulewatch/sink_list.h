@@ -21,8 +21,10 @@ using api::Json;
                              std::span<const QueueStatus> outboxes, std::uint64_t wall_ms);
 
 // Each node says {"sinks": own_sinks(), "leads": [sets]}. A sink that no rule file has any more is
-// listed while it is owed something, or is paused by one of the `documents`.
+// listed while it is owed something, or is paused by one of the `documents`. Only
+// `for_operator` has the paths of URLs and what receivers have said of messages.
 [[nodiscard]] Json whole_sinks(const std::vector<api::NodeSays>& said,
-                               std::span<const GroupId> sets, const control::Documents& documents);
+                               std::span<const GroupId> sets, const control::Documents& documents,
+                               bool for_operator = false);
 
 }  // namespace causeway::rulewatch

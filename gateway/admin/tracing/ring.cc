@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/message/topic.h"
+#include "rules/sink/public_reason.h"
 
 namespace causeway::tracing {
 namespace {
@@ -17,6 +18,18 @@ constexpr std::ptrdiff_t kLastStepsKept = 64;
 std::size_t text_bytes(const trace::Step& step) {
     return step.subject.size() + step.detail.size() + step.topic.size() +
            step.wanted.size() * sizeof(std::uint64_t);
+}
+
+// The step of a delivery that was given up has "WHERE IT WENT: REASON", with the sink's whole
+// reason.
+void hide_what_receivers_said(trace::Step& step) {
+    if (step.kind != trace::StepKind::kDeadLettered && step.kind != trace::StepKind::kDropped) {
+        return;
+    }
+    if (const std::size_t colon = step.detail.find(": "); colon != std::string::npos) {
+        step.detail =
+            step.detail.substr(0, colon + 2) + rules::public_reason(step.detail.substr(colon + 2));
+    }
 }
 
 // The ids of `filter` are sorted.
@@ -66,6 +79,7 @@ Ring::Ring(const Options& options, std::uint64_t random, std::function<Instant()
       started_us_(clock_().steady_us) {}
 
 void Ring::record(trace::Step step) {
+    hide_what_receivers_said(step);
     const std::lock_guard lock(mutex_);
     const std::uint64_t number = ++counts_.steps;
     counts_.messages += step.kind == trace::StepKind::kReceived ? 1 : 0;

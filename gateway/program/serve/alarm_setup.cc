@@ -19,10 +19,9 @@ std::vector<alarms::SinkState> sink_states(const Sinks& own,
         if (!sink.configured && sink.oldest_age_ms != 0) {
             trouble = "the rules have no such sink, or it cannot be made";
         } else if (sink.failing) {
-            // The URL and the receiver's words follow, which are not for all who may see alarms.
-            trouble = sink.last_error.empty()
-                          ? "the log says why"
-                          : sink.last_error.substr(0, sink.last_error.find("; "));
+            // The receiver's address follows, which is not for all who may see alarms.
+            const std::string& error = sink.last_public_error;
+            trouble = error.empty() ? "the log says why" : error.substr(0, error.find("; "));
             if (sink.given_up_percent != 0) {
                 trouble += "; " + std::to_string(sink.given_up_percent) + " % were given up lately";
             }

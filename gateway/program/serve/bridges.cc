@@ -266,7 +266,7 @@ void Bridges::add_health(std::vector<rules::SinkHealth>& sinks, MonoMs now) cons
         const bool newer = sink->last_error.empty() || (status.failing_since && !sink->failing) ||
                            ago(status.last_error_at) < sink->last_error_ago_ms;
         if (!status.last_error.empty() && newer) {
-            sink->last_error = status.last_error;
+            sink->last_error = sink->last_public_error = status.last_error;
             sink->last_error_ago_ms = ago(status.last_error_at);
         }
         if (status.failing_since) {

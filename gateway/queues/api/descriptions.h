@@ -202,8 +202,9 @@ not set. The messages stay. You can send back what a GET gave you.
     PUT /v1/queues/jobs {"max_receive_count": 5, "dead_letter": "failed", "retry_s": [1, 10, 60]}
 
 An endpoint in `push` or `check` is an object such as `{"url": "…"}`. Its secret, the values of its
-headers and the query of its URL read as `(hidden)`. They stay as they are if you send that back
-with the same URL. The `DeduplicationScope` of SQS holds only for sends by that protocol.
+headers and the query of its URL read as `(hidden)`, and so does the URL's path unless an operator
+or admin asks. They stay as they are if you send that back with the same URL. The
+`DeduplicationScope` of SQS holds only for sends by that protocol.
 
 Request:
 - `?allow_similar`: If true, a new name may differ from an existing one only in case.

@@ -37,7 +37,9 @@ bool is_declared(const QueueRequest& request) {
 }
 
 Json definition_json(const QueueRequest& request, const queues::Definition& definition) {
-    Json json = settings_json(definition);
+    const bool operates = request.who.role >= access::Role::kOperator &&
+                          has_queue_right(request.who, request.queue, {}, queues::kMayManage);
+    Json json = settings_json(definition, operates ? UrlPath::kShown : UrlPath::kHidden);
     json["name"] = request.queue;
     json["revision"] = definition.revision.number;
     json["declared"] = is_declared(request) ? Json(kDeclaredSettings) : Json::array();

@@ -18,10 +18,13 @@ constexpr std::array kQueueRights = {queues::kMaySend, queues::kMayReceive, queu
 constexpr std::size_t kSettingBytesMax = 4'096;
 constexpr std::size_t kSettingEntriesMax = 256;
 
-// A query often holds a key.
-std::string shown_url(const std::string& url) {
-    const std::size_t mark = url.find('?');
-    return mark == std::string::npos ? url : url.substr(0, mark + 1).append(kHiddenSecret);
+// A query often holds a key, and so does the path of a webhook.
+std::string shown_url(const std::string& url, UrlPath path) {
+    const std::size_t mark =
+        path == UrlPath::kShown ? url.find('?') : url.find_first_of("/?#", url.find('/') + 2);
+    return mark == std::string::npos || url.substr(mark) == "/"
+               ? url
+               : url.substr(0, mark + 1).append(kHiddenSecret);
 }
 
 bool has_control(std::string_view text) {
@@ -103,7 +106,9 @@ queues::Endpoint read_endpoint(JsonFields& fields, const std::optional<queues::E
     queues::Endpoint endpoint;
     endpoint.url = fields.text("url", kSettingBytesMax);
     queues::Endpoint known;
-    if (held && (endpoint.url == held->url || endpoint.url == shown_url(held->url))) {
+    if (held &&
+        (endpoint.url == held->url || endpoint.url == shown_url(held->url, UrlPath::kShown) ||
+         endpoint.url == shown_url(held->url, UrlPath::kHidden))) {
         known = *held;
         endpoint.url = known.url;
     } else if (!is_endpoint_url(endpoint.url) || endpoint.url.ends_with(kHiddenSecret)) {
@@ -138,8 +143,8 @@ queues::Endpoint read_endpoint(JsonFields& fields, const std::optional<queues::E
     return endpoint;
 }
 
-Json endpoint_json(const queues::Endpoint& endpoint) {
-    Json json{{"url", shown_url(endpoint.url)},
+Json endpoint_json(const queues::Endpoint& endpoint, UrlPath path) {
+    Json json{{"url", shown_url(endpoint.url, path)},
               {"format", endpoint.format},
               {"timeout_s", endpoint.timeout_s},
               {"max_in_flight", endpoint.max_in_flight}};
@@ -220,12 +225,12 @@ void read_settings(JsonFields& body, const queues::Document& held, queues::Defin
     body.only_of(keys);
 }
 
-Json settings_json(queues::Definition definition) {
+Json settings_json(queues::Definition definition, UrlPath path) {
     const queues::Document& document = definition.document;
     Json json = ownership_json(document);
     json.update(json_of_table(table_of(definition)));
-    json["push"] = document.push ? endpoint_json(*document.push) : Json();
-    json["check"] = document.check ? endpoint_json(*document.check) : Json();
+    json["push"] = document.push ? endpoint_json(*document.push, path) : Json();
+    json["check"] = document.check ? endpoint_json(*document.check, path) : Json();
     if (document.check) {
         json["check"].erase("format");
         json["check"].erase("max_in_flight");

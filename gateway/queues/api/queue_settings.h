@@ -2,6 +2,7 @@
 // this module. Pure; any thread.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string_view>
 
@@ -11,17 +12,20 @@
 
 namespace causeway::api {
 
+// Only operators see the path of an endpoint's URL.
+enum class UrlPath : std::uint8_t { kHidden, kShown };
+
 // Effect: `wanted` gets the settings that `body` names. Hidden secrets are taken from `held`. The
 // other members of a queue's description are ignored.
 void read_settings(JsonFields& body, const queues::Document& held, queues::Definition& wanted);
 // The JSON leaves out secrets.
-[[nodiscard]] Json settings_json(queues::Definition definition);
+[[nodiscard]] Json settings_json(queues::Definition definition, UrlPath path = UrlPath::kHidden);
 
 // The keys of an endpoint in `fields`, which may have others. Hidden secrets are taken from `held`.
 [[nodiscard]] queues::Endpoint read_endpoint(JsonFields& fields,
                                              const std::optional<queues::Endpoint>& held);
 // The JSON leaves out secrets.
-[[nodiscard]] Json endpoint_json(const queues::Endpoint& endpoint);
+[[nodiscard]] Json endpoint_json(const queues::Endpoint& endpoint, UrlPath path);
 
 // Effect: `document` gets the "owner", "rights", "description" and "labels" that `body` names.
 void read_ownership(JsonFields& body, queues::Document& document);

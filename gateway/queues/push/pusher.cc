@@ -188,7 +188,7 @@ void Pusher::define(const mq::QueueView& part, bool checks,
     } else if (*to != errand->endpoint) {
         errand->endpoint = *to;
         errand->subject = "queue " + part.name + (checks ? ": check-back at " : ": push to ") +
-                          curl::shown_url(to->url);
+                          curl::shown_url(to->url, true);
         errand->pace = {};
     }
     advance(errand);

@@ -164,6 +164,11 @@ private:
         // The server gives up waiting when the hub does, or sessions would pile up behind a lock.
         const std::string seconds = std::to_string(options_.timeout_ms / 1'000 + 1);
         std::optional<SqlFault> fault = log_in(host, deadline);
+        // Like PostgreSQL's sslmode=prefer, for a server that has only older versions of TLS.
+        if (fault && !options_.tls.on && fault->reason.starts_with("tls: ")) {
+            prefers_tls_ = false;
+            fault = log_in(host, deadline);
+        }
         if (fault || (fault = execute(kMysqlSession + (", lock_wait_timeout = " + seconds) +
                                           ", innodb_lock_wait_timeout = " + seconds,
                                       deadline))) {
@@ -230,12 +235,16 @@ private:
             "mysql_native_password,caching_sha2_password,sha256_password,client_ed25519,parsec";
         set(MARIADB_OPT_RESTRICTED_AUTH,
             (logins + (tls.on && tls.verify ? ",mysql_clear_password" : "")).c_str());
-        if (!tls.on) {
+        if (!tls.on && !prefers_tls_) {
             return;
         }
+        // Despite its name, this only asks for TLS if the server offers it. log_in() enforces it.
         set(MYSQL_OPT_SSL_ENFORCE, &yes);
         set(MARIADB_OPT_TLS_VERSION, "TLSv1.2,TLSv1.3");
-        if (tls.verify) {
+        if (!tls.on || !tls.verify) {
+            const my_bool verifies = 0;  // From version 3.4 on, the library's default is 1.
+            set(MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &verifies);
+        } else {
             const my_bool name = verifies_name() ? 1 : 0;  // A CA alone has the chain checked.
             set(MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &name);
             set(MYSQL_OPT_SSL_CA,
@@ -340,6 +349,7 @@ private:
     std::unique_ptr<MYSQL_STMT, decltype(&mysql_stmt_close)> statement_{nullptr, mysql_stmt_close};
     std::string prepared_;
     unsigned last_error_ = 0;
+    bool prefers_tls_ = true;  // without the key "tls"
     bool read_only_ = false;
     std::size_t packet_bytes_max_ = std::size_t{1} << 20U;
 };

@@ -71,11 +71,11 @@ std::string connection_string(const DestinationOptions& options,
         {"application_name", "causeway " + options.sink},
         {"gssencmode", "disable"},
         {"target_session_attrs", "read-write"},  // the first of the addresses that is no standby
-        {"sslmode", !tls.on                        ? "disable"
+        {"sslmode", !tls.on                        ? "prefer"
                     : !tls.verify                  ? "require"
                     : settings.flag("verify_name") ? "verify-full"
                                                    : "verify-ca"},
-        {"sslrootcert", file(tls.verify ? authorities : "")},
+        {"sslrootcert", file(tls.on && tls.verify ? authorities : "")},
         {"sslcrl", file("")},
         {"sslcert", file(tls.cert_file)},
         {"sslkey", file(tls.key_file)},

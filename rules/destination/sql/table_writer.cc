@@ -125,9 +125,9 @@ public:
             return {failed_step(fault->reason.starts_with("tls: ") ? "TLS" : "login", *fault)};
         }
         std::vector<TrialStep> steps;
-        if (options_.tls.on) {
-            steps.push_back(
-                {"TLS", true, greeting_.cipher + (options_.tls.verify ? "" : ", not verified")});
+        if (!greeting_.cipher.empty()) {
+            const bool verified = options_.tls.on && options_.tls.verify;
+            steps.push_back({"TLS", true, greeting_.cipher + (verified ? "" : ", not verified")});
         }
         steps.push_back({"login", true,
                          options_.settings.text("user") + " at " + greeting_.server +

@@ -112,7 +112,7 @@ DeliveryOutcome retry_of(const curl::Reply& reply, std::string_view words) {
         outcome.detail = R"(check that "url" is the server's API, with the right scheme and port)";
     } else {
         outcome.detail = R"(redirects are not followed: "url" must be that of )" +
-                         curl::shown_url(reply.location);
+                         curl::shown_url(reply.location, true);
     }
     outcome.kind = OutcomeKind::kRetry;
     outcome.reason = concat("http ", reply.status, words.empty() ? "" : ": ",

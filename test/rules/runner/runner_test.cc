@@ -239,7 +239,7 @@ TEST_F(RunnerTest, WhatASinkGivesUpIsInTheLog) {
     outbox.add("hook", 1, "", request);
     EXPECT_TRUE(until([&] { return lines.size() == 1; }));
     EXPECT_EQ(lines[0], "sink hook: gave up a delivery: http 403; " + server.url() +
-                            "/ said \"bad token\"; check the sink's credentials: \"headers\", "
+                            "/; check the sink's credentials: \"headers\", "
                             "\"signature\", \"tls\"; now in the queue lost");
     outbox.add("down", 1, "", request);
     EXPECT_TRUE(until([&] { return lines.size() == 2; }));

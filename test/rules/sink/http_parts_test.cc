@@ -12,6 +12,7 @@
 #include "rules/sink/http_secrets.h"
 #include "rules/sink/http_sink.h"
 #include "rules/sink/http_target.h"
+#include "rules/sink/public_reason.h"
 #include "rules/sink/secret.h"
 
 namespace causeway::rules {
@@ -112,6 +113,17 @@ TEST(Classify, Transport) {
     EXPECT_EQ(classify_transport(curl::Fault::kTransport, "a\nb\xFF").reason, "transport: a?b?");
     EXPECT_EQ(classify_transport(curl::Fault::kTransport, std::string(999, 'x')).reason.size(),
               kReasonBytesMax);
+}
+
+TEST(PublicReason, LacksWhatAReceiverSaysOfTheMessage) {
+    EXPECT_EQ(public_reason("row: no integer: \"x\" (22P02)"), "row: error 22P02");
+    EXPECT_EQ(public_reason("row: no integer (a payload)"), "row: not accepted");
+    EXPECT_EQ(public_reason("point: unable to parse 'm v=x' (1)"), "point: not accepted");
+    EXPECT_EQ(public_reason("given up after 3 attempts: http 500: x"),
+              "given up after 3 attempts: http 500");
+    for (const char* whole : {"http 400", "too old", "connect: refused", "table: no t (42P01)"}) {
+        EXPECT_EQ(public_reason(whole), whole);
+    }
 }
 
 TEST(DetailOf, SaysWhereWhatAndWhatToDo) {

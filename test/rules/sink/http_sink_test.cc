@@ -148,14 +148,15 @@ TEST_F(HttpSinkTest, ARefusalSaysWhereWithoutSecrets) {
     const auto sink = make(server.url() + "/v1/0123456789abcdefghij?key=secret");
     const DeliveryOutcome outcome = deliver(*sink, {"POST", "/hot", {}, "{}"});
     EXPECT_EQ(outcome.reason, "http 401");
-    EXPECT_TRUE(outcome.detail.starts_with(
+    EXPECT_TRUE(outcome.private_detail.starts_with(
         server.url() + "/v1/…/hot said \"not for POST /v1/…/hot?… HTTP/1.1\"; check "))
-        << outcome.detail;
+        << outcome.private_detail;
+    EXPECT_TRUE(outcome.detail.starts_with(server.url() + "/…; check ")) << outcome.detail;
     ASSERT_EQ(setenv("CAUSEWAY_TEST_URL", (server.url() + "/secret").c_str(), 1), 0);
     const auto hidden = make("CAUSEWAY_TEST_URL", [](HttpSinkOptions& options) {
         options.url.from = SecretSource::From::kEnv;
     });
-    EXPECT_TRUE(deliver(*hidden).detail.starts_with(server.url() + "/… said ")) << outcome.detail;
+    EXPECT_TRUE(deliver(*hidden).private_detail.starts_with(server.url() + "/… said "));
 }
 
 TEST_F(HttpSinkTest, ConnectionRefusedIsRetried) {

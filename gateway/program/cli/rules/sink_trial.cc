@@ -176,7 +176,7 @@ Steps of_http(const rules::SinkConfig& config, const rules::Output* sample,
         const bool passed = outcome.kind == rules::OutcomeKind::kDelivered;
         steps.push_back({"request", passed,
                          passed ? "http " + std::to_string(outcome.status)
-                                : outcome.reason + "; " + outcome.detail});
+                                : outcome.reason + "; " + outcome.private_detail});
         loop.stop();
     });
     loop.run();
