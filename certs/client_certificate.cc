@@ -22,44 +22,33 @@ namespace {
 // That a thread can find again. It forgets all at the limit, which costs one more of each.
 constexpr std::size_t kLineagesMax = 1'024;
 
-CertificatePtr held(X509* certificate) {
-    CW_CHECK(X509_up_ref(certificate) == 1);
-    return CertificatePtr(certificate);
-}
-
 void append_part(const unsigned char* bytes, std::size_t size, std::string& key) {
     key.append(std::to_string(size)).append(":").append(bytes, bytes + size);
 }
 
-void append_fingerprint(const X509* certificate, std::string& key) {
-    const Fingerprint fingerprint = fingerprint_of(certificate);
-    append_part(fingerprint.data(), fingerprint.size(), key);
-}
-
 // Equal for two certificates only if the question who has issued them has the same answer for both.
-std::string lineage_key(X509* leaf, const STACK_OF(X509) * chain, SslContext* made_by) {
-    std::string key = std::to_string(reinterpret_cast<std::uintptr_t>(made_by)) + " " +
-                      std::to_string(X509_get_signature_nid(leaf)) +
-                      (chain == nullptr ? " resumed " : " verified ");
+std::string lineage_key(X509* leaf, const Issuers& above, std::uint64_t context_id) {
+    std::string key = std::to_string(context_id) + " ";
     const unsigned char* issuer = nullptr;
     std::size_t issuer_size = 0;
     CW_CHECK(X509_NAME_get0_der(X509_get_issuer_name(leaf), &issuer, &issuer_size) == 1);
     append_part(issuer, issuer_size, key);
-    if (const int at = X509_get_ext_by_NID(leaf, NID_authority_key_identifier, -1); at >= 0) {
-        const ASN1_OCTET_STRING* id = X509_EXTENSION_get_data(X509_get_ext(leaf, at));
+    if (const ASN1_OCTET_STRING* id = X509_get0_authority_key_id(leaf)) {
         append_part(ASN1_STRING_get0_data(id), static_cast<std::size_t>(ASN1_STRING_length(id)),
                     key);
     }
     key += '/';
-    for (int i = 1; i < sk_X509_num(chain); ++i) {
-        append_fingerprint(sk_X509_value(chain, i), key);
-    }
-    if (chain == nullptr && X509_get0_authority_key_id(leaf) == nullptr) {
-        const ContextExtra* extra = extra_of(made_by);
-        const X509* signer = extra == nullptr ? nullptr : trusted_issuer_of(*extra, leaf);
-        append_fingerprint(signer != nullptr ? signer : leaf, key);
+    for (const CertificatePtr& one : above) {
+        const Fingerprint fingerprint = fingerprint_of(one.get());
+        append_part(fingerprint.data(), fingerprint.size(), key);
     }
     return key;
+}
+
+// A CA's certificate may be made anew, or be signed by another CA too.
+bool is_same_authority(const X509* one, const X509* other) {
+    return X509_subject_name_cmp(one, other) == 0 &&
+           ASN1_STRING_cmp(X509_get0_pubkey_bitstr(one), X509_get0_pubkey_bitstr(other)) == 0;
 }
 
 }  // namespace
@@ -71,27 +60,25 @@ struct ClientCertificate::Lineage {
         if (known.size() >= kLineagesMax) {
             known.clear();
         }
-        std::weak_ptr<const Lineage>& place = known[lineage_key(leaf, chain, made_by)];
+        const ContextExtra* extra = extra_of(made_by);
+        CW_CHECK(extra != nullptr);
+        Issuers above =
+            chain != nullptr ? issuers_in(chain) : issuers_of(*extra, leaf).value_or(Issuers());
+        std::weak_ptr<const Lineage>& place = known[lineage_key(leaf, above, extra->id)];
         if (auto found = place.lock()) {
             return found;
         }
         auto made = std::make_shared<Lineage>();
-        CW_CHECK(SSL_CTX_up_ref(made_by) == 1);
-        made->context.reset(made_by);
+        made->context_id = extra->id;
         made->sibling = held(leaf);
-        for (int i = 1; i < sk_X509_num(chain); ++i) {
-            made->above.push_back(held(sk_X509_value(chain, i)));
-        }
-        made->resumed = chain == nullptr;
+        made->above = std::move(above);
         place = made;
         return made;
     }
 
-    // Of the handshake. Held, so that no later one can have its address.
-    std::unique_ptr<SSL_CTX, Freer<SSL_CTX_free>> context;
-    CertificatePtr sibling;  // The first one that came. It is only asked who has issued it.
-    std::vector<CertificatePtr> above;  // As they were verified.
-    bool resumed = false;               // Those above are not known.
+    std::uint64_t context_id = 0;  // of the handshake
+    CertificatePtr sibling;        // The first one that came. It is only asked who has issued it.
+    Issuers above;
 };
 
 void ClientCertificate::FreeSerial::operator()(asn1_string_st* serial) const {
@@ -108,28 +95,25 @@ ClientCertificate::ClientCertificate(x509_st* leaf, const stack_st_X509* chain, 
 }
 
 bool ClientCertificate::trusted_by(SslContext* context) const {
-    if (lineage_->context.get() == context || SSL_CTX_get_verify_mode(context) == SSL_VERIFY_NONE) {
+    const ContextExtra* extra = extra_of(context);
+    CW_CHECK(extra != nullptr);
+    if (lineage_->context_id == extra->id || SSL_CTX_get_verify_mode(context) == SSL_VERIFY_NONE) {
         return true;
     }
-    const ContextExtra* extra = extra_of(context);
-    if (extra == nullptr || revoked(extra->crls, lineage_->sibling.get(), serial_.get())) {
-        return false;
+    const Issuers& above = lineage_->above;
+    for (std::size_t i = 0; i < above.size(); ++i) {
+        X509* below = i == 0 ? lineage_->sibling.get() : above[i - 1].get();
+        if (find_revocation(extra->lists, below, above[i].get(),
+                            i == 0 ? serial_.get() : nullptr) != nullptr) {
+            return false;
+        }
     }
-    if (lineage_->resumed) {
-        return trusted_issuer_of(*extra, lineage_->sibling.get()) != nullptr;
-    }
-    const std::vector<CertificatePtr>& above = lineage_->above;
-    const auto is_revoked = [&](const CertificatePtr& one) {
-        return revoked(extra->crls, one.get());
-    };
-    const auto is_in_chain = [&](const Trusted& authority) {
+    return std::ranges::any_of(extra->trusted, [&](const Trusted& authority) {
         return authority.fingerprint == fingerprint_ ||
-               std::any_of(above.begin(), above.end(), [&](const CertificatePtr& one) {
-                   return X509_cmp(authority.certificate.get(), one.get()) == 0;
+               std::ranges::any_of(above, [&](const CertificatePtr& one) {
+                   return is_same_authority(authority.certificate.get(), one.get());
                });
-    };
-    return std::none_of(above.begin(), above.end(), is_revoked) &&
-           std::any_of(extra->trusted.begin(), extra->trusted.end(), is_in_chain);
+    });
 }
 
 bool ClientCertificate::expired() const {

@@ -20,8 +20,8 @@ public:
 
     // Whether a server context would accept the certificate: its chain has a trusted CA and nothing
     // revoked. Dates are not checked again, and signatures only where nothing else tells the
-    // issuer. A resumed TLS session has lost its intermediates, so a trusted CA must have issued
-    // its certificate directly. Always true for the context of the handshake. About 1 us.
+    // issuer. A resumed TLS session has the chain that its context knows for that issuer. Always
+    // true for the context of the handshake. About 1 us.
     [[nodiscard]] bool trusted_by(SslContext* context) const;
     // The certificate's notAfter, in seconds since 1970. After TLS resumption it may be past.
     [[nodiscard]] std::uint64_t end_s() const { return end_s_; }

@@ -131,11 +131,13 @@ int choose_key_or_certificates(SSL* ssl, void* extra) {
     return choose_certificates(ssl, extra);
 }
 
-Result<> verify_clients(SSL_CTX* context, const ServerTlsConfig& config) {
+Result<> verify_clients(SSL_CTX* context, const ServerTlsConfig& config,
+                        const Revocations& revocations) {
     if (config.client_ca.empty()) {
         return fail("to verify client certificates, name the CA file that signed them");
     }
-    if (auto trusted = trust(context, {config.client_ca, config.crls, config.crl_required, true});
+    if (auto trusted = trust(context, {config.client_ca, revocations.in_force(config.crls),
+                                       config.crl_required, true});
         !trusted) {
         return trusted;
     }
@@ -146,6 +148,15 @@ Result<> verify_clients(SSL_CTX* context, const ServerTlsConfig& config) {
 }
 
 }  // namespace
+
+std::span<const std::string> list_files_of(const ServerTlsConfig& config) {
+    const bool verifies = config.verify != Verify::kNone && !config.client_ca.empty();
+    return std::span(config.crls).first(verifies ? config.crls.size() : 0);
+}
+
+std::span<const std::string> list_files_of(const PeerTlsConfig& config) {
+    return {&config.crl, config.crl.empty() ? 0U : 1U};
+}
 
 std::vector<CertificateFiles> own_files(const ServerTlsConfig& config) {
     if (config.certificate.empty() && config.psk && config.more.empty()) {
@@ -158,11 +169,18 @@ std::vector<CertificateFiles> own_files(const ServerTlsConfig& config) {
 
 Result<std::shared_ptr<SslContext>> make_server_context(const ServerTlsConfig& config) {
     const auto shown = read_shown(own_files(config), config.ended_too, {});
-    return shown ? make_server_context(config, *shown) : tl::unexpected(shown.error());
+    if (!shown) {
+        return tl::unexpected(shown.error());
+    }
+    Revocations revocations;
+    return revocations.load(list_files_of(config), config.client_ca).and_then([&] {
+        return make_server_context(config, *shown, revocations);
+    });
 }
 
 Result<std::shared_ptr<SslContext>> make_server_context(const ServerTlsConfig& config,
-                                                        const Shown& shown) {
+                                                        const Shown& shown,
+                                                        const Revocations& revocations) {
     auto context = new_context(
         config.min_version == TlsVersion::kDtls12 ? DTLS_server_method() : TLS_server_method(),
         config.min_version);
@@ -178,7 +196,7 @@ Result<std::shared_ptr<SslContext>> make_server_context(const ServerTlsConfig& c
         }
     }
     if (made && config.verify != Verify::kNone) {
-        made = verify_clients(raw, config);
+        made = verify_clients(raw, config, revocations);
     }
     if (!made) {
         return tl::unexpected(made.error());
@@ -192,7 +210,8 @@ Result<std::shared_ptr<SslContext>> make_server_context(const ServerTlsConfig& c
 
 namespace {
 
-Result<Context> client_context(const ClientTlsConfig& config, const Shown& shown) {
+Result<Context> client_context(const ClientTlsConfig& config, const Shown& shown,
+                               const Revocations& revocations) {
     auto context = new_context(TLS_client_method(), config.min_version);
     if (!context) {
         return context;
@@ -204,7 +223,7 @@ Result<Context> client_context(const ClientTlsConfig& config, const Shown& shown
         }
     }
     if (!config.ca.empty()) {
-        if (auto trusted = trust(raw, {config.ca, config.crls}); !trusted) {
+        if (auto trusted = trust(raw, {config.ca, revocations.in_force(config.crls)}); !trusted) {
             return tl::unexpected(trusted.error());
         }
     } else if (SSL_CTX_set_default_verify_paths(raw) != 1) {
@@ -225,7 +244,12 @@ Result<std::shared_ptr<SslContext>> make_client_context(const ClientTlsConfig& c
         files.push_back({config.certificate, config.private_key});
     }
     const auto shown = read_shown(files, config.ended_too, {});
-    return shown ? client_context(config, *shown) : tl::unexpected(shown.error());
+    if (!shown) {
+        return tl::unexpected(shown.error());
+    }
+    Revocations revocations;
+    const auto loaded = config.ca.empty() ? Result<>() : revocations.load(config.crls, config.ca);
+    return loaded.and_then([&] { return client_context(config, *shown, revocations); });
 }
 
 Result<Shown> read_shown(const PeerTlsConfig& config, const Shown& before) {
@@ -239,10 +263,17 @@ Result<Shown> read_shown(const PeerTlsConfig& config, const Shown& before) {
 
 Result<PeerContexts> make_peer_contexts(const PeerTlsConfig& config) {
     const auto shown = read_shown(config, {});
-    return shown ? make_peer_contexts(config, *shown) : tl::unexpected(shown.error());
+    if (!shown) {
+        return tl::unexpected(shown.error());
+    }
+    Revocations revocations;
+    return revocations.load(list_files_of(config), config.ca).and_then([&] {
+        return make_peer_contexts(config, *shown, revocations);
+    });
 }
 
-Result<PeerContexts> make_peer_contexts(const PeerTlsConfig& config, const Shown& shown) {
+Result<PeerContexts> make_peer_contexts(const PeerTlsConfig& config, const Shown& shown,
+                                        const Revocations& revocations) {
     ServerTlsConfig server{config.certificate, config.private_key, config.ca, Verify::kRequired,
                            TlsVersion::kTls13};
     if (!config.crl.empty()) {
@@ -250,11 +281,11 @@ Result<PeerContexts> make_peer_contexts(const PeerTlsConfig& config, const Shown
     }
     ClientTlsConfig client{config.ca, config.certificate, config.private_key, TlsVersion::kTls13};
     client.crls = server.crls;
-    auto accepting = make_server_context(server, shown);
+    auto accepting = make_server_context(server, shown, revocations);
     if (!accepting) {
         return tl::unexpected(accepting.error());
     }
-    auto dialing = client_context(client, shown);
+    auto dialing = client_context(client, shown, revocations);
     if (!dialing) {
         return tl::unexpected(dialing.error());
     }

@@ -261,33 +261,33 @@ Lines lists_in_folder_of(const std::string& ca) {
     return {found.begin(), found.end()};
 }
 
-bool is_of_a_trusted_ca(X509_CRL* list, const ContextExtra& extra) {
-    return std::any_of(extra.trusted.begin(), extra.trusted.end(), [&](const Trusted& one) {
-        return X509_NAME_cmp(X509_CRL_get_issuer(list),
-                             X509_get_subject_name(one.certificate.get())) == 0 &&
-               X509_CRL_verify(list, X509_get0_pubkey(one.certificate.get())) == 1;
-    });
+// Whether a trusted CA has signed the list, and no list in force is newer or names all that it
+// does.
+bool is_missed(std::string der, const ContextExtra& extra) {
+    const auto is_it = [&](const ListInForce& one) { return one.list->der() == der; };
+    const auto list =
+        std::ranges::any_of(extra.lists, is_it) ? nullptr : RevocationList::parse(std::move(der));
+    const auto signed_it = [&](const Trusted& one) {
+        return list->is_signed_by(one.certificate.get());
+    };
+    const auto covers_it = [&](const ListInForce& one) {
+        return X509_NAME_cmp(one.list->issuer(), list->issuer()) == 0 &&
+               ((!one.list->is_delta() && one.list->made_s() > list->made_s()) ||
+                one.list->includes(*list));
+    };
+    return list != nullptr && std::ranges::any_of(extra.trusted, signed_it) &&
+           std::ranges::none_of(extra.lists, covers_it);
 }
 
-// Whether a list in force is of the same CA, and is newer or names all that this one does.
-bool is_covered(X509_CRL* list, const ContextExtra& extra) {
-    return std::any_of(extra.crls.begin(), extra.crls.end(), [&](const CrlPtr& in_force) {
-        if (X509_CRL_cmp(list, in_force.get()) != 0) {
-            return false;
+void append_early(const Shown& shown, const std::vector<CertificateFiles>& files, Lines& lines) {
+    for (std::size_t i = 0; i < shown.all.size(); ++i) {
+        const X509* certificate = shown.all[i]->certificate.get();
+        if (X509_cmp_current_time(X509_get0_notBefore(certificate)) > 0) {
+            lines.push_back("certificate " + files[i].certificate + " is valid only from " +
+                            date_text(X509_get0_notBefore(certificate)) +
+                            "; check this machine's clock");
         }
-        if (ASN1_TIME_compare(X509_CRL_get0_lastUpdate(in_force.get()),
-                              X509_CRL_get0_lastUpdate(list)) > 0) {
-            return true;
-        }
-        const STACK_OF(X509_REVOKED)* entries = X509_CRL_get_REVOKED(list);
-        for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i) {
-            const auto* serial = X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(entries, i));
-            if (X509_CRL_get0_by_serial(in_force.get(), nullptr, serial) == 0) {
-                return false;
-            }
-        }
-        return true;
-    });
+    }
 }
 
 }  // namespace
@@ -299,10 +299,12 @@ void append_doubts(SSL_CTX* context, const ServerTlsConfig& config, const Shown&
     doubts.check_tls13();
     doubts.check_certificates();
     doubts.check_clients();
+    append_early(shown, own_files(config), lines);
 }
 
 void append_doubts(SSL_CTX* context, const PeerTlsConfig& config, const Shown& shown,
                    Lines& lines) {
+    append_early(shown, {{config.certificate, config.private_key}}, lines);
     const Identity& own = *shown.all.front();
     const std::unique_ptr<X509_STORE_CTX, Freer<X509_STORE_CTX_free>> trial(X509_STORE_CTX_new());
     if (trial == nullptr || X509_STORE_CTX_init(trial.get(), SSL_CTX_get_cert_store(context),
@@ -311,7 +313,6 @@ void append_doubts(SSL_CTX* context, const PeerTlsConfig& config, const Shown& s
     }
     // Dates and late lists have warnings of their own.
     X509_VERIFY_PARAM* rules = X509_STORE_CTX_get0_param(trial.get());
-    X509_VERIFY_PARAM_clear_flags(rules, X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL);
     X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_NO_CHECK_TIME);
     X509_VERIFY_PARAM_set_purpose(rules, X509_PURPOSE_SSL_SERVER);
     if (X509_verify_cert(trial.get()) != 1) {
@@ -336,15 +337,13 @@ void append_unnamed_lists(SSL_CTX* context, const std::string& ca, const Lines& 
             })) {
             continue;
         }
-        const auto lists = read_crls(path);
-        // Only its name tells whose list it is, if it is no PEM or the hub may not read it.
-        const bool missed = lists ? std::any_of(lists->begin(), lists->end(),
-                                                [&](const CrlPtr& list) {
-                                                    return is_of_a_trusted_ca(list.get(), *extra) &&
-                                                           !is_covered(list.get(), *extra);
-                                                })
-                                  : named.empty() && path == list_beside(ca);
-        ERR_clear_error();
+        auto lists = read_objects(path, "revocation list", ObjectKind::kRevocationList);
+        // Only its name tells whose list it is, if the hub cannot read it.
+        const auto misses = [&](EncodedObject& one) {
+            return is_missed(std::move(one.der), *extra);
+        };
+        const bool missed =
+            lists ? std::ranges::any_of(*lists, misses) : named.empty() && path == list_beside(ca);
         if (missed) {
             std::string& line = lines.emplace_back("the revocation list ");
             line.append(path).append(" lies beside ").append(ca);

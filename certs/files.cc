@@ -20,7 +20,6 @@ namespace causeway::certs {
 namespace {
 
 constexpr std::size_t kFileBytesMax = std::size_t{1024} * 1024;
-constexpr std::size_t kListBytesMax = 64 * kFileBytesMax;
 
 std::string errno_text() { return std::strerror(errno); }
 
@@ -87,7 +86,10 @@ Result<std::string> read_bounded(const std::string& path, std::string_view what,
         return fail(where + error);
     }
     if (bytes.size() > how.bytes_max) {
-        return fail(where + "it is larger than " + std::to_string(how.bytes_max >> 20) + " MiB");
+        std::error_code unknown;
+        const std::uintmax_t whole = std::filesystem::file_size(path, unknown);
+        return fail(where + "it is larger than " + std::to_string(how.bytes_max >> 20) + " MiB" +
+                    (unknown ? "" : ", with " + std::to_string(whole) + " bytes"));
     }
     if (!how.text) {
         return bytes;
@@ -116,6 +118,10 @@ Result<std::string> read_file(const std::string& path, std::string_view what) {
 
 Result<std::string> read_list(const std::string& path, std::string_view what) {
     return read_bounded(path, what, {kListBytesMax, false});
+}
+
+Result<std::string> read_list_bytes(const std::string& path, std::string_view what) {
+    return read_bounded(path, what, {kListBytesMax, false, false});
 }
 
 Result<std::string> read_secret(const std::string& path, std::string_view what) {

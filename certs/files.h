@@ -1,6 +1,7 @@
 // Reading and atomic writing of small files, for this module and for `causeway init`.
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -9,11 +10,15 @@
 
 namespace causeway::certs {
 
+inline constexpr std::size_t kListBytesMax = std::size_t{64} << 20;
+
 // The text as core/base/text.h decodes it. A file larger than 1 MiB is an error: it is no
 // certificate. `what` names it in the error.
 Result<std::string> read_file(const std::string& path, std::string_view what);
 // The same for the lists of many: at most 64 MiB.
 Result<std::string> read_list(const std::string& path, std::string_view what);
+// The same, as it is.
+Result<std::string> read_list_bytes(const std::string& path, std::string_view what);
 // The same as read_file, of a secret: an error if others could read it (core/base/secret_file.h).
 Result<std::string> read_secret(const std::string& path, std::string_view what);
 // The same, as it is: any bytes make a secret.

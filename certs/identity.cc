@@ -169,7 +169,56 @@ Identity::~Identity() { sk_X509_pop_free(chain, X509_free); }
 
 namespace {
 
-Result<Identity> read_identity(const CertificateFiles& files, bool ended_too) {
+bool has_ended(const X509* certificate) {
+    return X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0;
+}
+
+bool has_begun(const X509* certificate) {
+    return X509_cmp_current_time(X509_get0_notBefore(certificate)) <= 0;
+}
+
+Result<> check_key(const std::vector<CertificatePtr>& all, const EVP_PKEY* key,
+                   const CertificateFiles& files) {
+    const auto own = std::ranges::find_if(all, [&](const CertificatePtr& one) {
+        return X509_check_private_key(one.get(), key) == 1;
+    });
+    ERR_clear_error();
+    if (own == all.end()) {
+        return fail("private key " + files.private_key + " does not belong to certificate " +
+                    files.certificate);
+    }
+    if (own != all.begin()) {
+        return fail("the chain in " + files.certificate +
+                    " is in the wrong order: the key belongs to " + "certificate " +
+                    std::to_string(own - all.begin() + 1) + " (" +
+                    name_text(X509_get_subject_name(own->get())) +
+                    "), which must come first; convert it with: openssl pkcs12 -export -in " +
+                    files.certificate + " -inkey " + files.private_key +
+                    " -passout pass: | openssl pkcs12 -passin pass: -nokeys -out converted.pem");
+    }
+    return {};
+}
+
+// The first certificate and its issuer must be valid. Any other may be a cross-certificate, which
+// only some clients need.
+Result<> check_dates(const std::vector<CertificatePtr>& all, const std::string& path,
+                     bool early_too) {
+    const X509* own = all.front().get();
+    if (has_ended(own) || !early_too) {
+        if (auto valid = check_validity(own, path); !valid) {
+            return valid;
+        }
+    }
+    if (const X509* issuer = last_issuer_in(all); issuer != nullptr && has_ended(issuer)) {
+        return fail("CA " + name_text(X509_get_subject_name(issuer)) + " in certificate " + path +
+                    " expired on " + date_text(X509_get0_notAfter(issuer)) +
+                    "; replace it with its current certificate");
+    }
+    return {};
+}
+
+// `in_use`: the certificate that the file had before; null: none.
+Result<Identity> read_identity(const CertificateFiles& files, bool ended_too, const X509* in_use) {
     auto all = read_certificates(files.certificate, "certificate");
     if (!all) {
         return tl::unexpected(all.error());
@@ -178,35 +227,39 @@ Result<Identity> read_identity(const CertificateFiles& files, bool ended_too) {
     if (!key) {
         return tl::unexpected(key.error());
     }
-    for (const auto& certificate : *all) {
-        if (auto valid = check_validity(certificate.get(), files.certificate);
-            !valid && !ended_too) {
-            return tl::unexpected(valid.error());
-        }
+    const auto fits = check_key(*all, key->get(), files);
+    const bool early_too = in_use == nullptr || X509_cmp(in_use, all->front().get()) == 0 ||
+                           has_ended(in_use) || !has_begun(in_use);
+    const auto valid = ended_too ? Result<>() : check_dates(*all, files.certificate, early_too);
+    if (!fits || !valid) {
+        return tl::unexpected(valid ? fits.error() : valid.error());
     }
     Identity identity;
     identity.certificate = std::move(all->front());
     identity.key = std::move(*key);
-    if (X509_check_private_key(identity.certificate.get(), identity.key.get()) != 1) {
-        ERR_clear_error();
-        return fail("private key " + files.private_key + " does not belong to certificate " +
-                    files.certificate);
-    }
     identity.chain = sk_X509_new_null();
     for (std::size_t i = 1; i < all->size(); ++i) {
-        sk_X509_push(identity.chain, (*all)[i].release());
+        // Many clients fail over one that has ended, though they have another way to a root.
+        if (!has_ended((*all)[i].get())) {
+            sk_X509_push(identity.chain, (*all)[i].release());
+        }
     }
     return identity;
 }
 
 }  // namespace
 
+bool Shown::is_early() const {
+    return std::ranges::any_of(all,
+                               [](const auto& one) { return !has_begun(one->certificate.get()); });
+}
+
 Result<Shown> read_shown(const std::vector<CertificateFiles>& files, bool ended_too,
                          const Shown& before) {
     Shown shown;
     for (std::size_t i = 0; i < files.size(); ++i) {
         const auto old = i < before.all.size() ? before.all[i] : nullptr;
-        auto read = read_identity(files[i], ended_too);
+        auto read = read_identity(files[i], ended_too, old ? old->certificate.get() : nullptr);
         if (!read && old == nullptr) {
             return tl::unexpected(read.error());
         }
@@ -237,7 +290,9 @@ bool show(SSL* session, const Identity& identity) {
 ContextExtra* extra_of(SSL_CTX* context) {
     auto* extra = static_cast<ContextExtra*>(SSL_CTX_get_ex_data(context, extra_index()));
     if (extra == nullptr) {
+        static std::atomic<std::uint64_t> last_id{0};
         auto made = std::make_unique<ContextExtra>();
+        made->id = ++last_id;
         if (SSL_CTX_set_ex_data(context, extra_index(), made.get()) == 1) {
             extra = made.release();
         }

@@ -4,12 +4,15 @@
 #include <openssl/crypto.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/x509v3.h>
 
 #include <ctime>
+#include <utility>
 
 #include "certs/files.h"
 #include "core/base/check.h"
 #include "core/base/digits.h"
+#include "core/base/text.h"
 
 namespace causeway::certs {
 namespace {
@@ -27,13 +30,12 @@ std::string contents(BIO* bio) {
 // An encrypted key is an error, not a prompt on the terminal.
 int no_password(char*, int, int, void*) { return -1; }
 
-std::string date_text(const ASN1_TIME* time) {
-    const BioPtr text(BIO_new(BIO_s_mem()));
-    ASN1_TIME_print(text.get(), time);
-    return contents(text.get());
-}
-
 }  // namespace
+
+CertificatePtr held(X509* certificate) {
+    CW_CHECK(X509_up_ref(certificate) == 1);
+    return CertificatePtr(certificate);
+}
 
 std::string openssl_reason() {
     const unsigned long code = ERR_get_error();
@@ -42,21 +44,33 @@ std::string openssl_reason() {
     return reason != nullptr ? reason : "unknown error";
 }
 
+Result<std::vector<EncodedObject>> read_objects(const std::string& path, std::string_view what,
+                                                ObjectKind kind) {
+    auto bytes = read_list_bytes(path, what);
+    if (!bytes) {
+        return tl::unexpected(bytes.error());
+    }
+    auto objects = decode_objects(std::move(*bytes), kind, path);
+    return objects ? std::move(objects)
+                   : fail(std::string(what) + " " + path + " " + objects.error().message);
+}
+
 namespace {
 
-// Everything of one kind in a PEM text, by OpenSSL's function for it.
-template <typename Pointer, auto Read>
-Result<std::vector<Pointer>> read_all(std::string_view pem, const std::string& where) {
-    const BioPtr bio = reading(pem);
-    std::vector<Pointer> all;
-    while (auto* one = Read(bio.get(), nullptr, no_password, nullptr)) {
-        all.emplace_back(one);
+template <typename Pointer, auto Decode>
+Result<std::vector<Pointer>> read_all(const std::string& path, std::string_view what,
+                                      ObjectKind kind) {
+    const auto objects = read_objects(path, what, kind);
+    if (!objects) {
+        return tl::unexpected(objects.error());
     }
-    // The loop ends with «no start line» at the end of the file; anything else is damage.
-    const bool at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
-    const std::string reason = openssl_reason();
-    if (all.empty() || !at_end) {
-        return fail(where + reason);
+    std::vector<Pointer> all;
+    for (const EncodedObject& object : *objects) {
+        const auto* at = reinterpret_cast<const unsigned char*>(object.der.data());
+        if (!all.emplace_back(Decode(nullptr, &at, static_cast<long>(object.der.size())))) {
+            return fail(std::string(what) + " " + path + " cannot be read at " + object.place +
+                        ": " + openssl_reason() + "; copy the file again");
+        }
     }
     return all;
 }
@@ -65,34 +79,36 @@ Result<std::vector<Pointer>> read_all(std::string_view pem, const std::string& w
 
 Result<std::vector<CertificatePtr>> read_certificates(const std::string& path,
                                                       std::string_view what) {
-    const auto pem = read_file(path, what);
-    if (!pem) {
-        return tl::unexpected(pem.error());
-    }
-    return read_all<CertificatePtr, PEM_read_bio_X509>(
-        *pem, std::string(what) + " " + path + " is not a PEM certificate: ");
+    return read_all<CertificatePtr, d2i_X509>(path, what, ObjectKind::kCertificate);
 }
 
 Result<std::vector<CrlPtr>> read_crls(const std::string& path) {
-    const auto pem = read_list(path, "revocation list");
-    if (!pem) {
-        return tl::unexpected(pem.error());
-    }
-    return read_all<CrlPtr, PEM_read_bio_X509_CRL>(
-        *pem, "revocation list " + path + " is not a PEM revocation list: ");
+    return read_all<CrlPtr, d2i_X509_CRL>(path, "revocation list", ObjectKind::kRevocationList);
 }
 
 Result<KeyPtr> read_key(const std::string& path, std::string_view what) {
-    auto pem = read_secret(path, what);
-    if (!pem) {
-        return tl::unexpected(pem.error());
+    auto bytes = read_secret_bytes(path, what);
+    if (!bytes) {
+        return tl::unexpected(bytes.error());
     }
-    std::string& secret = *pem;
-    KeyPtr key(PEM_read_bio_PrivateKey(reading(secret).get(), nullptr, no_password, nullptr));
-    OPENSSL_cleanse(secret.data(), secret.size());
+    std::string& secret = *bytes;
+    const auto* der = reinterpret_cast<const unsigned char*>(secret.data());
+    KeyPtr key(secret.starts_with('0')  // the tag of a SEQUENCE
+                   ? d2i_AutoPrivateKey(nullptr, &der, static_cast<long>(secret.size()))
+                   : nullptr);
+    auto text = decode_text(secret);
+    std::string& pem = text ? *text : secret;
     if (key == nullptr) {
-        return fail(std::string(what) + " " + path +
-                    " is not an unencrypted PEM private key: " + openssl_reason());
+        key.reset(PEM_read_bio_PrivateKey(reading(pem).get(), nullptr, no_password, nullptr));
+    }
+    const std::string why = key != nullptr ? ""
+                            : text         ? why_no_key(pem, path)
+                                           : "cannot be read: " + text.error().message;
+    OPENSSL_cleanse(pem.data(), pem.size());
+    OPENSSL_cleanse(secret.data(), secret.size());
+    ERR_clear_error();
+    if (key == nullptr) {
+        return fail(std::string(what) + " " + path + " " + why);
     }
     return key;
 }
@@ -149,6 +165,41 @@ std::string common_name_of(const X509_NAME* name) {
     std::string text(reinterpret_cast<const char*>(utf8), static_cast<std::size_t>(size));
     OPENSSL_free(utf8);
     return text.find('\0') == std::string::npos ? text : std::string{};
+}
+
+std::string name_text(const X509_NAME* name) {
+    constexpr std::size_t kBytesMax = 200;
+    const BioPtr text(BIO_new(BIO_s_mem()));
+    X509_NAME_print_ex(text.get(), name, 0, XN_FLAG_RFC2253);
+    return contents(text.get()).substr(0, kBytesMax);
+}
+
+std::string date_text(const ASN1_TIME* time) {
+    const BioPtr text(BIO_new(BIO_s_mem()));
+    ASN1_TIME_print(text.get(), time);
+    return contents(text.get());
+}
+
+bool has_signed(X509* issuer, X509* certificate) {
+    if (X509_NAME_cmp(X509_get_subject_name(issuer), X509_get_issuer_name(certificate)) != 0) {
+        return false;
+    }
+    const bool signed_it = X509_check_issued(issuer, certificate) == X509_V_OK &&
+                           X509_verify(certificate, X509_get0_pubkey(issuer)) == 1;
+    ERR_clear_error();
+    return signed_it;
+}
+
+const X509* last_issuer_in(const std::vector<CertificatePtr>& chain) {
+    const X509* last = nullptr;
+    for (std::size_t i = 1; i < chain.size(); ++i) {
+        if (has_signed(chain[i].get(), chain.front().get()) &&
+            (last == nullptr ||
+             ASN1_TIME_compare(X509_get0_notAfter(chain[i].get()), X509_get0_notAfter(last)) > 0)) {
+            last = chain[i].get();
+        }
+    }
+    return last;
 }
 
 std::int64_t seconds_of(const ASN1_TIME* time) {

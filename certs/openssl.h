@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "certs/decode.h"
 #include "core/base/result.h"
 
 namespace causeway::certs {
@@ -31,15 +32,21 @@ using CertificatePtr = std::unique_ptr<X509, Freer<X509_free>>;
 using CrlPtr = std::unique_ptr<X509_CRL, Freer<X509_CRL_free>>;
 using RequestPtr = std::unique_ptr<X509_REQ, Freer<X509_REQ_free>>;
 
+// Another reference to the certificate.
+CertificatePtr held(X509* certificate);
+
 // Effect: empties OpenSSL's error queue of this thread; returns the first reason in it.
 std::string openssl_reason();
 
-// Reads every certificate of a PEM file; an error names the file. At least one.
+// Reads a file of at most 64 MiB with decode_objects(). `what` and `path` name it in an error.
+Result<std::vector<EncodedObject>> read_objects(const std::string& path, std::string_view what,
+                                                ObjectKind kind);
+// Every certificate of a file, in PEM or DER; at least one.
 Result<std::vector<CertificatePtr>> read_certificates(const std::string& path,
                                                       std::string_view what);
 // A private key that others may read is an error: core/base/secret_file.h.
 Result<KeyPtr> read_key(const std::string& path, std::string_view what);
-// Every revocation list of a PEM file; at least one.
+// Every revocation list of a file, in PEM or DER; at least one.
 Result<std::vector<CrlPtr>> read_crls(const std::string& path);
 RequestPtr parse_request(std::string_view pem);
 std::string to_pem(X509* certificate);
@@ -54,6 +61,14 @@ using Fingerprint = std::array<unsigned char, 32>;
 Fingerprint fingerprint_of(const X509* certificate);
 // The one CN of a name; empty: none, several, or one with a zero byte.
 std::string common_name_of(const X509_NAME* name);
+// As in «RFC 2253», in ASCII, and cut to a size that suits a message.
+std::string name_text(const X509_NAME* name);
+// Such as "Jan  5 03:00:00 2027 GMT".
+std::string date_text(const ASN1_TIME* time);
+// Whether `issuer` has issued the certificate, by names, key identifiers and signature.
+bool has_signed(X509* issuer, X509* certificate);
+// Of the certificates behind the first, its issuer that ends last; null: none is its issuer.
+const X509* last_issuer_in(const std::vector<CertificatePtr>& chain);
 // Seconds since 1970.
 std::int64_t seconds_of(const ASN1_TIME* time);
 

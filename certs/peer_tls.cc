@@ -10,21 +10,35 @@
 
 namespace causeway::certs {
 
-Result<PeerTls> PeerTls::open(PeerTlsConfig config) {
-    PeerTls made(std::move(config));
+PeerTls::PeerTls(PeerTlsConfig config, std::shared_ptr<Revocations> revocations)
+    : config_(std::move(config)),
+      revocations_(revocations ? std::move(revocations) : std::make_shared<Revocations>()) {}
+
+Result<PeerTls> PeerTls::open_with(PeerTls made, bool of_copies) {
     made.stamps_ = stamps_of(made.files());
     auto shown = read_shown(made.config_, {});
-    const auto opened = shown ? made.make(std::move(*shown), made.trust_hash())
-                              : Result<>(tl::unexpected(shown.error()));
+    if (!shown) {
+        return tl::unexpected(shown.error());
+    }
+    const auto load = of_copies ? &Revocations::load_or_recall : &Revocations::load;
+    const auto opened =
+        (*made.revocations_.*load)(list_files_of(made.config_), made.config_.ca).and_then([&] {
+            return made.make(std::move(*shown), made.trust_hash());
+        });
     if (!opened) {
         return tl::unexpected(opened.error());
     }
     return made;
 }
 
-Result<PeerTls> PeerTls::open_copies(PeerTlsConfig copies, PeerTlsConfig config) {
+Result<PeerTls> PeerTls::open(PeerTlsConfig config, std::shared_ptr<Revocations> revocations) {
+    return open_with({std::move(config), std::move(revocations)}, false);
+}
+
+Result<PeerTls> PeerTls::open_copies(PeerTlsConfig copies, PeerTlsConfig config,
+                                     std::shared_ptr<Revocations> revocations) {
     copies.ended_too = true;
-    auto made = open(std::move(copies));
+    auto made = open_with({std::move(copies), std::move(revocations)}, true);
     if (made) {
         made->config_ = std::move(config);
         made->stamps_.clear();
@@ -38,15 +52,15 @@ std::vector<std::string> PeerTls::files() const {
     return all;
 }
 
-std::uint64_t PeerTls::trust_hash() const {
-    std::vector<std::string> trusted{config_.ca, config_.crl};
-    std::erase(trusted, "");
-    return hash_of(trusted);
-}
+std::uint64_t PeerTls::trust_hash() const { return hash_of({&config_.ca, 1}); }
+
+bool PeerTls::is_reading() { return revocations_->is_reading(list_files_of(config_), config_.ca); }
+
+bool PeerTls::is_early() const { return shown_->is_early(); }
 
 // The files behind `trust` are read twice: what changes in between shows up at the next refresh.
 Result<> PeerTls::make(Shown shown, std::uint64_t trust) {
-    auto contexts = make_peer_contexts(config_, shown);
+    auto contexts = make_peer_contexts(config_, shown, *revocations_);
     if (!contexts) {
         return tl::unexpected(contexts.error());
     }
@@ -54,12 +68,13 @@ Result<> PeerTls::make(Shown shown, std::uint64_t trust) {
     fault_ = shown.fault;
     shown_ = std::make_shared<const Shown>(std::move(shown));
     trust_ = trust;
+    lists_version_ = revocations_->version();
     return {};
 }
 
 Result<PeerTls::Change> PeerTls::refresh(bool always) {
     std::string stamps = stamps_of(files());
-    const bool same = !always && stamps == stamps_;
+    const bool same = !always && stamps == stamps_ && lists_version_ == revocations_->version();
     if (same && fault_.empty()) {
         return Change::kNone;
     }
@@ -70,9 +85,12 @@ Result<PeerTls::Change> PeerTls::refresh(bool always) {
     if (same && shown->fault == fault_) {
         return fail(fault_);
     }
-    const std::uint64_t before = trust_;
+    if (auto loaded = revocations_->load(list_files_of(config_), config_.ca); !loaded) {
+        return tl::unexpected(loaded.error());
+    }
     const std::uint64_t trust = trust_hash();
-    if (!always && !shown->fault.empty() && !shown->fresh && trust == before) {
+    const bool new_trust = trust != trust_ || lists_version_ != revocations_->version();
+    if (!always && !shown->fault.empty() && !shown->fresh && !new_trust) {
         fault_ = shown->fault;
         stamps_ = std::move(stamps);
         return fail(fault_);
@@ -81,7 +99,7 @@ Result<PeerTls::Change> PeerTls::refresh(bool always) {
         return tl::unexpected(made.error());
     }
     stamps_ = std::move(stamps);
-    return trust_ == before ? Change::kContexts : Change::kTrust;
+    return new_trust ? Change::kTrust : Change::kContexts;
 }
 
 Result<> PeerTls::check_fit(const std::string& name) const {
@@ -123,7 +141,8 @@ Result<> PeerTls::check_fit(const std::string& name) const {
 }
 
 std::vector<std::string> PeerTls::warnings(std::int64_t now_s, int days) const {
-    std::vector<std::string> lines = ending_within(files(), now_s, days);
+    const std::vector<std::string> certificates{config_.certificate, config_.ca};
+    std::vector<std::string> lines = ending_within(certificates, now_s, days);
     std::vector<std::string> named;
     if (!config_.crl.empty()) {
         append_lists_due(contexts_.server.get(), now_s, lines);

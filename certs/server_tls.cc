@@ -15,22 +15,38 @@ constexpr std::int64_t kTicketKeysLifetimeS = 12L * 3600;
 
 }  // namespace
 
-Result<ServerTls> ServerTls::open(ServerTlsConfig config, Prepare prepare, std::int64_t now_s) {
-    ServerTls made(std::move(config), prepare);
+ServerTls::ServerTls(ServerTlsConfig config, Prepare prepare,
+                     std::shared_ptr<Revocations> revocations)
+    : config_(std::move(config)),
+      prepare_(prepare),
+      revocations_(revocations ? std::move(revocations) : std::make_shared<Revocations>()) {}
+
+Result<ServerTls> ServerTls::open_with(ServerTls made, bool of_copies, std::int64_t now_s) {
     made.stamps_ = made.stamps();
     auto shown = read_shown(own_files(made.config_), made.config_.ended_too, {});
-    const auto opened = shown ? made.make(std::move(*shown), made.trust_hash(), now_s)
-                              : Result<>(tl::unexpected(shown.error()));
+    if (!shown) {
+        return tl::unexpected(shown.error());
+    }
+    const auto load = of_copies ? &Revocations::load_or_recall : &Revocations::load;
+    const auto opened =
+        (*made.revocations_.*load)(list_files_of(made.config_), made.config_.client_ca)
+            .and_then([&] { return made.make(std::move(*shown), made.trust_hash(), now_s); });
     if (!opened) {
         return tl::unexpected(opened.error());
     }
     return made;
 }
 
+Result<ServerTls> ServerTls::open(ServerTlsConfig config, Prepare prepare, std::int64_t now_s,
+                                  std::shared_ptr<Revocations> revocations) {
+    return open_with({std::move(config), prepare, std::move(revocations)}, false, now_s);
+}
+
 Result<ServerTls> ServerTls::open_copies(ServerTlsConfig copies, ServerTlsConfig config,
-                                         Prepare prepare, std::int64_t now_s) {
+                                         Prepare prepare, std::int64_t now_s,
+                                         std::shared_ptr<Revocations> revocations) {
     copies.ended_too = true;
-    auto made = open(std::move(copies), prepare, now_s);
+    auto made = open_with({std::move(copies), prepare, std::move(revocations)}, true, now_s);
     if (made) {
         made->config_ = std::move(config);
         made->stamps_.clear();
@@ -38,29 +54,44 @@ Result<ServerTls> ServerTls::open_copies(ServerTlsConfig copies, ServerTlsConfig
     return made;
 }
 
+// All but the revocation lists.
 std::vector<std::string> ServerTls::files() const {
     std::vector<std::string> all{config_.certificate, config_.private_key, config_.client_ca};
     for (const CertificateFiles& one : config_.more) {
         all.push_back(one.certificate);
         all.push_back(one.private_key);
     }
-    all.insert(all.end(), config_.crls.begin(), config_.crls.end());
     std::erase(all, "");
     return all;
 }
 
 std::string ServerTls::stamps() const {
     std::vector<std::string> all = files();
+    all.insert(all.end(), config_.crls.begin(), config_.crls.end());
     all.push_back(config_.ticket_secret);
     return stamps_of(all);
 }
 
 std::uint64_t ServerTls::trust_hash() const {
-    std::vector<std::string> trusted = config_.crls;
-    if (!config_.client_ca.empty()) {
-        trusted.insert(trusted.begin(), config_.client_ca);
-    }
-    return hash_of(trusted);
+    return hash_of({&config_.client_ca, 1}) ^ revocations_->hash_of(list_files_of(config_));
+}
+
+bool ServerTls::has_new_lists() const {
+    return config_.verify != Verify::kNone && lists_version_ != revocations_->version();
+}
+
+bool ServerTls::is_reading() {
+    return revocations_->is_reading(list_files_of(config_), config_.client_ca);
+}
+
+bool ServerTls::is_early() const { return shown_->is_early(); }
+
+std::int64_t ServerTls::authorities_end_s(std::int64_t now_s) const {
+    return certs::authorities_end_s(context_.get(), now_s);
+}
+
+std::int64_t ServerTls::required_lists_end_s(std::int64_t now_s) const {
+    return certs::required_lists_end_s(context_.get(), now_s);
 }
 
 Result<> ServerTls::choose_ticket_keys(SslContext* context, std::uint64_t trust,
@@ -96,7 +127,7 @@ Result<> ServerTls::choose_ticket_keys(SslContext* context, std::uint64_t trust,
 // The files behind `trust` are read twice: a change in between shows up at the next refresh, as
 // another trust.
 Result<> ServerTls::make(Shown shown, std::uint64_t trust, std::int64_t now_s) {
-    auto context = make_server_context(config_, shown);
+    auto context = make_server_context(config_, shown, *revocations_);
     if (!context) {
         return tl::unexpected(context.error());
     }
@@ -105,6 +136,7 @@ Result<> ServerTls::make(Shown shown, std::uint64_t trust, std::int64_t now_s) {
     }
     extra_of(context->get())->ahead_s = now_s - std::time(nullptr);
     trust_ = trust;
+    lists_version_ = revocations_->version();
     if (prepare_ != nullptr) {
         prepare_(context->get());
     }
@@ -117,7 +149,7 @@ Result<> ServerTls::make(Shown shown, std::uint64_t trust, std::int64_t now_s) {
 Result<ServerTls::Change> ServerTls::refresh(std::int64_t now_s, bool always) {
     std::string stamps = this->stamps();
     const bool asked = always || now_s - ticket_keys_at_s_ >= kTicketKeysLifetimeS;
-    const bool same = !asked && stamps == stamps_;
+    const bool same = !asked && stamps == stamps_ && !has_new_lists();
     if (same && fault_.empty()) {
         return Change::kNone;
     }
@@ -129,10 +161,12 @@ Result<ServerTls::Change> ServerTls::refresh(std::int64_t now_s, bool always) {
     if (same && shown->fault == fault_) {
         return fail(fault_);
     }
-    const std::uint64_t before = trust_;
+    if (auto loaded = revocations_->load(list_files_of(config_), config_.client_ca); !loaded) {
+        return tl::unexpected(loaded.error());
+    }
     const std::uint64_t trust = trust_hash();
-    const bool anything_new =
-        asked || shown->fresh || trust != before || !config_.ticket_secret.empty();
+    const bool new_trust = trust != trust_ || has_new_lists();
+    const bool anything_new = asked || shown->fresh || new_trust || !config_.ticket_secret.empty();
     if (!shown->fault.empty() && !anything_new) {
         fault_ = shown->fault;
         stamps_ = std::move(stamps);
@@ -142,7 +176,7 @@ Result<ServerTls::Change> ServerTls::refresh(std::int64_t now_s, bool always) {
         return tl::unexpected(made.error());
     }
     stamps_ = std::move(stamps);
-    return trust_ == before ? Change::kContext : Change::kTrust;
+    return new_trust ? Change::kTrust : Change::kContext;
 }
 
 std::vector<std::string> ServerTls::warnings(std::int64_t now_s, int days) const {

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "certs/context.h"
+#include "certs/revocations.h"
 #include "core/base/result.h"
 
 namespace causeway::certs {
@@ -27,12 +28,15 @@ class ServerTls {
 public:
     // Called with each new context before it is used.
     using Prepare = void (*)(SslContext*);
-    // `now_s`: seconds since 1970.
-    static Result<ServerTls> open(ServerTlsConfig config, Prepare prepare, std::int64_t now_s);
+    // `now_s`: seconds since 1970. `revocations`: those of the node; null: it has its own.
+    static Result<ServerTls> open(ServerTlsConfig config, Prepare prepare, std::int64_t now_s,
+                                  std::shared_ptr<Revocations> revocations = nullptr);
     // The same from `copies` of the files that were good before, also with a certificate that has
-    // ended, while those of `config` are not good: refresh() tries these each time.
+    // ended, while those of `config` are not good: refresh() tries these each time. `revocations`
+    // has the copies of the lists.
     static Result<ServerTls> open_copies(ServerTlsConfig copies, ServerTlsConfig config,
-                                         Prepare prepare, std::int64_t now_s);
+                                         Prepare prepare, std::int64_t now_s,
+                                         std::shared_ptr<Revocations> revocations);
 
     [[nodiscard]] const std::shared_ptr<SslContext>& context() const { return context_; }
 
@@ -48,22 +52,34 @@ public:
     // call tries again.
     Result<Change> refresh(std::int64_t now_s, bool always);
     [[nodiscard]] const std::string& fault() const { return fault_; }
+    // Whether refresh() should be put off, because a large list is being read in the background.
+    // Effect: begins that reading if the list has changed.
+    [[nodiscard]] bool is_reading();
+    // Whether it shows a certificate that has not begun by this machine's clock.
+    [[nodiscard]] bool is_early() const;
+    // When clients begin to be refused because their CA ends, or because a required list does, in
+    // seconds since 1970; the largest number: that is not in sight.
+    [[nodiscard]] std::int64_t authorities_end_s(std::int64_t now_s) const;
+    [[nodiscard]] std::int64_t required_lists_end_s(std::int64_t now_s) const;
 
     // What an operator should know, a line each: lists that are due, CAs without one, certificates
     // that end within `days`, and what certs/doubts.h finds.
     [[nodiscard]] std::vector<std::string> warnings(std::int64_t now_s, int days) const;
 
 private:
-    ServerTls(ServerTlsConfig config, Prepare prepare)
-        : config_(std::move(config)), prepare_(prepare) {}
+    ServerTls(ServerTlsConfig config, Prepare prepare, std::shared_ptr<Revocations> revocations);
+    static Result<ServerTls> open_with(ServerTls made, bool of_copies, std::int64_t now_s);
     Result<> make(Shown shown, std::uint64_t trust, std::int64_t now_s);
     Result<> choose_ticket_keys(SslContext* context, std::uint64_t trust, std::int64_t now_s);
     [[nodiscard]] std::vector<std::string> files() const;
     [[nodiscard]] std::string stamps() const;
     [[nodiscard]] std::uint64_t trust_hash() const;
+    [[nodiscard]] bool has_new_lists() const;
 
     ServerTlsConfig config_;
     Prepare prepare_;
+    std::shared_ptr<Revocations> revocations_;
+    std::uint64_t lists_version_ = 0;  // of revocations_, that context_ has
     std::shared_ptr<SslContext> context_;
     std::shared_ptr<const Shown> shown_;  // by context_
     std::string fault_;

@@ -107,13 +107,18 @@ bool may_resume(SSL_SESSION* session, ContextExtra& extra) {
     if (now - at_s > kResumedForS) {
         return false;
     }
-    const X509* certificate = SSL_SESSION_get0_peer(session);
+    X509* certificate = SSL_SESSION_get0_peer(session);
     if (certificate == nullptr) {
         return true;
     }
     const std::uint64_t hash = hash_of(fingerprint_of(certificate));
-    return seconds_of(X509_get0_notAfter(certificate)) > now &&
-           place_of(extra, hash).load(std::memory_order_relaxed) != hash;
+    if (seconds_of(X509_get0_notAfter(certificate)) <= now ||
+        place_of(extra, hash).load(std::memory_order_relaxed) == hash) {
+        return false;
+    }
+    // The node that made the ticket may know fewer lists, and a required one may be overdue by now.
+    const auto issuers = issuers_of(extra, certificate);
+    return issuers && judge_by_lists(extra, certificate, *issuers).error == X509_V_OK;
 }
 
 SSL_TICKET_RETURN on_ticket(SSL*, SSL_SESSION* session, const unsigned char*, std::size_t,

@@ -6,6 +6,9 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <mutex>
+#include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -13,6 +16,8 @@
 
 #include "certs/context.h"
 #include "certs/openssl.h"
+#include "certs/revocation_list.h"
+#include "certs/revocations.h"
 
 namespace causeway::certs {
 
@@ -44,18 +49,28 @@ struct Shown {
     // Why one of them is still that of before, and not its file's; empty: none is.
     std::string fault;
     bool fresh = false;  // one is another than before
+
+    // Whether this machine's clock is behind the beginning of one of them.
+    [[nodiscard]] bool is_early() const;
 };
 // Effect: reads them. In the place of one that is not good or has ended stays that of `before`, if
-// there is one: our own certificates must not hold up whom we trust.
+// there is one: our own certificates must not hold up whom we trust. One that has not begun is
+// taken if there was no other before, since the clock may be wrong and peers go by their own.
 Result<Shown> read_shown(const std::vector<CertificateFiles>& files, bool ended_too,
                          const Shown& before);
 // The same of a node.
 Result<Shown> read_shown(const PeerTlsConfig& config, const Shown& before);
 std::vector<CertificateFiles> own_files(const ServerTlsConfig& config);
-// As the functions without `shown`, which read it.
+// The files of revocation lists that count.
+std::span<const std::string> list_files_of(const ServerTlsConfig& config);
+std::span<const std::string> list_files_of(const PeerTlsConfig& config);
+// As the functions without `shown` and `revocations`, which read them. `revocations` has loaded
+// list_files_of(config).
 Result<std::shared_ptr<SslContext>> make_server_context(const ServerTlsConfig& config,
-                                                        const Shown& shown);
-Result<PeerContexts> make_peer_contexts(const PeerTlsConfig& config, const Shown& shown);
+                                                        const Shown& shown,
+                                                        const Revocations& revocations);
+Result<PeerContexts> make_peer_contexts(const PeerTlsConfig& config, const Shown& shown,
+                                        const Revocations& revocations);
 
 // Effect: the context shows it to who names no other.
 Result<> show(SSL_CTX* context, const Identity& identity, const std::string& path);
@@ -72,11 +87,19 @@ struct Trusted {
     std::int64_t vouched_until_s = 0;
 };
 
+// The CAs above a certificate, from its issuer to one that is trusted.
+using Issuers = std::vector<CertificatePtr>;
+
 struct ContextExtra {
+    std::uint64_t id = 0;                    // no other context of the process has had it
     std::vector<Trusted> trusted;            // without the revoked
     std::vector<std::string> revoked_names;  // of CAs, or of CAs that only such a one has signed
-    std::vector<CrlPtr> crls;
+    std::vector<ListInForce> lists;
     bool crl_required = false;
+    // Those that clients have sent and that were verified, for sessions that are resumed: a ticket
+    // holds only the client's own certificate.
+    mutable std::mutex sent_mutex;
+    std::vector<Issuers> sent;
     std::vector<std::shared_ptr<const Identity>> identities;
     // Lower case, «*.example» for a wildcard; places in `identities`.
     absl::flat_hash_map<std::string, std::vector<std::size_t>> names;
@@ -91,27 +114,40 @@ struct ContextExtra {
 // Of a context made here; made on first use and freed with it. Null: no memory.
 ContextExtra* extra_of(SSL_CTX* context);
 
-// Whether a list names the certificate or, if there is a `serial`, the one that has this number and
-// the same issuer.
-bool revoked(const std::vector<CrlPtr>& crls, X509* certificate,
-             const ASN1_INTEGER* serial = nullptr);
-// The trusted one that has issued a certificate that was verified before; null: none.
-const X509* trusted_issuer_of(const ContextExtra& extra, X509* certificate);
+// Those of a verified chain.
+Issuers issuers_in(const STACK_OF(X509) * chain);
+// Returns the CAs above a certificate that was verified before, which are none if it is trusted
+// itself. Nothing: neither the CA file nor a chain that a client has sent has its issuer.
+std::optional<Issuers> issuers_of(const ContextExtra& extra, X509* certificate);
+
+// Why the revocation lists keep a certificate out.
+struct Objection {
+    int error = X509_V_OK;  // X509_V_OK: they do not
+    std::string seen;       // for a message
+};
+Objection judge_by_lists(const ContextExtra& extra, X509* certificate, const Issuers& issuers);
 
 struct TrustRules {
-    std::string ca;                 // PEM file
-    std::vector<std::string> crls;  // PEM files
-    bool crl_required = false;      // see ServerTlsConfig
-    bool announce = false;          // a server names its CAs when it asks for a certificate
+    std::string ca;  // the file
+    std::vector<ListInForce> lists;
+    bool crl_required = false;  // see ServerTlsConfig
+    bool announce = false;      // a server names its CAs when it asks for a certificate
 };
 // Effect: the context trusts every certificate of the CA file, but those that the lists revoke and
 // those that only such a one has signed. Once for a context, with verify_peers().
-Result<> trust(SSL_CTX* context, const TrustRules& rules);
+Result<> trust(SSL_CTX* context, TrustRules rules);
 // `mode`: OpenSSL's SSL_VERIFY_….
 void verify_peers(SSL_CTX* context, int mode);
 // Effect: a line for each CA of the context that is revoked, or whose revocation list is late or
 // not there. `now_s`: seconds since 1970.
 void append_lists_due(SSL_CTX* context, std::int64_t now_s, std::vector<std::string>& lines);
+// When clients begin to be refused because a CA ends, in seconds since 1970; the largest number:
+// never. A CA that has a successor of its name does not count, nor one that has ended beside
+// others.
+std::int64_t authorities_end_s(SSL_CTX* context, std::int64_t now_s);
+// The same, because a required list is overdue. A list counts only in the last twentieth of its
+// time, since its successor is not due before.
+std::int64_t required_lists_end_s(SSL_CTX* context, std::int64_t now_s);
 // Effect: a client that asks for a name is shown the certificates with that name, and any other the
 // first of all. If it cannot use their keys, it gets the first that it can use: for a name, of
 // those with its wildcard or without any name; else of all, beginning with the first one's names.

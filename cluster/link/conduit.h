@@ -14,7 +14,7 @@ namespace causeway::link {
 // The destructor closes the socket, and no event follows. It may be called from within an event.
 class Conduit {
 public:
-    using Name = tl::expected<std::string, Refusal>;
+    using Name = tl::expected<Certified, Refusal>;
 
     // Receives a conduit's events, which mean the same as those of io::StreamOwner.
     class Owner {

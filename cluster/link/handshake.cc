@@ -41,7 +41,7 @@ tl::unexpected<Refusal> refuse(std::string why) {
 
 }  // namespace
 
-tl::expected<std::string, Refusal> certified_name(const io::TlsSession* tls) {
+tl::expected<Certified, Refusal> certified_name(const io::TlsSession* tls) {
     const auto peer = tls != nullptr ? tls->peer() : std::nullopt;
     if (!peer || !peer->verified) {
         return tl::unexpected(Refusal{true, "it has shown no certificate of the cluster's CA"});
@@ -51,7 +51,7 @@ tl::expected<std::string, Refusal> certified_name(const io::TlsSession* tls) {
         return tl::unexpected(Refusal{true, "its certificate (" + peer->subject +
                                                 ") is not a node's: the CN must be node:<name>"});
     }
-    return peer->common_name.substr(kNodePrefix.size());
+    return Certified{peer->common_name.substr(kNodePrefix.size()), io::trust_check_of(*tls)};
 }
 
 tl::expected<Remote, Refusal> check_hello(const LinkOptions& ours, std::string_view certified_name,

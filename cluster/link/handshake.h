@@ -9,10 +9,7 @@
 
 #include "cluster/link/links.h"
 #include "cluster/wire/hello.h"
-
-namespace causeway::io {
-class TlsSession;
-}
+#include "core/io/tls_trust.h"
 
 namespace causeway::link {
 
@@ -21,8 +18,12 @@ struct Refusal {
     std::string why;           // One line.
 };
 
-// The node's name in the certificate of the other end of an open session.
-tl::expected<std::string, Refusal> certified_name(const io::TlsSession* tls);
+// What the certificate of the other end of an open session says.
+struct Certified {
+    std::string node;
+    io::TrustCheck is_trusted_by;
+};
+tl::expected<Certified, Refusal> certified_name(const io::TlsSession* tls);
 
 // What the other end says of itself, if it belongs to our cluster, speaks a version that we do and
 // has the name its certificate has. Whether that is a peer of ours is for the caller to say.

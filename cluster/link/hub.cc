@@ -156,7 +156,7 @@ void Hub::begin_again() {
     }
     for (const ConnectionId id : open) {
         if (Incoming* connection = incoming(id);
-            connection != nullptr) {  // The owner is told each time.
+            connection != nullptr && !connection->is_still_trusted()) {  // The owner is told.
             connection->close();
         }
     }

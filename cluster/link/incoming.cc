@@ -50,7 +50,11 @@ void Incoming::on_open(Conduit::Name name) {
     if (!name) {
         return refuse(name.error().certificate, name.error().why);
     }
-    certified_name_ = std::move(*name);
+    certified_ = std::move(*name);
+}
+
+bool Incoming::is_still_trusted() const {
+    return state_ == State::kUp && certified_.is_trusted_by(hub_.server.get());
 }
 
 void Incoming::on_bytes(std::string_view bytes) {
@@ -95,7 +99,7 @@ bool Incoming::on_frame(std::uint8_t type, SharedBytes body) {
 }
 
 bool Incoming::on_hello(const SharedBytes& body) {
-    auto remote = check_hello(hub_.options, certified_name_, body.view());
+    auto remote = check_hello(hub_.options, certified_.node, body.view());
     if (!remote) {
         refuse(false, remote.error().why);
         return false;
@@ -199,7 +203,7 @@ void Incoming::close() {
 
 std::string Incoming::who() const {
     return "connection from " + address_ +
-           (certified_name_.empty() ? "" : " (node " + certified_name_ + ")");
+           (certified_.node.empty() ? "" : " (node " + certified_.node + ")");
 }
 
 }  // namespace causeway::link

@@ -25,6 +25,8 @@ public:
     [[nodiscard]] ConnectionId id() const { return id_; }
     // Empty until the handshake is accepted, and for a connection that we relay.
     [[nodiscard]] const Remote& remote() const { return remote_; }
+    // Whether it is a peer's open connection, and the present context takes that peer.
+    [[nodiscard]] bool is_still_trusted() const;
     bool reply(const wire::Reply& reply);
     // Effect: closes the stream and leaves the hub; `malformed`: the peer has broken the protocol.
     void close();
@@ -54,7 +56,7 @@ private:
     ConnectionId id_;
     State state_ = State::kShaking;
     std::string address_;
-    std::string certified_name_;
+    Certified certified_;
     Remote remote_;
     std::unique_ptr<Conduit> stream_;
     std::unique_ptr<Splice> splice_;

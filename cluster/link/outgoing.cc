@@ -209,14 +209,14 @@ void Outgoing::on_open(Conduit::Name name) {
     if (!name) {
         return refuse(name.error().certificate, name.error().why);
     }
-    if (!address_.name.empty() && !certifies_node(*name, address_.name)) {
-        return refuse(true, "its certificate is " + *name + "'s");
+    if (!address_.name.empty() && !certifies_node(name->node, address_.name)) {
+        return refuse(true, "its certificate is " + name->node + "'s");
     }
     if (is_relayed()) {
         hub_.refused("node " + address_.name + " is reached directly again");
     }
     want_detour(false);
-    certified_name_ = std::move(*name);
+    certified_ = std::move(*name);
     stream_->write(hello_of(hub_.options, hub_.port()));
 }
 
@@ -254,7 +254,7 @@ bool Outgoing::on_frame(std::uint8_t type, const SharedBytes& body) {
 }
 
 bool Outgoing::on_hello(const SharedBytes& body) {
-    auto remote = check_hello(hub_.options, certified_name_, body.view());
+    auto remote = check_hello(hub_.options, certified_.node, body.view());
     if (!remote) {
         refuse(false, remote.error().why);
         return false;
@@ -357,6 +357,9 @@ void Outgoing::close_and_tell(std::string_view why) {
 }
 
 void Outgoing::begin_again() {
+    if (is_open() && certified_.is_trusted_by(hub_.client.get())) {
+        return;
+    }
     want_detour(false);
     if (state_ != State::kWaiting) {
         close_and_tell("this node reads its certificates again");

@@ -51,7 +51,7 @@ public:
     void hurry(const Place& place);
     // Effect: from the next try on it is looked for where this says; the same peer as before.
     void set_address(const PeerAddress& address);
-    // Effect: what is open or on its way is closed and dialed anew.
+    // Effect: closes and dials anew, unless it is open and the present context takes the peer.
     void begin_again();
     // Effect: it dials from now on, or closes what it has and rests.
     void want(bool wanted);
@@ -107,7 +107,7 @@ private:
     State state_ = State::kWaiting;
     std::unique_ptr<Conduit> stream_;
     wire::FrameReader reader_;
-    std::string certified_name_;
+    Certified certified_;
     MonoMs backoff_ms_;
     MonoMs opened_ms_ = 0;
     PeerStatus counters_;  // Of it: the counts and last_error.

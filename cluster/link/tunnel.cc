@@ -18,7 +18,7 @@ Tunnel::Tunnel(Hub& hub, const Neighbour& relay, NodeId peer, Conduit::Owner& ow
       outer_(hub.connect(relay.place, hub.client, *this)) {}
 
 void Tunnel::on_open(Name name) {
-    if (!name || !certifies_node(*name, relay_name_)) {
+    if (!name || !certifies_node(name->node, relay_name_)) {
         return on_end(io::StreamEnd::kConnectFailed, "the relay's certificate is not its own");
     }
     outer_->write(hello_of(hub_.options, hub_.port(), peer_));

@@ -11,6 +11,7 @@
 #include "core/base/check.h"
 #include "core/io/clock.h"
 #include "core/io/http_check.h"
+#include "core/io/tls_trust.h"
 
 namespace causeway::io {
 namespace {
@@ -27,6 +28,16 @@ bool peer_ended(const TlsSession& tls, std::int64_t now_s) {
     std::time_t now = now_s;
     // 0: its end cannot be read.
     return certificate != nullptr && X509_cmp_time(X509_get0_notAfter(certificate), &now) <= 0;
+}
+
+// The peer has shown a certificate to an earlier context, and the present one would not take it.
+bool peer_distrusted(const StreamPtr& stream, const HttpHost& host) {
+    const TlsSession* tls = stream != nullptr ? stream->tls() : nullptr;
+    if (tls == nullptr || !tls->can_write() || tls->shown().certificate == nullptr) {
+        return false;
+    }
+    ssl_ctx_st* present = host.options().tls.get();
+    return tls->shown().context != present && !trust_check_of(*tls)(present);
 }
 
 // A signature of AWS has its key before the first slash, and the rest differs in each request.
@@ -81,7 +92,7 @@ void HttpConnection::unpack(HttpParcel& parcel) {
     keep_alive_ = parcel.request.keep_alive;
     head_only_ = parcel.head_only;
     peer_ended_ = parcel.peer_ended;
-    ending_ = parcel.ending;
+    ending_ = parcel.ending || peer_distrusted(stream_, host_);  // It may have missed a set_tls().
     processing_ = true;
     hand_out(std::move(parcel.request));
     processing_ = false;
@@ -174,6 +185,10 @@ void HttpConnection::dispatch(HttpRequest request) {
             refuse(http_error(403, "the certificate has ended"));
             return;
         }
+        if (peer_distrusted(stream_, host_)) {  // A set_tls() came during its handshake.
+            refuse(http_error(403, "the certificate is not trusted any more"));
+            return;
+        }
         const auto peer = stream_->tls()->peer();
         request.client_name = peer && peer->verified ? peer->common_name : "";
     }
@@ -254,7 +269,10 @@ void HttpConnection::answer(HttpResponse response) {
     process();
 }
 
-void HttpConnection::end() {
+void HttpConnection::end(Ending when) {
+    if (when == Ending::kIfDistrusted && !peer_distrusted(stream_, host_)) {
+        return;
+    }
     ending_ = true;
     if (streaming_ && exchange_ != nullptr) {
         end_stream();

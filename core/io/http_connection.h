@@ -82,8 +82,10 @@ public:
     // Since when it has neither read nor answered. Nullopt: it has a request, or is closed.
     [[nodiscard]] std::optional<MonoMs> idle_since() const;
     // Effect: takes no request after the one in progress; closes now if there is none. Not from
-    // within a handler.
-    void end();
+    // within a handler. kIfDistrusted: only if the server has another TLS context by now, which
+    // would not take the client's certificate.
+    enum class Ending : std::uint8_t { kAlways, kIfDistrusted };
+    void end(Ending when = Ending::kAlways);
     // Effect: sends the answer to the request in progress, then goes on with the next.
     void answer(HttpResponse response);
     // As those of HttpResponder. After begin_stream(), answer() only closes.

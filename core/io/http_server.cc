@@ -160,7 +160,7 @@ struct HttpServer::State final : HttpHost {
     std::size_t close_idle(std::size_t count, MonoMs idle_ms);
     HttpConnection& add(StreamPtr stream);
     void end_turn();
-    void take_in(HttpParcel& parcel, const ssl_ctx_st* tls);
+    void take_in(HttpParcel& parcel);
 
     Loop& loop;
     HttpServerOptions server_options;
@@ -289,9 +289,7 @@ void HttpServer::State::end_turn() {
         at = leaving.erase(at);
         slots[slot].reset();
         free_slots.push_back(slot);
-        to->loop.post([other = to, parcel = std::move(parcel), tls = server_options.tls] {
-            other->take_in(*parcel, tls.get());
-        });
+        to->loop.post([other = to, parcel = std::move(parcel)] { other->take_in(*parcel); });
     }
     // Output is sent behind this hook. What is left after that waits for a client that reads late.
     if (std::exchange(newly_leaving, false) && !leaving.empty()) {
@@ -301,9 +299,7 @@ void HttpServer::State::end_turn() {
     }
 }
 
-// `tls` is the context of the server that it has left. With another, it has missed a set_tls().
-void HttpServer::State::take_in(HttpParcel& parcel, const ssl_ctx_st* tls) {
-    parcel.ending = parcel.ending || tls != server_options.tls.get();
+void HttpServer::State::take_in(HttpParcel& parcel) {
     if (StreamPtr stream = TcpStream::adopt(loop, parcel.stream)) {
         make_room();
         add(std::move(stream)).unpack(parcel);
@@ -350,7 +346,11 @@ HttpServer::~HttpServer() {
 
 void HttpServer::set_tls(std::shared_ptr<ssl_ctx_st> tls) {
     state_->server_options.tls = std::move(tls);
-    end_connections();
+    for (const auto& connection : state_->slots) {
+        if (connection) {
+            connection->end(HttpConnection::Ending::kIfDistrusted);
+        }
+    }
 }
 
 void HttpServer::end_connections() {

@@ -127,7 +127,8 @@ void wipe(EVP_PKEY* key) {
 
 std::string reason_text(SSL* ssl, int ssl_error) {
     // The oldest error of the queue is the cause; what follows are its consequences.
-    const unsigned long code = ERR_get_error();
+    const char* seen = "";  // what a verification has found, in the words of certs
+    const unsigned long code = ERR_get_error_all(nullptr, nullptr, nullptr, &seen, nullptr);
     if (code == 0) {
         return ssl_error == SSL_ERROR_SYSCALL ? "the connection broke off" : "TLS protocol error";
     }
@@ -136,6 +137,7 @@ std::string reason_text(SSL* ssl, int ssl_error) {
     const long verify = SSL_get_verify_result(ssl);
     if (ERR_GET_REASON(code) == SSL_R_CERTIFICATE_VERIFY_FAILED && verify != X509_V_OK) {
         text += std::string(" (") + X509_verify_cert_error_string(verify) + ")";
+        text += *seen == '\0' ? "" : std::string(": ") + seen;
     }
     if (ERR_GET_REASON(code) == SSL_R_NO_SHARED_CIPHER) {
         text += suite_mismatch(ssl);

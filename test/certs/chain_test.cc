@@ -382,7 +382,7 @@ TEST_F(Chain, CertificatesThatAreKeptTogetherAreJudgedApart) {
     EXPECT_EQ(staying(context({root_crt_}, false)), "++++---- ++++---- ");
     EXPECT_EQ(staying(context({twin_crt}, false)), "----++++ ----++++ ");
     EXPECT_EQ(staying(context({leaves[0] + ".crt", leaves[3] + ".crt"}, false)),
-              "+--+---- -------- ");
+              "+--+---- +--+---- ");
     ASSERT_TRUE(revoke(root_, {{}, "a", {}}));
     ASSERT_TRUE(revoke(root_, {{}, "old-b", {}}));
     EXPECT_EQ(staying(context({root_crt_, twin_crt}, true)), "-++-++++ -++-++++ ");

@@ -138,7 +138,7 @@ TEST_F(Context, NamesAKeyOfAnotherCertificate) {
                            " does not belong to certificate " + (folder_ / "server.crt"));
 }
 
-TEST_F(Context, NamesAnExpiredOrFutureCertificate) {
+TEST_F(Context, NamesAnExpiredCertificateAndTakesAFutureOne) {
     IssueOptions options;
     options.force = true;
     options.days = 1;
@@ -147,22 +147,23 @@ TEST_F(Context, NamesAnExpiredOrFutureCertificate) {
     EXPECT_THAT(error(), StartsWith("certificate " + (folder_ / "server.crt") + " expired on "));
     options.backdate_s = -86'400;
     ASSERT_TRUE(issue_server(folder_.path(), {"localhost"}, options));
-    EXPECT_THAT(error(), HasSubstr("check this machine's clock"));
+    EXPECT_TRUE(make_server_context(config_)) << "this machine's clock may be behind";
 }
 
 TEST_F(Context, NamesAFileThatIsNotPem) {
     spill(folder_ / "bad.crt", "-----BEGIN CERTIFICATE-----\nxxxx\n-----END CERTIFICATE-----\n");
     config_.certificate = folder_ / "bad.crt";
-    EXPECT_THAT(error(), HasSubstr("is not a PEM certificate"));
+    EXPECT_THAT(error(), HasSubstr("at line 1: this PEM block is damaged"));
     config_.certificate = folder_ / "server.key";
-    EXPECT_THAT(error(), HasSubstr("is not a PEM certificate"));
+    EXPECT_THAT(error(), HasSubstr("has no certificate in PEM or DER"));
     // A good certificate followed by a damaged one is not silently half a chain.
     spill(folder_ / "half.crt", slurp(folder_ / "server.crt") + slurp(folder_ / "bad.crt"));
     config_.certificate = folder_ / "half.crt";
-    EXPECT_THAT(error(), HasSubstr("is not a PEM certificate"));
-    spill(folder_ / "huge.crt", std::string(2 << 20, 'x'));
+    EXPECT_THAT(error(), HasSubstr("this PEM block is damaged"));
+    spill(folder_ / "huge.crt", "");
+    std::filesystem::resize_file(folder_ / "huge.crt", 65 << 20);
     config_.certificate = folder_ / "huge.crt";
-    EXPECT_THAT(error(), HasSubstr("larger than 1 MiB"));
+    EXPECT_THAT(error(), HasSubstr("larger than 64 MiB, with 68157440 bytes"));
 }
 
 TEST_F(Context, SendsAChain) {

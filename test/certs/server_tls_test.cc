@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include <ctime>
+#include <thread>
 
 #include "certs/issue.h"
 #include "test/certs/handshake.h"
@@ -317,7 +318,7 @@ TEST_F(Listener, ABrokenFileLeavesWhatThereIs) {
     const auto before = tls.context();
     const std::string good = slurp(folder_ / "server.crt");
     spill(folder_ / "server.crt", good.substr(0, good.size() / 2));
-    EXPECT_THAT(tls.refresh(now_, false).error().message, HasSubstr("is not a PEM certificate"));
+    EXPECT_THAT(tls.refresh(now_, false).error().message, HasSubstr("PEM block is cut off"));
     EXPECT_EQ(tls.context(), before);
     // It is tried again, until it is whole.
     EXPECT_FALSE(tls.refresh(now_, false));
@@ -369,6 +370,30 @@ TEST_F(Listener, OurOwnCertificatesDoNotHoldUpARevocation) {
     spill(config_.more[0].certificate, good);
     EXPECT_EQ(*tls.refresh(now_, false), Change::kContext);
     EXPECT_THAT(tls.fault(), IsEmpty());
+}
+
+TEST_F(Listener, ALargeListIsReadInTheBackground) {
+    ServerTls tls = open();
+    ASSERT_TRUE(revoke(folder_.path(), {{}, "d", {}}));
+    EXPECT_FALSE(tls.is_reading()) << "a small one is left to refresh()";
+    spill(folder_ / "ca.crl", slurp(folder_ / "ca.crl") + std::string(1 << 20, '\n'));
+    EXPECT_TRUE(tls.is_reading());
+    while (tls.is_reading()) {
+        std::this_thread::yield();
+    }
+    EXPECT_EQ(*tls.refresh(now_, false), Change::kTrust);
+    EXPECT_FALSE(shake_hands(tls.context().get(), client_.get()).done);
+}
+
+TEST_F(Listener, ACertificateThatHasNotBegunWaitsBehindAValidOne) {
+    ServerTls tls = open();
+    IssueOptions early;
+    early.force = true;
+    early.backdate_s = -86'400;
+    ASSERT_TRUE(issue_server(folder_.path(), {"a.example"}, early));
+    EXPECT_THAT(tls.refresh(now_, false).error().message, HasSubstr("is valid only from"));
+    EXPECT_TRUE(shake_hands(tls.context().get(), client_.get()).done);
+    EXPECT_TRUE(open().is_early());
 }
 
 TEST_F(Listener, WarnsOfWhatIsDue) {

@@ -129,6 +129,21 @@ def test_each_kind_of_key_on_both_sides():
             assert is_refused(library, port, ca=ca_of(kind), **version), library
 
 
+def test_hundreds_of_cas():
+    """Their names fill more than a record, and then more than a request for a certificate has room for."""
+    run("openssl", "genpkey", "-algorithm", "RSA", "-out", FOLDER / "makers.key")
+    makers = [run("openssl", "req", "-x509", "-key", FOLDER / "makers.key", "-subj",
+                  f"/C=DE/O=Maker of pumps and valves {number}/OU=Factory provisioning/CN=Device CA {number}").stdout
+              for number in range(800)]
+    files = [FOLDER / "200-cas", FOLDER / "800-cas"]
+    for file, count in zip(files, (200, 800)):
+        file.write_text("".join(makers[:count]) + ca_of("ec").read_text())
+    own = authority("ec") / "devices/dev7"
+    with hub_of(*(listener("ec", verify="required", client_ca=str(file)) for file in files)) as hub:
+        for port, (library, version) in itertools.product(ports_of(hub), STACKS):
+            echoes(library, port, ca=ca_of("ec"), name="localhost", cert=f"{own}.crt", key=f"{own}.key", **version)
+
+
 def test_a_device_with_a_key_on_p521():
     own = FOLDER / "p521"
     run("openssl", "req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-521", "-nodes", "-keyout",

@@ -9,6 +9,7 @@
 #include "core/base/hash.h"
 #include "core/io/tls_psk.h"
 #include "gateway/access/auth/explain.h"
+#include "gateway/access/auth/naming.h"
 
 namespace causeway::transport {
 namespace {
@@ -139,7 +140,14 @@ void Channel::on_end(io::Stream&, io::StreamEnd end, std::string_view why) {
         if (handshake != nullptr && handshake->guesses) {
             services.authenticator.psk_failed(handshake->named->psk_identity, protocol_.host());
         } else if (standing() < Standing::kOpening && services.refusals != nullptr) {
-            services.refusals->refused(protocol_.host(), {}, why, auth::tls_remedy(why),
+            // The log limits its lines by their cause, so what differs between clients follows it.
+            const std::size_t end_of_cause = why.find("): ");
+            const std::string_view cause =
+                end_of_cause == std::string_view::npos ? why : why.substr(0, end_of_cause + 1);
+            std::string more(why.substr(std::min(why.size(), cause.size() + 2)));
+            const std::string_view remedy = auth::tls_remedy(cause);
+            more.append(more.empty() || remedy.empty() ? "" : "; ").append(remedy);
+            services.refusals->refused(protocol_.host(), certificate_name(), cause, more,
                                        services.loop.now_ms());
         }
     }
@@ -195,8 +203,16 @@ void Channel::close(bool flush) {
 }
 
 std::string Channel::certificate_name() const {
+    // On a listener with a product, a common name is that of one of its users.
+    const auto with_product = [this](const std::string& name) {
+        const std::string& product = listener_.options.policy.product;
+        const std::string key = product.empty() || name.find('/') != std::string::npos
+                                    ? std::string()
+                                    : auth::Naming{product}.key_of(name);
+        return key.empty() ? name : key;
+    };
     if (certificate_ != nullptr) {
-        return certificate_->name;
+        return with_product(certificate_->name);
     }
     const io::TlsSession* tls = open() ? stream_->tls() : nullptr;
     const x509_st* shown =
@@ -206,7 +222,7 @@ std::string Channel::certificate_name() const {
     }
     const io::TlsPeer peer = io::describe_peer(shown);
     const std::string device = device_named_by(peer);
-    return device.empty() ? peer.common_name : device;
+    return with_product(device.empty() ? peer.common_name : device);
 }
 
 // Not 0. Of 64 bits: a key that is replaced must be told from the one before, nothing else.
@@ -240,7 +256,7 @@ void Channel::dismiss() {
     const Services& services = listener_.services;
     ++services.status.tls_dismissed;
     if (services.refusals != nullptr) {
-        services.refusals->refused(protocol_.host(), {},
+        services.refusals->refused(protocol_.host(), certificate_name(),
                                    "its certificate or key is not good any more",
                                    "it was revoked, replaced or has ended", services.loop.now_ms());
     }

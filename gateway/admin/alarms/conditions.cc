@@ -128,13 +128,15 @@ struct Examination {
                        "."));
         }
         const std::int64_t left_s = state.ends_s - facts.wall_s;
+        const char* ending =
+            state.part.ends_with(" crl") ? "A revocation list of " : "The certificate for ";
         if (left_s <= 0) {
             add(Severity::kCritical, Kind::kCertificate, facts.node, state.part,
-                StrCat("The certificate for ", where, " has ended."));
+                StrCat(ending, where, " has ended."));
         } else if (left_s < static_cast<std::int64_t>(options.certificate_days) * kDayS) {
             add(left_s < kDayS ? Severity::kCritical : Severity::kWarning, Kind::kCertificate,
                 facts.node, state.part,
-                StrCat("The certificate for ", where, " ends within ",
+                StrCat(ending, where, " ends within ",
                        left_s < kDayS ? "a day." : StrCat(left_s / kDayS + 1, " days.")));
         }
     }

@@ -10,10 +10,10 @@ void read_api_access(Section& section, ApiAccessConfig& access) {
     section.text("private_key", access.private_key,
                  "A PEM file with the private key of `api.certificate`.");
     section.text("client_ca", access.client_ca,
-                 "A PEM file with the CA of operators' certificates. It needs `api.certificate` "
+                 "The CA of operators' certificates, in PEM or DER. It needs `api.certificate` "
                  "and `api.operators`.");
     section.text("crl", access.crl,
-                 "A PEM file with one or more revocation lists. It needs `api.client_ca`.");
+                 "A file of revocation lists, in PEM or DER. It needs `api.client_ca`.");
     if (const Json* operators = section.take(
             "operators", "object",
             "The role of each operator who has a certificate, such as `{\"ann\": \"admin\", "

@@ -30,8 +30,8 @@ void read_campus_tls(Section& section, certs::PeerTlsConfig& tls) {
                  "issue-node`. All files of this section are reloaded when they change.");
     section.text("private_key", tls.private_key,
                  "Required. A PEM file with the private key of `campus.certificate`.");
-    section.text("ca", tls.ca, "Required. A PEM file with the CA of both campuses' certificates.");
-    section.text("crl", tls.crl, "A PEM file with the revocation list of `campus.ca`.");
+    section.text("ca", tls.ca, "Required. The CA of both campuses' certificates, in PEM or DER.");
+    section.text("crl", tls.crl, "The revocation lists of `campus.ca`, in PEM or DER.");
     if (tls.certificate.empty() || tls.private_key.empty() || tls.ca.empty()) {
         section.fault("certificate",
                       "the link needs certificate, private_key and ca (PEM files; causeway cert "

@@ -98,8 +98,8 @@ void read_cluster_links(Section& section, node::NodeOptions& out, certs::PeerTls
                  "`cluster.ca`. The hub warns if that CA did not issue it.");
     section.text("private_key", tls.private_key,
                  "A PEM file with the private key of `cluster.certificate`.");
-    section.text("ca", tls.ca, "A PEM file with the CA of all nodes.");
-    section.text("crl", tls.crl, "A PEM file with the revocation list of `cluster.ca`.");
+    section.text("ca", tls.ca, "The CA of all nodes, in PEM or DER.");
+    section.text("crl", tls.crl, "The revocation lists of `cluster.ca`, in PEM or DER.");
 }
 
 void read_cluster_members(Section& section, node::NodeOptions& out) {

@@ -84,10 +84,9 @@ void read_listener_ciphers(Section& section, ListenerConfig& out) {
                  "connect as any device. The nodes also need identical `client_ca` and `crl` "
                  "files, and must agree on `verify`, `crl_required` and the use of pre-shared "
                  "keys. A ticket [does not bypass a "
-                 "revocation](../internals/configuration.md#when-a-tls-ticket-is-void). It does "
-                 "not record intermediate CAs, so a change of the CAs or revocation lists "
-                 "closes resumed connections whose intermediate CA is not in `client_ca`. Put "
-                 "intermediates there to avoid that.");
+                 "revocation](../internals/configuration.md#when-a-tls-ticket-is-void). A node "
+                 "resumes a session under an intermediate CA only if that CA is in `client_ca`, or "
+                 "a client has sent it to this node.");
 }
 
 void read_listener_tls(Section& section, ListenerConfig& out) {
@@ -103,21 +102,25 @@ void read_listener_tls(Section& section, ListenerConfig& out) {
     read_certificates(section, out.certificates);
     section.under("certificates");
     section.text("client_ca", out.client_ca,
-                 "A PEM file with the CAs of client certificates. `verify` needs it, and the "
+                 "The CAs of client certificates, in PEM or DER. `verify` needs it, and the "
                  "hub warns if it is set without `verify`. Every CA in it is trusted, root or "
-                 "not, unless `crl` revokes that CA or one above it. To replace a CA, add the "
-                 "new one, give the devices new certificates, and then remove the old one. "
+                 "not, unless `crl` revokes that CA or one above it. Removing an intermediate "
+                 "CA does not shut out its devices while its root stays: see [how to replace a "
+                 "CA](../operate/security.md#replace-a-ca). "
                  "After a change of this file, `crl` or `psk_file`, the hub closes the "
                  "connections that it no longer trusts within 5 s, with 0x87.");
-    section.text("crl", out.handshake.crl,
-                 "A PEM file of up to 64 MiB with one or more certificate revocation lists. It "
-                 "needs `verify`. A list for one distribution point applies to every "
-                 "certificate that names no other point.");
-    section.flag("crl_required", out.handshake.crl_required,
-                 "If true, a client is accepted only if its CA, and each CA above it in "
-                 "`client_ca`, has a current revocation list. The hub warns if `crl` is then "
-                 "not set. If false, a missing or overdue list causes only a warning, and an "
-                 "overdue list still applies.");
+    section.text(
+        "crl", out.handshake.crl,
+        "A file of up to 64 MiB with one or more certificate revocation lists, complete or "
+        "delta, in PEM or DER. It needs `verify`. What a list revokes is refused [by the "
+        "whole node](../operate/security.md#revocation-lists), also after the list has "
+        "left the file.");
+    section.flag(
+        "crl_required", out.handshake.crl_required,
+        "If true, a client is accepted only if its CA, and each CA above it in "
+        "`client_ca`, has a current complete list in `crl`. The hub warns if `crl` is then "
+        "not set. If false, a missing or overdue list causes only a warning, and an "
+        "overdue list still applies.");
     std::size_t tls_min = 0;
     section.word("tls_min", tls_min, {"1.2", "1.3"},
                  "The oldest TLS version that is accepted. With 1.3, the hub warns if `ciphers` "

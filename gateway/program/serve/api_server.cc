@@ -15,16 +15,11 @@
 #include "gateway/program/serve/program.h"
 
 namespace causeway::root {
-namespace {
-
-constexpr std::uint64_t kRefreshMs = 2'000;
-
-}  // namespace
 
 tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
     io::Loop& loop, const Config& config, ApiTls& tls, api::ApiParts parts, api::MoreMetrics more,
     api::EvaluatedRules rules) {
-    std::unique_ptr<ApiServer> server(new ApiServer(loop, config, tls));
+    std::unique_ptr<ApiServer> server(new ApiServer(config, tls));
     if (auto opened = server->open_log(); !opened) {
         return tl::unexpected(opened.error());
     }
@@ -80,9 +75,6 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
     if (config.bootstrap.content) {
         server->bootstrap_ =
             std::make_unique<Bootstrap>(loop, *server->api_, parts, *config.bootstrap.content);
-    }
-    if (tls.any()) {
-        server->timer_.start(kRefreshMs, kRefreshMs);
     }
     return server;
 }

@@ -53,8 +53,7 @@ public:
     void refresh_tls(bool always);
 
 private:
-    ApiServer(io::Loop& loop, const Config& config, ApiTls& tls)
-        : config_(config), tls_(tls), timer_(loop, [this] { refresh_tls(false); }) {}
+    ApiServer(const Config& config, ApiTls& tls) : config_(config), tls_(tls) {}
     tl::expected<void, audit::OpenError> open_log();
     Result<> write_token(api::AccessOptions& access) const;
     void write_socket_inode() const;
@@ -69,7 +68,6 @@ private:
     std::unique_ptr<api::Api> api_;
     std::unique_ptr<streamwatch::Watch> stream_watch_;
     std::unique_ptr<Bootstrap> bootstrap_;  // null: there is no such file
-    io::Timer timer_;
 };
 
 }  // namespace causeway::root

@@ -25,7 +25,11 @@ Result<> open_one(const certs::ServerTlsConfig& config, std::int64_t now_s, Kept
     if (config.certificate.empty()) {
         return {};
     }
-    auto tls = ServedTls::open(config, io::honour_record_size_limit, now_s, kept);
+    const auto prepare = [](certs::SslContext* context) {
+        io::honour_record_size_limit(context);
+        allow_trust_checks(context);
+    };
+    auto tls = ServedTls::open(config, prepare, now_s, kept);
     if (!tls) {
         return tl::unexpected(tls.error());
     }
@@ -82,9 +86,7 @@ std::vector<Standing> ApiTls::standings() const {
     for (const auto& [part, tls] :
          {std::pair("api", &api_), std::pair("registration", &registration_)}) {
         if (*tls) {
-            Standing one{part, (*tls)->fault()};
-            one.ends_s = (*tls)->ends_s();
-            all.push_back(std::move(one));
+            (*tls)->append_standings(part, (*tls)->fault(), all);
         }
     }
     return all;
@@ -98,6 +100,12 @@ std::vector<std::string> ApiTls::warnings(std::int64_t now_s) const {
         }
     }
     return all;
+}
+
+void ApiTls::warn(std::int64_t now_s) const {
+    for (const std::string& line : warnings(now_s)) {
+        spdlog::warn("the API's certificates: {}", line);
+    }
 }
 
 }  // namespace causeway::root

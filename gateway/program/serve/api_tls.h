@@ -36,6 +36,8 @@ public:
     [[nodiscard]] std::vector<Standing> standings() const;
     // What an operator should see to.
     [[nodiscard]] std::vector<std::string> warnings(std::int64_t now_s) const;
+    // Effect: that goes to the log.
+    void warn(std::int64_t now_s) const;
 
 private:
     std::optional<ServedTls> api_;

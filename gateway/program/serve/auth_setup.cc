@@ -6,7 +6,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include "certs/issue.h"
 #include "certs/watch.h"
 #include "core/base/secret_file.h"
 #include "core/io/text_file.h"
@@ -89,7 +88,7 @@ Result<std::string> AuthSetup::choose_http_ca() {
     if (config_.http.ca_file.empty()) {
         return config_.http.ca_file;
     }
-    const auto read = certs::list_file(config_.http.ca_file, 0);
+    const auto read = certs::check_pem_authorities(config_.http.ca_file);
     if (read) {
         keep(config_.http.ca_file);
         return config_.http.ca_file;

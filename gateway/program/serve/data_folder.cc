@@ -20,7 +20,8 @@ constexpr fs::perms kOthers = fs::perms::group_all | fs::perms::others_all;
 constexpr fs::perms kOthersPass = fs::perms::group_exec | fs::perms::others_exec;
 // What the hub keeps in its data directory. Whatever else is there belongs to somebody who put it
 // there, and may be for others.
-constexpr const char* kOwnFolders[] = {"wal", "store", "audit", "last-good", "restored"};
+constexpr const char* kOwnFolders[] = {"wal",       "store",    "audit",
+                                       "last-good", "restored", "revocations"};
 constexpr const char* kOwnFiles[] = {"identity",       "membership",     "control",
                                      "level",          "api-token",      "ports.json",
                                      "jwks-keys.json", "oidc-keys.json", "backup-mark",

@@ -7,7 +7,7 @@
 #include <absl/strings/ascii.h>
 #include <spdlog/spdlog.h>
 
-#include "certs/issue.h"
+#include "certs/watch.h"
 #include "core/base/secret_file.h"
 #include "core/io/text_file.h"
 #include "gateway/program/serve/data_folder.h"
@@ -63,8 +63,7 @@ Result<> check_ca_file(const callout::IssuerOptions& options) {
     if (options.ca_file.empty()) {
         return {};
     }
-    const auto read = certs::list_file(options.ca_file, 0);
-    return read ? Result<>() : tl::unexpected(read.error());
+    return certs::check_pem_authorities(options.ca_file);
 }
 
 Result<std::string> read_secret_file(const std::string& path) {

@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "certs/revocations.h"
 #include "core/base/result.h"
 #include "core/keyring/keyring.h"
 #include "rules/engine/rule_set.h"
@@ -26,9 +27,18 @@ namespace causeway::root {
 class KeptFiles {
 public:
     // `enabled` false: nothing is kept, nothing is found, and forget_others() removes all.
-    // `keys` may be null, and must outlive it.
-    KeptFiles(std::string folder, bool enabled, const keyring::Keyring* keys = nullptr)
-        : folder_(std::move(folder)), enabled_(enabled), keys_(keys) {}
+    // `keys` may be null, and must outlive it. `lists_folder` is that of revocations().
+    KeptFiles(std::string folder, bool enabled, const keyring::Keyring* keys = nullptr,
+              std::string lists_folder = {})
+        : folder_(std::move(folder)),
+          enabled_(enabled),
+          keys_(keys),
+          revocations_(std::make_shared<certs::Revocations>(std::move(lists_folder))) {}
+
+    // Revocation lists are large, public, and kept whatever `enabled` says, so they have this.
+    [[nodiscard]] const std::shared_ptr<certs::Revocations>& revocations() const {
+        return revocations_;
+    }
 
     // Effect: there are copies of `files`, which belong together, as they are now. Errors: one
     // cannot be read or written; then there may be copies of some only.
@@ -71,6 +81,7 @@ private:
     std::string folder_;
     bool enabled_;
     const keyring::Keyring* keys_;
+    std::shared_ptr<certs::Revocations> revocations_;
     std::map<std::string, InMemory> in_memory_;
     std::set<std::string> used_;  // the names in folder_ that were asked for
 };

@@ -11,10 +11,14 @@ namespace causeway::root {
 namespace {
 
 std::vector<std::string*> files_of(certs::PeerTlsConfig& config) {
-    std::vector<std::string*> all{&config.certificate, &config.private_key, &config.ca,
-                                  &config.crl};
+    std::vector<std::string*> all{&config.certificate, &config.private_key, &config.ca};
     std::erase_if(all, [](const std::string* file) { return file->empty(); });
     return all;
+}
+
+void allow_link_checks(const certs::PeerContexts& contexts) {
+    allow_trust_checks(contexts.server.get());
+    allow_trust_checks(contexts.client.get());
 }
 
 }  // namespace
@@ -27,26 +31,26 @@ Result<> LinkTls::open(const certs::PeerTlsConfig& config, node::NodeOptions& op
     config_ = config;
     name_ = to_ == To::kNodes ? options.name : options.campus.name;
     kept_ = &kept;
-    auto opened = certs::PeerTls::open(config_);
-    if (opened) {
-        tls_.emplace(std::move(*opened));
-        keep();
-        tell_misfit();
-    } else {
-        certs::PeerTlsConfig before = config_;
-        if (!kept.take_copies(files_of(before))) {
-            return tl::unexpected(opened.error());
-        }
-        auto old = certs::PeerTls::open_copies(before, config_);
-        if (!old) {
-            return tl::unexpected(opened.error());
-        }
+    auto opened = certs::PeerTls::open(config_, kept.revocations());
+    // A certificate that has not begun is better than none, and worse than one that is valid.
+    certs::PeerTlsConfig before = config_;
+    auto old = (!opened || opened->is_early()) && kept.take_copies(files_of(before))
+                   ? certs::PeerTls::open_copies(before, config_, kept.revocations())
+                   : fail("no copies");
+    if (old) {
         tls_.emplace(std::move(*old));
         ends_s_ = certs::first_end_s({&before.certificate, 1});
         // Of the files what is good counts all the same: above all who was revoked since.
         static_cast<void>(tls_->refresh(false));
-        tell(opened.error().message);
+        tell(opened ? tls_->fault() : opened.error().message);
+    } else if (opened) {
+        tls_.emplace(std::move(*opened));
+        keep();
+        tell_misfit();
+    } else {
+        return tl::unexpected(opened.error());
     }
+    allow_link_checks(tls_->contexts());
     (to_ == To::kNodes ? options.link_server : options.campus.server) = tls_->contexts().server;
     (to_ == To::kNodes ? options.link_client : options.campus.client) = tls_->contexts().client;
     return {};
@@ -73,7 +77,7 @@ void LinkTls::tell(std::string fault) {
 
 void LinkTls::refresh(node::Node& node, std::int64_t now_s, bool always) {
     using Change = certs::PeerTls::Change;
-    if (!tls_) {
+    if (!tls_ || tls_->is_reading()) {
         return;
     }
     const auto change = tls_->refresh(always);
@@ -82,6 +86,7 @@ void LinkTls::refresh(node::Node& node, std::int64_t now_s, bool always) {
         return;
     }
     if (*change != Change::kNone) {
+        allow_link_checks(tls_->contexts());
         if (tls_->fault().empty()) {
             keep();
             tell_misfit();
@@ -92,6 +97,9 @@ void LinkTls::refresh(node::Node& node, std::int64_t now_s, bool always) {
         spdlog::info("{}: {} read again", links_,
                      *change == Change::kTrust ? "the CA and revocation list were"
                                                : "this node's certificate was");
+    }
+    if (tls_->fault().empty() && now_s >= ends_s_) {  // It may have been a cross-certificate.
+        ends_s_ = certs::first_end_s({&config_.certificate, 1});
     }
     tell(tls_->fault().empty() && now_s >= ends_s_
              ? "certificate " + config_.certificate + " has expired"

@@ -1,6 +1,6 @@
 // The TLS of the links to other nodes, or to the other campus: read at the start, and again when
-// its files change, on SIGHUP or when asked. Links that are open go on, unless it is the CA or the
-// revocation list that changed: then all are made anew, within a tenth of a second. A start with
+// its files change, on SIGHUP or when asked. Links that are open go on, unless a new CA file or
+// revocation list no longer trusts their peer. A start with
 // files that are not good takes copies of those before, if there are any. Main thread.
 #pragma once
 

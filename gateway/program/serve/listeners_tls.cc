@@ -168,11 +168,14 @@ void ListenersTls::refresh(net::Gateway& gateway, std::int64_t now_s, bool alway
 
 std::vector<Standing> ListenersTls::standings() const {
     std::vector<Standing> all;
+    if (std::string fault = kept_ != nullptr ? kept_->revocations()->fault() : ""; !fault.empty()) {
+        all.push_back({"revocations", fault,
+                       "the lists are in force, but cannot be stored in the data directory"});
+    }
     for (std::size_t at = 0; at < listeners_.size(); ++at) {
         if (listeners_[at].tls) {
-            Standing one{"listener " + std::to_string(at), listeners_[at].fault()};
-            one.ends_s = listeners_[at].tls->ends_s();
-            all.push_back(std::move(one));
+            listeners_[at].tls->append_standings("listener " + std::to_string(at),
+                                                 listeners_[at].fault(), all);
         }
     }
     return all;

@@ -32,7 +32,7 @@ public:
     // say. What cannot be read stays as it was, is told in the log once, and is tried again the
     // next time.
     void refresh(net::Gateway& gateway, std::int64_t now_s, bool always);
-    // Of each listener with TLS.
+    // Of each listener with TLS, and of the revocation lists if they cannot be stored.
     [[nodiscard]] std::vector<Standing> standings() const;
 
     // What an operator should see to, of the listener at this place.

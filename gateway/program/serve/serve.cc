@@ -32,7 +32,6 @@
 #include "gateway/program/config/rules_directory.h"
 #include "gateway/program/serve/alarm_setup.h"
 #include "gateway/program/serve/api_server.h"
-#include "gateway/program/serve/api_tls.h"
 #include "gateway/program/serve/auth_setup.h"
 #include "gateway/program/serve/config_watch.h"
 #include "gateway/program/serve/data_folder.h"
@@ -84,7 +83,7 @@ public:
           seed_(crypto::random_number()),
           router_(config.node.name, seed_, config.rules.limits),
           kept_(config.node.data_dir + "/last-good", config.files.keep_last_good,
-                keys_.ring().get()),
+                keys_.ring().get(), config.node.data_dir + "/revocations"),
           own_rules_(config.rules_dir, kept_),
           rules_timer_(admin_, [this] { reload_rules(false); }),
           files_timer_(admin_, [this] { refresh_files(false); }),
@@ -122,6 +121,11 @@ private:
         link_tls_.refresh(*node_, now_s(), always);
         campus_tls_.refresh(*node_, now_s(), always);
         tls_.refresh(*gateway_, now_s(), always);
+        if (api_) {
+            api_->refresh_tls(always);
+        }
+        const bool soon = kept_.revocations()->take_activity();  // All need what one has read.
+        files_timer_.start(soon ? kFilesPollMs / 20 : kFilesPollMs, kFilesPollMs);
         sinks_.refresh(always);
         keys_.refresh(always);
         config_watch_.refresh();
@@ -137,9 +141,7 @@ private:
         tls_.warn(now_s());
         link_tls_.warn(now_s());
         campus_tls_.warn(now_s());
-        for (const std::string& line : api_tls_.warnings(now_s())) {
-            spdlog::warn("the API's certificates: {}", line);
-        }
+        api_tls_.warn(now_s());
     }
     [[nodiscard]] std::int64_t now_s() const {
         return static_cast<std::int64_t>(clock_.wall_ms() / 1000);
@@ -232,6 +234,7 @@ Result<> Hub::open() {
         return tl::unexpected(loaded.error());
     }
     router_.activate(*loaded);
+    load_all_lists(config_, *kept_.revocations());
     if (auto opened = open_node(origin->id); !opened) {
         return opened;
     }
@@ -482,9 +485,6 @@ void Hub::reload_rules(bool always) {
 void Hub::reload() {
     refresh_files(true);
     reload_rules(true);
-    if (api_) {
-        api_->refresh_tls(true);
-    }
     warn_of_tls();
 }
 

@@ -9,8 +9,8 @@
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
-#include "certs/issue.h"
 #include "certs/peer_tls.h"
+#include "certs/watch.h"
 #include "core/base/one_line.h"
 #include "core/io/loop.h"
 #include "gateway/http/system.h"
@@ -116,7 +116,7 @@ private:
         if (config_.trace.otlp_url.empty() || config_.trace.otlp_ca_file.empty()) {
             return;
         }
-        if (const auto read = certs::list_file(config_.trace.otlp_ca_file, 0); !read) {
+        if (const auto read = certs::check_pem_authorities(config_.trace.otlp_ca_file); !read) {
             warn("trace", read.error().message + "; no span would reach the collector");
         }
     }

@@ -11,6 +11,7 @@
 #include "core/base/result.h"
 #include "gateway/program/config/config.h"
 #include "gateway/program/serve/kept_files.h"
+#include "gateway/program/serve/standing.h"
 
 namespace causeway::root {
 
@@ -18,6 +19,13 @@ inline constexpr int kWarnDays = 14;  // before a certificate ends
 
 // Changes when `causeway cert revoke` writes a list that the configuration does not name.
 std::string stamps_of_unnamed_lists(const Config& config);
+
+// Effect: the lists of all parts are in force, so that the first part to open has them all. A file
+// that cannot be read is left to its part.
+void load_all_lists(const Config& config, certs::Revocations& revocations);
+
+// Effect: io::trust_check_of() works for the sessions of this context.
+void allow_trust_checks(certs::SslContext* context);
 
 class ServedTls {
 public:
@@ -37,6 +45,9 @@ public:
     [[nodiscard]] const std::string& fault() const { return fault_; }
     // When the first certificate expires, in seconds since 1970; the largest number: there is none.
     [[nodiscard]] std::int64_t ends_s() const { return ends_s_; }
+    // Effect: appends the standing of `part`, with `fault`, and the ends of its CAs and lists.
+    void append_standings(const std::string& part, const std::string& fault,
+                          std::vector<Standing>& out) const;
     // A line for each thing that an operator should see to.
     [[nodiscard]] std::vector<std::string> warnings(std::int64_t now_s) const {
         return tls_.warnings(now_s, kWarnDays);

@@ -15,6 +15,7 @@ struct Standing {
     // What a fault means, for everybody: without paths.
     std::string effect = "the files are refused, what was good before is used; the log says why";
     std::int64_t ends_s = kNoEnd;  // of the certificate in use, in seconds since 1970
+    bool only_ends = false;        // another part stands for its files
 
     static constexpr std::int64_t kNoEnd = std::numeric_limits<std::int64_t>::max();
 };

@@ -148,6 +148,7 @@ struct TrustTest : ClientTest {
     }
     Reply get(Client& client) {
         server->set_tls(certs.server());  // A resumed TLS session would not be verified again.
+        server->end_connections();
         replies.clear();
         start(client, call);
         EXPECT_TRUE(io::run_until(loop, [&] { return !replies.empty(); }));

@@ -398,7 +398,7 @@ TEST_F(HttpServersTest, ShareTheirLimits) {
     EXPECT_EQ(count(second.received, "HTTP/1.1 503 "), 1U);
 }
 
-TEST_F(HttpServersTest, TlsMovesAlongAndEndsIfItWasReplacedMeanwhile) {
+TEST_F(HttpServersTest, TlsMovesAlongAlsoIfItWasReplacedMeanwhile) {
     HttpServerOptions options;
     options.tls = TestCerts::get().server();
     serve_both(options);
@@ -410,8 +410,9 @@ TEST_F(HttpServersTest, TlsMovesAlongAndEndsIfItWasReplacedMeanwhile) {
     ASSERT_TRUE(run_until(loop_, [&] { return count(client.received, "GET /near") == 1; }));
     far_->set_tls(TestCerts::get().server());
     client.stream->write("GET /far HTTP/1.1\r\nHost: x\r\n\r\n");
-    ASSERT_TRUE(run_until(loop_, [&] { return client.ends > 0; }));
-    EXPECT_EQ(count(client.received, "(far)"), 2U);
+    ASSERT_TRUE(run_until(loop_, [&] { return count(client.received, "(far)") == 2; }));
+    client.stream->write("GET /far HTTP/1.1\r\nHost: x\r\n\r\n");
+    ASSERT_TRUE(run_until(loop_, [&] { return count(client.received, "(far)") == 3; }));
 }
 
 // On a connection that is there: the handshake would refuse it.

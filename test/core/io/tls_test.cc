@@ -213,10 +213,12 @@ TEST(TlsSession, TheServersNameIsChecked) {
     Link wrong(test_certs().server(), test_certs().client(), "example.org");
     wrong.pump();
     EXPECT_EQ(wrong.client->status(), TlsStatus::kFailed);
-    EXPECT_EQ(wrong.client->error(), "certificate verify failed (hostname mismatch)");
+    EXPECT_TRUE(
+        wrong.client->error().starts_with("certificate verify failed (hostname mismatch): issuer"));
     Link other(test_certs().server(), test_certs().client(), "127.0.0.2");
     other.pump();
-    EXPECT_EQ(other.client->error(), "certificate verify failed (IP address mismatch)");
+    EXPECT_TRUE(
+        other.client->error().starts_with("certificate verify failed (IP address mismatch): "));
 }
 
 TEST(TlsSession, PlainTextIsRefused) {

@@ -226,7 +226,7 @@ TEST_F(GatewayTls, TheLogSaysWhyAHandshakeFails) {
     start(certs::make_server_context(config).value());
     std::uint64_t failed = 0;
     for (const auto& [device, why] :
-         {std::pair("/devices/plant_dev7", "(certificate revoked); it needs a new certificate"),
+         {std::pair("/devices/plant_dev7", "(certificate revoked); list 1 of ca.crl names serial"),
           std::pair("/other/devices/stranger", "listeners[].client_ca"),
           std::pair("", "listeners[].verify asks for one")}) {
         Client client(port());
@@ -234,7 +234,7 @@ TEST_F(GatewayTls, TheLogSaysWhyAHandshakeFails) {
         until(&ShardStatus::tls_failed, ++failed);
         const auto lines = refusals();
         ASSERT_EQ(lines.size(), failed) << why;
-        EXPECT_TRUE(lines.back().starts_with("refused a client at 127.0.0.1: ")) << lines.back();
+        EXPECT_TRUE(lines.back().starts_with("refused a client at 127.0.0.1")) << lines.back();
         EXPECT_NE(lines.back().find(why), std::string::npos) << lines.back();
     }
     Client stranger(port());
