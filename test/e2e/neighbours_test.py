@@ -256,7 +256,7 @@ def test_a_devices_rate_holds_for_new_connections_by_http_and_coap():
         wait_until("both wait", lambda: pauses(hub) == before + 2)
         assert send_publish(connect(stack, hub, "p/free")[0], "up/free").receive()[0] == 0x40
         assert hub.drain_queue("q", 1) == ["up/free"]
-        add_product(hub, "p", (), any_client_id=False)
+        add_product(hub, "p", (), any_client_id=False, limits=None)
         assert answers() == (200, "2.04")
         assert sorted(hub.drain_queue("q", 1)) == ["up/held/coap", "up/held/http"]
 
