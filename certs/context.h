@@ -43,14 +43,14 @@ struct CertificateFiles {
 struct ServerTlsConfig {
     std::string certificate{};  // As in CertificateFiles; may be none if `psk`.
     std::string private_key{};
-    std::string client_ca{};  // PEM file of CAs; needed unless verify is kNone.
+    std::string client_ca{};  // File of CAs; needed unless verify is kNone.
     Verify verify = Verify::kNone;
     TlsVersion min_version = TlsVersion::kTls12;
     // Further certificates: a client that names a server (SNI) is shown those that bear the name,
     // else the first of all. Of one name there may be one for each kind of key. A client that
     // cannot use their keys is shown another, if there is one; see show_by_name().
     std::vector<CertificateFiles> more{};
-    std::vector<std::string> crls{};  // PEM files of revocation lists.
+    std::vector<std::string> crls{};  // Files of revocation lists, in PEM or DER.
     // A CA without a list, or with one that should have been made anew, is as good as none. Else
     // such a CA's certificates are taken, as far as what lists there are does not revoke them.
     bool crl_required = false;

@@ -164,8 +164,8 @@ public:
     // our own id or id 0, and all but the first of one id, are ignored.
     void set_peers(std::vector<PeerAddress> peers);
 
-    // Effect: connections from now on use these. With `again` those that are open are closed, with
-    // their events, and made anew: whom we trust has changed.
+    // Effect: connections from now on use these. With `again` whom we trust has changed: all but
+    // direct ones that core/io/tls_trust.h approves are closed, with their events, and made anew.
     void set_contexts(std::shared_ptr<ssl_ctx_st> server, std::shared_ptr<ssl_ctx_st> client,
                       bool again);
 

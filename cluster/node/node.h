@@ -250,9 +250,9 @@ public:
     // set changes. Any thread.
     void declare_queues(const std::vector<QueueDeclaration>& queues);
 
-    // Effect: links to other nodes from now on use these (certs::PeerTls). With `again` those that
-    // are open are closed and made anew: whom we trust has changed. Nothing on a node alone. Any
-    // thread.
+    // Effect: links to other nodes from now on use these (certs::PeerTls). With `again` whom we
+    // trust has changed, and the links of peers that are no longer trusted are closed. Nothing on a
+    // node alone. Any thread.
     void set_link_contexts(std::shared_ptr<ssl_ctx_st> server, std::shared_ptr<ssl_ctx_st> client,
                            bool again);
     // The same for the link to the other campus.

@@ -122,9 +122,9 @@ public:
     HttpServer(const HttpServer&) = delete;
     HttpServer& operator=(const HttpServer&) = delete;
 
-    // Effect: connections that come from now on get this context; those that are there end with
-    // their request under way, or now: whom we trust may have changed. Only for a server that has a
-    // context.
+    // Effect: connections that come from now on get this context; those whose certificate it would
+    // not take (core/io/tls_trust.h) end with their request under way, or now. Only for a server
+    // that has a context.
     void set_tls(std::shared_ptr<ssl_ctx_st> tls);
     // Effect: each connection ends with its request under way, or now.
     void end_connections();
