@@ -71,7 +71,7 @@ private:
     void read_extensions(const X509_CRL* crl);
     void read_entries(X509_CRL* crl);
     [[nodiscard]] std::string_view serial_in(const Entry& entry) const {
-        return std::string_view(serials_).substr(entry.serial_at, entry.serial_size);
+        return std::string_view{serials_}.substr(entry.serial_at, entry.serial_size);
     }
     [[nodiscard]] bool is_of_the_key(X509* certificate, std::string_view serial, X509* issuer,
                                      bool verified) const;

@@ -3,10 +3,10 @@
 namespace causeway {
 
 std::string_view version_of_level(std::uint32_t level) {
-    constexpr std::string_view kVersions[] = {
-        "0",    "0",    "1.0",  "1.1",  "1.2",  "1.3",  "1.5",  "1.6",  "1.7",  "1.8",  "1.9",
-        "1.10", "1.11", "1.12", "1.13", "1.14", "1.16", "1.18", "1.19", "1.20", "1.21", "1.22",
-        "1.23"};
+    constexpr std::string_view kVersions[] = {"0",    "0",    "1.0",  "1.1",  "1.2",  "1.3",
+                                              "1.5",  "1.6",  "1.7",  "1.8",  "1.9",  "1.10",
+                                              "1.11", "1.12", "1.13", "1.14", "1.16", "1.18",
+                                              "1.19", "1.20", "1.21", "1.22", "1.23"};
     static_assert(std::size(kVersions) == kLevel + 1);
     return kVersions[level];
 }

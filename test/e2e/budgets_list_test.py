@@ -115,6 +115,7 @@ HARMLESS = {
         "clear passwords | quotas; the name | the pause of the sets | backups in progress | the pause of apply | "
         "a table that is being | the silence of a set | the wait of a returning | running traces | a trace | "
         "traces that have ended | requests for stories | reads of backups | certificates in a backup | "
+        "a file of certificates | "
         "free space during | nodes of a cluster | nodes with the role | sets | the number of a set | calls that wait | "
         "connections that a node relays | rules whose state | deliveries read ahead | messages that have come by | "
         "messages in flight to a broker | the log that is kept | limits.loops | limits.park_failures",

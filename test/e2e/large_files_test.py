@@ -62,7 +62,7 @@ def test_lists_of_devices():
     for parts in (("product,name\n", ",", "\n"), ("product,name\np,", "x", ""), ("", "a,", ""),
                   ('{"name": "', "x", "")):
         expect(words, parts, 200, "longer than 1 MiB", 20)
-    expect(words, ("product,name\n", "p,d" + " " * 28 + "\n", '"'), 4, "line 131074: a quote is not closed", 20)
+    expect(words, ("product,name\n", "," + " " * 30 + "\n", '"'), 4, "line 131074: a quote is not closed", 20)
 
 
 def test_captures():

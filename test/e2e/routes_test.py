@@ -201,7 +201,7 @@ def test_long_polls_on_every_loop_get_messages_and_hear_of_a_stop():
         assert payloads() == []
 
 
-def test_tls_goes_with_its_connection_and_ends_with_its_certificate():
+def test_tls_goes_with_its_connection_and_outlasts_a_new_certificate():
     with tempfile.TemporaryDirectory() as folder:
         certificates = Certificates(PROGRAM, folder)
         hub = Hub(PROGRAM, config={**SEVERAL_LOOPS, "api": {
@@ -218,13 +218,13 @@ def test_tls_goes_with_its_connection_and_ends_with_its_certificate():
                 Path(file).unlink()
             subprocess.run([PROGRAM, "cert", "issue-server", "--name", "127.0.0.1", "--dir", certificates.dir],
                            check=True, capture_output=True)
-            assert [one.sock.recv(1) for one in connections] == [b""] * LOOPS
 
             def has_the_new_one():
                 fresh = connect(hub)
                 return (ask(fresh, "GET", "/v1/queues/q")[0] == 200 and fresh.sock is not None
                         and fresh.sock.getpeercert(True) != before)
             wait_until("an app is served with the new certificate", has_the_new_one)
+            assert all(ask(one, "GET", "/v1/products")[0] == 200 for one in connections)
 
 
 TESTS = [value for name, value in list(globals().items()) if name.startswith("test_")]

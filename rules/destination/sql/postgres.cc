@@ -52,6 +52,16 @@ std::string text_or_none(const char* text) { return text != nullptr ? text : "";
 
 std::string first_line(const std::string& text) { return text.substr(0, text.find('\n')); }
 
+const char* ssl_mode_of(const DestinationOptions& options) {
+    if (!options.tls.on) {
+        return "prefer";
+    }
+    if (!options.tls.verify) {
+        return "require";
+    }
+    return options.settings.flag("verify_name") ? "verify-full" : "verify-ca";
+}
+
 // libpq takes what a connection string leaves open from PG* variables and from files in ~.
 std::string connection_string(const DestinationOptions& options,
                               const std::vector<std::string>& addresses) {
@@ -71,10 +81,7 @@ std::string connection_string(const DestinationOptions& options,
         {"application_name", "causeway " + options.sink},
         {"gssencmode", "disable"},
         {"target_session_attrs", "read-write"},  // the first of the addresses that is no standby
-        {"sslmode", !tls.on                        ? "prefer"
-                    : !tls.verify                  ? "require"
-                    : settings.flag("verify_name") ? "verify-full"
-                                                   : "verify-ca"},
+        {"sslmode", ssl_mode_of(options)},
         {"sslrootcert", file(tls.on && tls.verify ? authorities : "")},
         {"sslcrl", file("")},
         {"sslcert", file(tls.cert_file)},

@@ -100,7 +100,7 @@ TEST(SinkHealth, AnOldFailureCountsOnlyWhileItHoldsSomethingBack) {
     std::vector<rules::SinkStatus> sets(2);
     sets[0].configured = sets[0].leading = true;
     sets[0].breaker = rules::BreakerState::kOpen;
-    sets[0].recent = {1, "HTTP 500", 1'000, 0, 1'000};
+    sets[0].recent = {1, "HTTP 500", "HTTP 500", 1'000, 0, 1'000};
     EXPECT_TRUE(rules::health_of(sets, 2'000).failing);
     EXPECT_FALSE(rules::health_of(sets, 70'000).failing);
     sets[1].recent.last_delivery_at = 1'500;
