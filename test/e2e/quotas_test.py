@@ -281,7 +281,8 @@ def test_each_device_has_its_own_quota():
     until("the sixth is refused", is_refused)
     assert retain(door(), "green/d0", "green/d0/0") == retain(door(), "green/d1") == 0
     assert "device d0 of green" in alarm(node, "quota_full/retained_messages:green", "critical")["cause"]
-    done(node, "PUT", "/v1/quotas/green", {})
+    assert done(node, "PUT", "/v1/quotas/green", {"sessions": 99})["per_device"] == {"retained_messages": 5}
+    done(node, "PUT", "/v1/quotas/green", {"sessions": None, "per_device": None})
     until("the sixth is taken", lambda: not is_refused())
 
 

@@ -38,7 +38,7 @@ std::string check_quota_value(const std::string& path, const nlohmann::json& val
         return "";
     }
     return path + ": must be a whole number from " + std::to_string(min) + " to " +
-           std::to_string(max) + "; leave it out for no quota";
+           std::to_string(max) + "; null means no quota";
 }
 
 std::string read_quota_of_devices(const nlohmann::json& json, QuotaBudgets& out) {

@@ -44,7 +44,8 @@ Statuses:
 - 404: The owner has no quota.
 
 # PUT /v1/quotas/{owner}
-Creates a quota (201), or replaces it as a whole (200). A quota without any limit is deleted (200).
+Creates a quota (201), or changes it (200). A limit that is left out stays, and `null` lifts it.
+A quota without any limit is deleted (200).
 For the limits in the body, see docs/operate/quotas.md.
 
     PUT /v1/quotas/thermo {"connections": 5000, "per_device": {"retained_messages": 100}}

@@ -176,12 +176,21 @@ struct UsageRoutes {
         }
         json.erase("revision");
         json["owner"] = owner;
-        const auto quota = auth::parse_quota(api::compact_json(json));
+        const control::Document* held = document_of(owner);
+        Json merged = held == nullptr ? Json::object() : api::parse_json(held->text);
+        merged.merge_patch(json);
+        const auto quota = auth::parse_quota(api::compact_json(merged));
         if (!quota) {
             call.responder.respond(api::error(400, quota.error().message));
             return;
         }
-        store(call, *quota, *expected);
+        // The limits that stay must be those of the revision that is replaced.
+        const bool any = *expected == control::kAnyDocument;
+        if (!any && held != nullptr && *expected != held->revision) {
+            call.responder.respond(api::error(409, "it has another revision: read it again"));
+            return;
+        }
+        store(call, *quota, held != nullptr ? held->revision : any ? 0 : *expected);
     }
 
     // A quota without a limit is none.

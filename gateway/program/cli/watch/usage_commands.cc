@@ -225,7 +225,7 @@ int set_quota(const queue_cli::Call& call) {
         return 2;
     }
     Json quota = Json::parse(*text);
-    quota.merge_patch(changes);
+    quota.update(changes, true);
     const Json answer = call.ask("PUT", "", quota);
     return call.report(answer, answer.is_null() ? ""
                                                 : answer.at("owner").get<std::string>() + " has " +

@@ -84,6 +84,17 @@ function QuotaFields({ budgets }: { budgets: Budget[] }) {
   );
 }
 
+/** The hub keeps the limits that a request leaves out, so those that the form has removed are sent as null. */
+function liftingRemoved(before: object, wanted: object): object {
+  const body: Record<string, unknown> = { ...wanted };
+  for (const [key, held] of Object.entries(before) as [string, unknown][]) {
+    const now = body[key];
+    if (held && now && typeof held === "object" && typeof now === "object") body[key] = liftingRemoved(held, now);
+    else if (key !== "owner") body[key] ??= null;
+  }
+  return body;
+}
+
 function setQuota(budgets: Budget[], known?: Owner): Question {
   const { revision, ...quota } = known?.quota ?? { revision: 0 };
   return {
@@ -101,7 +112,8 @@ function setQuota(budgets: Budget[], known?: Owner): Question {
       const wanted = objectOf(document);
       const owner = known?.owner ?? wanted.owner;
       if (typeof owner !== "string" || !owner) throw new Error('The JSON needs an "owner".');
-      await change("PUT", `/v1/quotas/${encode(owner)}?revision=${revision}`, wanted).catch((problem) => {
+      const body = liftingRemoved(quota, wanted);
+      await change("PUT", `/v1/quotas/${encode(owner)}?revision=${revision}`, body).catch((problem) => {
         const taken = !known && problem.status === 409 && problem.message.includes("revision");
         throw taken ? new Error(`${owner} has a quota already. Change it in its row.`) : problem;
       });

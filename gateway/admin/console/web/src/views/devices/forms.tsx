@@ -90,14 +90,15 @@ function ProductFields() {
       </More>
       <More
         label="Limits and options"
-        keys={["limits", "filter_deliveries", "any_client_id", "standby", "registration"]}
+        keys={["limits", "filter_deliveries", "any_client_id", "bind_client_ids", "standby", "registration"]}
       >
         <Limit name="connections_max" label="Connections to one node" />
         <Limit name="sessions_max" label="Sessions of a user in each set" unset="1000" />
         <Limit name="publish_rate_max" label="Messages a second" />
         <Limit name="publish_bytes_rate_max" label="Bytes a second" />
         <Bound at={["filter_deliveries"]} kind="flag" label="Grant every subscription, and filter its messages" />
-        <Bound at={["any_client_id"]} kind="flag" label="Allow any client id, even that of another's session" />
+        <Bound at={["any_client_id"]} kind="flag" label="Allow any client id that is free" />
+        <Bound at={["bind_client_ids"]} kind="flag" label="Allow only client ids that name the device" />
         <Bound at={["standby"]} kind="flag" label="Standby set" />
         <Bound at={["registration", "enabled"]} kind="flag" label="Devices may fetch their own secret" />
       </More>
