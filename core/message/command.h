@@ -126,6 +126,9 @@ inline constexpr std::uint64_t kUnregistered = 1;
 inline constexpr std::uint64_t kUnnumbered = 2;
 inline constexpr std::uint64_t kFirstIncarnation = 3;
 
+// The identity of all clients that have proven no name. Any other identity is larger.
+inline constexpr std::uint64_t kAnonymous = 1;
+
 // Who opens a session. Apply ignores it below kLevelOfUsers.
 struct Opener {
     std::string_view device{};       // its key; empty: it is no registered device
@@ -137,8 +140,12 @@ struct Opener {
     // From level 15 on. Without an incarnation, neither is told.
     std::uint64_t incarnation = 0;
     bool takes_commands = false;
+    // Apply ignores these two below kLevelOfProvenNames.
+    std::uint64_t identity = kAnonymous;  // a digest of the name that the client has proven
+    bool named_id = false;                // the client id is that name
 
-    [[nodiscard]] bool known() const { return !device.empty() || !readable.empty(); }
+    [[nodiscard]] bool is_proven() const { return identity != kAnonymous; }
+    [[nodiscard]] bool known() const { return !device.empty() || !readable.empty() || is_proven(); }
 };
 
 struct Open {

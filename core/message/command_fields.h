@@ -124,7 +124,7 @@ void fields(auto& a, flat::Is<Open> auto& v) {
     a.optional("has will", has_will, v.will);
     a.trailing("any of it is known", !v.peer_host.empty() || v.opener.known(), [&] {
         a.string("peer host", v.peer_host);
-        a.trailing("it is a device or has a read filter", v.opener.known(), [&] {
+        a.trailing("it is a device, or has a read filter or an identity", v.opener.known(), [&] {
             a.string("key of the device", v.opener.device);
             a.packed(flat::bits<0x01>("it is a user", v.opener.user),
                      flat::bits<0x02>("the client id is its own", v.opener.own_id),
@@ -132,10 +132,15 @@ void fields(auto& a, flat::Is<Open> auto& v) {
                                       v.opener.refuse_when_full));
             a.varint("sessions max of the user (0: no limit)", v.opener.sessions_max);
             a.string("read filter", v.opener.readable);
-            a.trailing("it is told, from level 15", v.opener.incarnation != 0, [&] {
+            const bool more = v.opener.incarnation != 0 || v.opener.is_proven();
+            a.trailing("it is told, from level 15, or more follows", more, [&] {
                 a.varint("incarnation (1: it has no record, 2: its record has none)",
                          v.opener.incarnation);
                 a.boolean("it takes commands", v.opener.takes_commands);
+                a.trailing("it has proven a name, from level 22", v.opener.is_proven(), [&] {
+                    a.fixed("its identity", v.opener.identity);
+                    a.boolean("the client id is that name", v.opener.named_id);
+                });
             });
         });
     });

@@ -48,6 +48,12 @@ void fields(auto& a, flat::Is<SessionQueues> auto& v) {
         a.varint("first inbox number whose packet id may be in use", v.first);
         a.varint("last such number", v.last);
     });
+    a.trailing("an OPEN has resumed any, from level 22", !v.shared.empty(), [&] {
+        a.list("shared subscriptions", v.shared, kSharedSubscriptionsMax, [&](auto& one) {
+            a.string("filter", one.filter);
+            a.fixed("QoS", one.qos);
+        });
+    });
 }
 
 void fields(auto& a, flat::Is<QueueMessage> auto& v) {
@@ -81,8 +87,11 @@ void fields(auto& a, flat::Is<Event> auto& v) {
     a.string("queue", v.queue);
     a.string("dead letter queue", v.dead_letter);
     a.string("key", v.key);
-    a.trailing("it is known, from level 4", !v.peer_host.empty(),
-               [&] { a.string("peer host", v.peer_host); });
+    a.trailing("any of it is known, from level 4", !v.peer_host.empty() || !v.device.empty(), [&] {
+        a.string("peer host", v.peer_host);
+        a.trailing("the client is a device, from level 22", !v.device.empty(),
+                   [&] { a.string("key of the device", v.device); });
+    });
 }
 
 struct NumberedPeerItem {
@@ -154,7 +163,9 @@ void trailing_fields(auto& a, flat::Is<PeerItem> auto& v) {
 void fields(auto& a, flat::Is<PeerItem> auto& v) {
     using Kind = PeerItemKind;
     a.fixed("kind", v.kind);
-    a.check("1 to 24", v.kind >= Kind::kMessage && v.kind <= Kind::kSpread);
+    a.check("1 to 25", v.kind >= Kind::kMessage && v.kind <= Kind::kDeviceDeleted);
+    a.when("kind 25", v.kind == Kind::kDeviceDeleted,
+           [&] { a.string("key of the device", v.body); });
     a.when("kind 24", v.kind == Kind::kSpread, [&] { a.string("spread notice", v.body); });
     a.when("kind 23", v.kind == Kind::kShortage,
            [&] { a.string("shortage (see state.md)", v.body); });

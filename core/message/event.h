@@ -88,6 +88,7 @@ struct Event {
     std::string_view dead_letter;
     std::string_view key;
     std::string_view peer_host{};  // like `username`
+    std::string_view device{};     // the key that the client has proven; empty: it is no device
 };
 
 // All of it but `at`, `client_id`, `topic` and `body`, which the item that holds it has itself.

@@ -71,6 +71,8 @@ enum class PeerItemKind : std::uint8_t {
     kShadow,    // from level 11 on: `body` is a shadow::Request
     kShortage,  // from level 13 on: `body` is a state::Shortage
     kSpread,    // from level 16 on: `body` is a SpreadNotice
+    // From level 22 on: `body` is the key of a device whose record was deleted.
+    kDeviceDeleted,
 };
 
 // How many members of a shared subscription one set has.

@@ -13,6 +13,8 @@
 namespace causeway {
 
 inline constexpr std::size_t kSessionQueuesMax = 64;
+// Of one client whose permissions are checked.
+inline constexpr std::size_t kSharedSubscriptionsMax = 256;
 
 struct SessionQueues {
     struct Queue {
@@ -25,6 +27,12 @@ struct SessionQueues {
     // to the last, also from an earlier connection. With `first` above `last` it holds none.
     std::uint64_t first = 1;
     std::uint64_t last = 0;
+    // Only in the answer to an OPEN. The gateway checks that the client may still be a member.
+    struct Shared {
+        std::string_view filter;
+        std::uint8_t qos = 0;
+    };
+    std::vector<Shared> shared{};
 };
 
 void encode(const SessionQueues& queues, std::string& out);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/seeded_bug.h"
+#include "core/message/client_id_record.h"
 #include "core/state/table/covering.h"
 #include "core/state/table/steps.h"
 
@@ -30,6 +31,23 @@ void Exchange::fit() {
         WorkItem item;
         item.kind = WorkItem::Kind::kFit;
         work_.add(std::move(item));
+    }
+}
+
+// A deletion is never refused, so it leaves out a set whose channel has no room even for this.
+void Exchange::on_device_deleted(std::string_view device) {
+    shadows_.forget_device(device);
+    if (!context_.since(kLevelOfProvenNames) || device.empty() || is_client_id_record(device)) {
+        return;
+    }
+    sessions_.wills.forget_device(device);
+    PeerItem item;
+    item.kind = PeerItemKind::kDeviceDeleted;
+    item.body = device;
+    for (const GroupId set : context_.layout.others()) {
+        if (peers_.has_room_for_control(set)) {
+            peers_.append(set, item);
+        }
     }
 }
 
@@ -152,6 +170,9 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
             break;
         case PeerItemKind::kShadow:
             shadows_.take_from_peer(item.body, item.from_event);
+            break;
+        case PeerItemKind::kDeviceDeleted:
+            sessions_.wills.forget_device(item.body);
             break;
         case PeerItemKind::kGroup:
             sessions_.sharing.deliver_to_group(item.filter, message, item.passed);

@@ -63,6 +63,8 @@ public:
     ResultCode set_layout(const SetLayout& command);
     // Effect: long work tells the other sets what they lack of this set's subscriptions.
     void fit();
+    // Effect: the device loses its shadows and commands here, and its delayed wills in all sets.
+    void on_device_deleted(std::string_view device);
     // `answer`: varint, the last item of that set that was applied.
     ResultCode accept(const PeerItems& command, std::string& answer);
     // `answer`: varint, the last item that set is known to have applied.

@@ -403,7 +403,7 @@ ResultCode Machine::Parts::perform_by_key(const CommandHeader& header, ByteReade
         case CommandKind::kRecordDelete:
             return with<RecordDelete>(in, [&](const RecordDelete& c) {
                 const ResultCode code = records.erase(c);
-                shadows.forget_device(code == ResultCode::kOk ? c.key : std::string_view());
+                exchange.on_device_deleted(code == ResultCode::kOk ? c.key : std::string_view());
                 return code;
             });
         case CommandKind::kShadow:

@@ -176,7 +176,7 @@ steer::View Steering::list_sessions(const steer::Query& query) const {
             break;
         }
         budget.look(query.text.size());
-        if ((!query.backlog || (*at)->listed.backlog) && !context_.is_ghost((*at)->client_id)) {
+        if ((!query.backlog || (*at)->rows.in_backlog) && !context_.is_ghost((*at)->client_id)) {
             view.sessions.push_back(summary(**at));
             budget.show((*at)->client_id.size());
         }

@@ -13,6 +13,9 @@ namespace {
 
 constexpr std::uint32_t kOutcomeWaitMaxS = 30;
 
+constexpr std::string_view kCommandIsGone =
+    "the command is gone: its device was deleted, or its job has withdrawn it";
+
 // Answers when the command has an outcome, or at a time.
 class OutcomeWait : public std::enable_shared_from_this<OutcomeWait> {
 public:
@@ -63,6 +66,9 @@ public:
             [self = shared_from_this()](Called<shadow::Answer> seen) {
                 if (seen && seen->status == 200) {
                     self->see(*seen);
+                } else if (seen && seen->status == 404 && !self->request_->responder.gone()) {
+                    self->stop_waiting();
+                    self->request_->answer(shadow::rejection(404, kCommandIsGone, {now_s(), {}}));
                 }
             });
     }

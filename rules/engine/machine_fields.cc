@@ -83,11 +83,17 @@ Value scalar_field(Machine& machine, Field field) {
     return {};
 }
 
+// Such an event has the product and the name of its client, which need not be the publisher.
+bool is_client_event(const MessageView& message) {
+    return message.event != nullptr && message.event->kind != EventKind::kRuleFailed;
+}
+
 Value registry(Machine& machine, Field field, std::span<const sql::Segment> path) {
     if (path[0].name == "name") {
         return walk(scalar_field(machine, field), path.subspan(1));
     }
-    if (field != Field::kDevice || path[0].name != "tags" || !machine.message().registry.device) {
+    if (field != Field::kDevice || path[0].name != "tags" || !machine.message().registry.device ||
+        is_client_event(machine.message())) {
         return {};
     }
     constexpr std::size_t kTagsMax = 50;
@@ -111,9 +117,10 @@ Value registry(Machine& machine, Field field, std::span<const sql::Segment> path
 
 // What a rule has republished is no longer in the device's format.
 const Codec* decoder(const Machine& machine) {
-    return machine.message().registry.product && machine.message().republished.hops == 0 &&
+    const MessageView& message = machine.message();
+    return message.registry.product && message.republished.hops == 0 && !is_client_event(message) &&
                    machine.definitions() != nullptr
-               ? machine.definitions()->decoder_of(*machine.message().registry.product)
+               ? machine.definitions()->decoder_of(*message.registry.product)
                : nullptr;
 }
 

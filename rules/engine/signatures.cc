@@ -63,7 +63,8 @@ constexpr TextArguments kTextArguments[] = {
     {TextUse::kWrittenAgain, 0, 255, " concat "},
 };
 
-constexpr std::string_view kOfConnection = " clientid username peerhost session_epoch ";
+constexpr std::string_view kOfConnection =
+    " clientid username peerhost session_epoch product device ";
 constexpr std::string_view kOfMessage =
     " topic payload qos retain dup user_properties content_type response_topic correlation_data ";
 

@@ -211,6 +211,11 @@ private:
 
     void field(const Node& node) {
         const auto kinds = events();
+        if (!messages_ && node.field == Field::kDevice && node.path_count != 0 &&
+            program_.segments[node.path_first].name == "tags" &&
+            std::ranges::count(kinds, EventKind::kRuleFailed) == 0) {
+            return tell(node.offset, "events have no device.tags; use lookup() with the device");
+        }
         if ((messages_ && !of_events(node.field)) ||
             std::any_of(kinds.begin(), kinds.end(),
                         [&](EventKind kind) { return event_has(kind, node.field); })) {

@@ -227,7 +227,7 @@ def test_listeners_with_their_own_logins():
             "listener 8886\npsk_hint h\npsk_file keys\nallow_anonymous true\n", 8886)
         with open(desk.folder / "mosquitto.conf", "a") as conf:  # Not every mosquitto is built with WebSocket.
             conf.write("listener 9001\nprotocol websockets\npassword_file passwd2\n")
-        desk.type("causeway migrate mosquitto mosquitto.conf --out hub", 1)  # for "user sensor" at 1884
+        assert "with %u" in " ".join(desk.type("causeway migrate mosquitto mosquitto.conf --out hub", 1).split())
         desk.type("causeway serve --config hub/beside.json &")
         desk.type("for p in hub/products/*; do causeway product add $p || exit; done")
         desk.type("causeway device import hub/devices.jsonl")
@@ -238,7 +238,7 @@ def test_listeners_with_their_own_logins():
         for port, login, topic, is_taken in [
                 (1883, "-u alice -P a", "up/alice", True), (1883, "-u alice -P a", "up/bob", False),
                 (1883, "-u bob -P b", "up/bob", False), (1883, "", "up/x", False),
-                (1884, "-u carl", "up/carl", True), (1884, "", "public/x", False),
+                (1884, "", "public/x", False),
                 (1885, "-u bob -P b", "any", True), (1885, "-u alice -P a", "any", False),
                 (1885, "-u users/alice -P a", "up/alice", False),
                 (8883, shown, f"up/{name}", True), (8883, shown, "up/other", False), (8883, trust, "up/x", False),
@@ -250,6 +250,9 @@ def test_listeners_with_their_own_logins():
                 said = desk.type(f"mosquitto_pub -h localhost -p {port + offset} -V 5 -q 1 -t {topic} -m x {login} "
                                  "|| echo failed")
                 assert (said == "") == is_taken, (port + offset, login, topic, said)
+        for port, is_taken in (1884, True), (11884, False):  # Only mosquitto believes an unproven name.
+            said = desk.type(f"mosquitto_pub -p {port} -V 5 -q 1 -t up/carl -m x -u carl || echo failed")
+            assert (said == "") == is_taken, (port, said)
         paho.mqtt.publish.single("any", qos=1, port=19001, transport="websockets",
                                  auth={"username": "bob", "password": "b"})
 

@@ -159,7 +159,7 @@ def test_ids_of_devices_stay_closed_and_sessions_are_bounded():
         login(hub, "alice", "one").disconnect()
 
 
-def test_devices_with_any_client_id_keep_to_their_product_and_to_a_limit_that_it_sets():
+def test_devices_with_any_client_id_keep_to_their_sessions_and_to_their_limit():
     def codes(device, names):
         for name in names:
             with Wire(hub.tcp) as wire:
@@ -172,7 +172,7 @@ def test_devices_with_any_client_id_keep_to_their_product_and_to_a_limit_that_it
             for name in "ab":
                 put(hub, f"devices/{product}/{name}", {"secrets": [SECRET]})
         assert list(codes("free/a", range(1001))) == [0] * 1001
-        assert list(codes("free/b", [0])) == [0] and list(codes("bound/a", [1])) == [2]
+        assert list(codes("free/b", [0])) == list(codes("bound/a", [1])) == [2]
         says(hub, "unit-1", "belongs to another user or device")
         assert list(codes("bound/a", range(2000, 3001))) == [0] * 1000 + [3]
         says(hub, "unit-3000", "user or device has as many sessions", "limits.sessions_max of the product")

@@ -268,6 +268,10 @@ void add_sessions(Samples& all) {
         plain(all, has_inbox ? "row/session_lowered_inbox" : "row/session_lowered",
               std::move(lowered));
     }
+    state::Session owned = session(true, false);
+    owned.identity = 0x0102030405060708;
+    owned.login.by_own_name = true;
+    plain(all, "row/session_identity", std::move(owned));
     plain(all, "row/login", state::LoginRow{"user", "127.0.0.1"});
     plain(all, "row/subscription", state::Subscription{"", 300, 1, true, false, 0});
     plain(all, "row/subscription_waiting", state::Subscription{"", 0, 2, false, true, 300});

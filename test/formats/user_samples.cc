@@ -2,7 +2,9 @@
 #include <string>
 #include <vector>
 
+#include "core/message/event.h"
 #include "core/message/peer.h"
+#include "core/message/session_queues.h"
 #include "core/state/table/rows.h"
 #include "test/formats/samples.h"
 
@@ -25,6 +27,20 @@ void add_user_samples(std::vector<Sample>& all) {
     open.opener.takes_commands = true;
     all.push_back(command_sample("users/open.incarnation", open));
     all.push_back(record_sample("users/owner", state::OwnerRow{"p/ann", 300, true}));
+    open.opener.identity = 0x0102030405060708;
+    open.opener.named_id = true;
+    all.push_back(command_sample("users/open.identity", open));
+    all.push_back(record_sample("users/login.device", state::LoginRow{"ann", "::1", "p/ann"}));
+    Event event;
+    event.device = "p/ann";
+    all.push_back(record_sample("users/event.device", event));
+    SessionQueues resumed;
+    resumed.shared.push_back({"$share/g/t", 1});
+    all.push_back(record_sample("users/resumed.shared", resumed));
+    PeerItem deleted;
+    deleted.kind = PeerItemKind::kDeviceDeleted;
+    deleted.body = "p/ann";
+    all.push_back(record_sample("users/deleted_item", deleted));
 }
 
 }  // namespace causeway::formats

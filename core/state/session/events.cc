@@ -26,11 +26,17 @@ Event event_of(EventKind kind, const Session& session) {
 }  // namespace
 
 void Events::keep_login(Session& session, const Open& command) {
-    if (!context_.since(kLevelOfInsight) || (context_.meta.limits.events & kEventsWithLogin) == 0) {
+    const bool wanted =
+        context_.since(kLevelOfInsight) && (context_.meta.limits.events & kEventsWithLogin) != 0;
+    const std::string_view device = proven_device(command);
+    // A rule that is deployed later must still learn which device has left.
+    const bool is_implied = device.empty() || device == session.client_id ||
+                            (session.holder != nullptr && device == device_of(session));
+    if (!wanted && is_implied) {
         return forget_login(session);
     }
     std::string row;
-    encode(LoginRow{command.username, command.peer_host}, row);
+    encode(LoginRow{command.username, command.peer_host, device}, row);
     context_.kv.put(key_of(Table::kLogin, session.id), row);
     session.login.has_row = true;
 }
@@ -46,18 +52,25 @@ std::string_view Events::host_of(const Open& command) const {
     return context_.since(kLevelOfInsight) ? command.peer_host : std::string_view{};
 }
 
+std::string_view Events::proven_device(const Open& command) const {
+    return context_.since(kLevelOfProvenNames) ? command.opener.device : std::string_view{};
+}
+
 void Events::emit(Event event, const Session& session) {
     if (!context_.wants(event.kind)) {
         return;
     }
     std::string row;
     LoginRow login;
+    const std::string holder = device_of(session);
+    event.device = session.identity > kAnonymous ? std::string_view{holder} : std::string_view{};
     if (session.login.has_row && context_.kv.get(key_of(Table::kLogin, session.id), row) &&
         decode(row, login)) {
         event.username = login.username;
         event.peer_host = login.peer_host;
+        event.device = login.device;
     }
-    queues_.emit(event, device_of(session));
+    queues_.emit(event, holder);
 }
 
 void Events::opened(const Session& session, const Open& command) {
@@ -68,6 +81,7 @@ void Events::opened(const Session& session, const Open& command) {
         Event event = event_of(kind, session);
         event.username = command.username;
         event.peer_host = host_of(command);
+        event.device = proven_device(command);
         event.reason = kind == EventKind::kClientConnack ? "success" : "";
         event.session_present = session.connection.present;
         event.clean_start = command.clean_start;
@@ -82,6 +96,7 @@ void Events::refused(const Open& command, std::string_view why) {
     event.client_id = command.client_id;
     event.username = command.username;
     event.peer_host = host_of(command);
+    event.device = proven_device(command);
     event.reason = why;
     event.clean_start = command.clean_start;
     event.session_expiry_interval_s = command.session_expiry_interval_s;

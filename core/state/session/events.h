@@ -7,7 +7,8 @@
 // - A message that a rule made of an event makes no event itself, so events cannot feed each other.
 // - Making an event changes no session.
 // - A session has a login row only if the rules asked for an event that shows it when the session
-//   was last opened. So connections cost nothing more while no rule reads their events.
+//   was last opened, or if only that row can name its device. So most connections cost nothing more
+//   while no rule reads their events.
 #pragma once
 
 #include <cstdint>
@@ -25,8 +26,8 @@ public:
     Events(Context& context, const Items& items, Queues& queues)
         : context_(context), items_(items), queues_(queues) {}
 
-    // Effect: keeps the user name and address for later events, or forgets the former ones.
-    // Precondition: the session is marked as changed.
+    // Effect: keeps the user name, address and device for later events, or forgets the former ones.
+    // Precondition: the session is marked as changed, and has its holder.
     void keep_login(Session& session, const Open& command);
     void forget_login(Session& session);
 
@@ -45,6 +46,7 @@ private:
     // Emits the event with the session's user name and address.
     void emit(Event event, const Session& session);
     [[nodiscard]] std::string_view host_of(const Open& command) const;
+    [[nodiscard]] std::string_view proven_device(const Open& command) const;
 
     Context& context_;
     const Items& items_;

@@ -34,24 +34,26 @@ struct SessionLists {
         if (const Inbox* inbox = session.inbox.get()) {
             const bool waits =
                 inbox->messages > (session.connection.attached ? sent_count(session) : 0);
-            place(session, backlog, session.listed.backlog, waits);
-            place(session, dropped, session.listed.dropped, inbox->dropped != 0);
+            session.rows.in_backlog = place(session, backlog, session.rows.in_backlog, waits);
+            session.rows.in_dropped =
+                place(session, dropped, session.rows.in_dropped, inbox->dropped != 0);
         }
     }
     void erase(Session& session) {
-        place(session, backlog, session.listed.backlog, false);
-        place(session, dropped, session.listed.dropped, false);
+        session.rows.in_backlog = place(session, backlog, session.rows.in_backlog, false);
+        session.rows.in_dropped = place(session, dropped, session.rows.in_dropped, false);
         all.erase(&session);
     }
 
 private:
-    static void place(const Session& session, SessionList& list, bool& listed, bool belongs) {
+    // Returns whether the session is in the list now.
+    static bool place(const Session& session, SessionList& list, bool listed, bool belongs) {
         if (belongs && !listed) {
             list.insert(&session);
         } else if (listed && !belongs) {
             list.erase(&session);
         }
-        listed = belongs;
+        return belongs;
     }
 };
 

@@ -43,7 +43,7 @@ struct SessionParts {
           users(context, table, holders),
           incoming(table),
           events(context, uses.items, uses.queues),
-          wills(context, table, uses.queues),
+          wills(context, table, uses.queues, users),
           store(context, table, uses.items, uses.work),
           notices(context, table),
           inboxes(context, {table, uses.items, uses.work, uses.streams, former_owners, events,
@@ -75,6 +75,7 @@ struct SessionParts {
         for (const auto& [id, session] : table.all()) {
             holders.load(*session, users.user_of(*session));
             wills.arm(*session);
+            wills.index(*session);
             life.arm(*session);
             if (session->inbox && !inboxes.load(*session)) {
                 return false;

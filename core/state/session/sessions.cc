@@ -60,7 +60,10 @@ ResultCode Sessions::claim(const Open& command, std::string& answer) {
         answer.append(too_many ? kUserIsFull : std::string_view{});
         return ResultCode::kQuotaExceeded;
     }
-    if (session != nullptr && judged == Users::Claim::kEvicts) {
+    if (session != nullptr && judged != Users::Claim::kGranted) {
+        if (judged == Users::Claim::kRemnant && context_.since(kLevelOfProvenNames)) {
+            wills_.cancel(*session);
+        }
         end_now(*session);
     }
     return ResultCode::kOk;
@@ -109,7 +112,7 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
         }
     }
     encode(OpenAnswer{session->epoch, session->expiry_s, session->connection.present}, answer);
-    subscriptions_.tell_queues(*session, answer);
+    subscriptions_.describe_resumed(*session, answer);
     if (again) {
         return ResultCode::kOk;
     }
@@ -132,11 +135,11 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
 void Sessions::attach(Session& session, const Open& command, StreamId stream) {
     table_.attach(session, stream, command.nonce);
     goodbyes_.admitted();
-    events_.keep_login(session, command);
     if (users_.opened(session, command.opener)) {
         subscriptions_.reindex(session);
     }
     holders_.opened(session, command, users_.user_of(session));
+    events_.keep_login(session, command);
     disarm(session);  // [MQTT-4.1.0-1]
     const std::uint32_t expiry_max = context_.meta.limits.session_expiry_max_s;
     session.expiry_s = std::min(command.session_expiry_interval_s, expiry_max);
@@ -148,6 +151,7 @@ void Sessions::attach(Session& session, const Open& command, StreamId stream) {
     if (session.expiry_s != 0 || session.connection.refuses_when_full) {
         store_.provide(session);
     }
+    wills_.index(session);
     if (is_in_a_group(session)) {
         groups_.connected(session.epoch);
     }

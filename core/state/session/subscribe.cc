@@ -55,6 +55,20 @@ void Subscriptions::tell_queues(Session& session, std::string& answer) const {
     }
 }
 
+void Subscriptions::describe_resumed(Session& session, std::string& answer) const {
+    if (!context_.since(kLevelOfProvenNames)) {
+        return tell_queues(session, answer);
+    }
+    SessionQueues all = queues_of(session);
+    for (auto at = session.subscriptions.lower_bound(std::string_view("$share/"));
+         at != session.subscriptions.end() && is_shared_filter(at->filter) &&
+         all.shared.size() < kSharedSubscriptionsMax;
+         ++at) {
+        all.shared.push_back({at->filter, at->qos});
+    }
+    encode(all, answer);
+}
+
 bool Subscriptions::load() {
     bool ok = true;
     const std::string prefix = key_of(Table::kSubscription);

@@ -82,6 +82,8 @@ public:
     bool remove(Session& session, std::string_view filter);
     // Effect: from kLevelOfQueues on, appends the session's SessionQueues to `answer`.
     void tell_queues(Session& session, std::string& answer) const;
+    // The same for an OPEN. From kLevelOfProvenNames on it lists the shared subscriptions too.
+    void describe_resumed(Session& session, std::string& answer) const;
     // Call when the session ends. Makes no events.
     void unsubscribe_all(Session& session);
     // Call it when the session's read filter has changed.

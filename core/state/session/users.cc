@@ -1,5 +1,6 @@
 #include "core/state/session/users.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/state/table/tables.h"
@@ -37,28 +38,60 @@ Users::Claim Users::judge(const Session* session, const Opener& opener) const {
     Claim claim = Claim::kGranted;
     if (session != nullptr) {
         if (is_of_former_owner(*session, opener)) {
-            return Claim::kEvicts;
+            return Claim::kRemnant;
         }
-        if (session->rows.has_user && user_of(*session) == opener.device) {
+        if (session->identity == std::max(opener.identity, kAnonymous) ||
+            (session->rows.has_user && user_of(*session) == opener.device)) {
             return Claim::kGranted;
         }
-        const bool is_private = session->rows.has_user || is_of_other_product(*session, opener);
-        const bool closed = is_private || (session->login.of_device && opener.user);
-        const bool over = session->expires_at != 0 && session->expires_at <= context_.now();
-        if (closed && !over && !opener.own_id) {
-            return Claim::kForeign;
+        claim = session->identity != 0 ? judge_stranger(*session, opener)
+                                       : judge_without_identity(*session, opener);
+        if (claim == Claim::kForeign) {
+            return claim;
         }
-        claim = is_private ? Claim::kEvicts : Claim::kGranted;
     }
-    const bool counted = opener.user || (context_.since(kLevelOfOwners) && session == nullptr);
+    const bool is_new = session == nullptr || session->identity != 0;
+    const bool counted = opener.user || (context_.since(kLevelOfOwners) && is_new);
     const bool too_many = counted && opener.sessions_max != 0 &&
                           holders_.sessions_of(opener.device) >= opener.sessions_max;
     return too_many ? Claim::kTooMany : claim;
 }
 
+bool Users::has_expired(const Session& session) const {
+    return session.expires_at != 0 && session.expires_at <= context_.now();
+}
+
+// The registry gives a client id to one device, but several products or CAs may use one name.
+Users::Claim Users::judge_stranger(const Session& session, const Opener& opener) const {
+    const bool has_better_right = opener.own_id || (opener.named_id && !session.login.by_own_name);
+    if (!has_better_right && !has_expired(session)) {
+        return Claim::kForeign;
+    }
+    return session.identity == kAnonymous ? Claim::kGranted : Claim::kEvicts;
+}
+
+Users::Claim Users::judge_without_identity(const Session& session, const Opener& opener) const {
+    const bool by_identity = context_.since(kLevelOfProvenNames);
+    const auto owner = by_identity ? owner_of(session) : std::nullopt;
+    // The gateway lets only a device, or its certificate, take an id that begins with its key.
+    const bool of_other_device =
+        owner && owner->device != opener.device && !session.client_id.starts_with(owner->device);
+    const bool is_private =
+        session.rows.has_user || is_of_other_product(session, opener) || of_other_device;
+    const bool closed = is_private || (session.login.of_device && opener.user);
+    if (closed && !has_expired(session) && !opener.own_id) {
+        return Claim::kForeign;
+    }
+    return is_private ? Claim::kEvicts : Claim::kGranted;
+}
+
 bool Users::opened(Session& session, const Opener& opener) {
     if (!context_.since(kLevelOfUsers)) {
         return false;
+    }
+    if (context_.since(kLevelOfProvenNames)) {
+        session.identity = std::max(opener.identity, kAnonymous);
+        session.login.by_own_name = opener.own_id || opener.named_id;
     }
     session.login.of_device =
         session.login.of_device || opener.own_id || (!opener.device.empty() && !opener.user);

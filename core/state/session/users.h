@@ -2,6 +2,10 @@
 // sessions that have a user or a read filter take memory here. Apply thread only.
 //
 // Invariants:
+// - From level 22 on, only the identity that made a session resumes or ends it
+//   (docs/decisions/0078-proven-names.md). A client whose own name the client id is ends another
+//   identity's session, and adopts an anonymous one. The next three lines say what holds for a
+//   session that was last opened below that level.
 // - A session that has a user keeps it to its end, and only that user resumes it.
 // - No user resumes or ends a session that a registered device has opened.
 // - From level 17 on, no device resumes what a device of another product has left under a client id
@@ -37,7 +41,8 @@ public:
 
     enum class Claim : std::uint8_t {
         kGranted,
-        kEvicts,   // the session of another user or a former owner must end first
+        kEvicts,   // the session of another identity must end first
+        kRemnant,  // the session of a deleted device with the opener's key must end first
         kForeign,  // the session is somebody else's
         kTooMany,  // the user or device has as many sessions as it may
     };
@@ -71,6 +76,11 @@ public:
     [[nodiscard]] std::string_view readable_by(const Session& session) const;
 
 private:
+    // For a session that knows its identity, and an opener with another one.
+    [[nodiscard]] Claim judge_stranger(const Session& session, const Opener& opener) const;
+    // For a session that was last opened below level 22.
+    [[nodiscard]] Claim judge_without_identity(const Session& session, const Opener& opener) const;
+    [[nodiscard]] bool has_expired(const Session& session) const;
     [[nodiscard]] bool is_of_former_owner(const Session& session, const Opener& opener) const;
     void add(Session& session, UserRow row);
     void remove(Session& session);

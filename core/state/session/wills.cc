@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "core/base/hash.h"
 #include "core/base/seeded_bug.h"
 #include "core/message/level.h"
 #include "core/state/session/holders.h"
@@ -20,9 +21,40 @@ void Wills::disarm(Session& session) {
     session.will_at = 0;
 }
 
+void Wills::drop(Session& session) {
+    if (session.will && session.will->delay_s != 0) {
+        delayed_.erase({session.will->device_hash, session.id});
+    }
+    session.will.reset();
+}
+
+void Wills::index(Session& session) {
+    if (!session.will || session.will->delay_s == 0) {
+        return;
+    }
+    if (const auto owner = users_.owner_of(session)) {
+        session.will->device_hash = hash64(owner->device);
+        delayed_.emplace(session.will->device_hash, session.id);
+    }
+}
+
+void Wills::forget_device(std::string_view device) {
+    const std::uint64_t hash = hash64(device);
+    std::vector<Session*> found;
+    for (auto at = delayed_.lower_bound({hash, 0}); at != delayed_.end() && at->first == hash;
+         ++at) {
+        found.push_back(table_.stored(at->second));
+    }
+    for (Session* session : found) {
+        if (const auto owner = users_.owner_of(*session); owner && owner->device == device) {
+            cancel(*session);
+        }
+    }
+}
+
 void Wills::attached(Session& session, const Open& command) {
     disarm(session);  // [MQTT-3.1.3-9]
-    session.will.reset();
+    drop(session);
     if (command.will) {
         const WillView& will = *command.will;
         session.will =
@@ -37,7 +69,7 @@ void Wills::detached(Session& session, CloseReason reason, SetMs at) {
         return;
     }
     if (reason == CloseReason::kNormal) {  // [MQTT-3.1.2-10] [MQTT-3.14.4-3]
-        session.will.reset();
+        drop(session);
     } else if (session.will->delay_s == 0 || session.expiry_s == 0) {  // [MQTT-3.1.2-8]
         fire(session);
     } else {
@@ -88,7 +120,7 @@ void Wills::fire(Session& session) {
 }
 
 void Wills::cancel(Session& session) {
-    session.will.reset();
+    drop(session);
     disarm(session);
     table_.mark(session);
 }

@@ -14,7 +14,10 @@
 #include <utility>
 #include <vector>
 
+#include <absl/container/btree_set.h>
+
 #include "core/state/session/session_table.h"
+#include "core/state/session/users.h"
 #include "core/state/table/context.h"
 #include "core/state/table/queues.h"
 
@@ -22,13 +25,18 @@ namespace causeway::state {
 
 class Wills {
 public:
-    Wills(Context& context, SessionTable& table, Queues& queues)
-        : context_(context), table_(table), queues_(queues) {}
+    Wills(Context& context, SessionTable& table, Queues& queues, const Users& users)
+        : context_(context), table_(table), queues_(queues), users_(users) {}
 
     // Effect: sets the timer of a will that waits; also for a session that was loaded.
     void arm(const Session& session);
     // Effect: the will of the new connection, or none, takes the place of one that waits.
     void attached(Session& session, const Open& command);
+    // Effect: forget_device() finds the session's will, if that has a delay. Call it once for each
+    // will, when the session's owner is stored; also for a session that was loaded.
+    void index(Session& session);
+    // Effect: drops the delayed wills of the device's persistent sessions.
+    void forget_device(std::string_view device);
     // Effect: the will is dropped, fires, or waits for its delay, counted from `at`.
     void detached(Session& session, CloseReason reason, SetMs at);
     // Effect: the will fires now, if there is one.
@@ -44,11 +52,15 @@ public:
 
 private:
     void disarm(Session& session);
+    void drop(Session& session);
 
     Context& context_;
     SessionTable& table_;
     Queues& queues_;
+    const Users& users_;
     std::vector<std::string> fired_;
+    // The delayed wills of devices: a hash of the device's key, and the session's id.
+    absl::btree_set<std::pair<std::uint64_t, std::uint64_t>> delayed_;
 };
 
 }  // namespace causeway::state

@@ -427,6 +427,16 @@ void DeviceCalls::forget_device(std::string_view device) {
             end(command, State::kCancelled, R"("the device was deleted")");
         }
     }
+    for (bool more = context_.since(kLevelOfProvenNames); more;) {
+        std::vector<std::string> keys;
+        uses_.table.scan(ShadowTable::Kind::kCommand, device, {}, [&](auto id, auto /*row*/) {
+            keys.push_back(ShadowTable::key(ShadowTable::Kind::kCommand, device, id));
+            return keys.size() < kCallsInAStep;
+        });
+        std::ranges::for_each(keys, [this](const std::string& key) { erase_row(key); });
+        context_.spend(keys.size() * (kSliceCost / 1'024));
+        more = keys.size() == kCallsInAStep;
+    }
 }
 
 void DeviceCalls::step() {

@@ -36,7 +36,7 @@ public:
     shadow::Answer perform(const shadow::Request& request, const shadow::ListWaiting& list);
     shadow::Answer perform(const shadow::Request& request, const shadow::Take& take);
 
-    // Effect: cancels the commands that wait for the device.
+    // Effect: cancels the commands that wait for the device, and erases all of its commands.
     void forget_device(std::string_view device);
     void erase_row(std::string_view key);
     // Effect: up to 256 commands expire, are marked silent, or are erased a day after their end.

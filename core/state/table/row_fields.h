@@ -155,8 +155,9 @@ void fields(auto& a, flat::Is<Session> auto& v) {
     a.when("has begun a page", has_page, [&] { a.varint("bytes of the page", v.page_bytes); });
     Inbox none;  // A session that has lowered a subscription may have no inbox.
     Inbox& inbox = v.inbox ? *v.inbox : none;
-    const bool has_pace = v.pace.credit != 0 || v.lowered;
-    const bool more = v.lowered || (has_inbox && (v.connection.refuses_when_full || has_pace));
+    const bool has_newest = v.lowered || v.identity != 0;
+    const bool has_pace = v.pace.credit != 0 || has_newest;
+    const bool more = has_newest || (has_inbox && (v.connection.refuses_when_full || has_pace));
     a.trailing("its inbox dropped any, or more follows", inbox.dropped != 0 || more, [&] {
         a.varint("messages dropped for want of room", inbox.dropped);
         a.varint("of them told", inbox.told);
@@ -166,8 +167,12 @@ void fields(auto& a, flat::Is<Session> auto& v) {
             a.trailing("it has a pace, or more follows", has_pace, [&] {
                 a.varint("credit, in eighths of an item ahead", v.pace.credit);
                 a.fixed("its set time, in units of 250 ms (the lower half)", v.pace.period);
-                a.trailing("it is true, from level 19", v.lowered, [&] {
+                a.trailing("it is true, from level 19, or more follows", has_newest, [&] {
                     a.boolean("it has lowered a subscription behind a backlog", v.lowered);
+                    a.trailing("it was opened from level 22 on", v.identity != 0, [&] {
+                        a.fixed("identity of its owner (1: anonymous)", v.identity);
+                        a.boolean("the client id is its owner's own", v.login.by_own_name);
+                    });
                 });
             });
         });
@@ -186,6 +191,8 @@ void fields(auto& a, flat::Is<Subscription> auto& v) {
 void fields(auto& a, flat::Is<LoginRow> auto& v) {
     a.string("username", v.username);
     a.string("peer host", v.peer_host);
+    a.trailing("the client is a device, from level 22", !v.device.empty(),
+               [&] { a.string("key of the device", v.device); });
 }
 
 void fields(auto& a, flat::Is<UserRow> auto& v) {

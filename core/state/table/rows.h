@@ -31,6 +31,7 @@ struct FenceLeaderRow {
 struct LoginRow {
     std::string_view username;
     std::string_view peer_host;
+    std::string_view device{};
 };
 struct UserRow {
     std::string user;      // the key of a device; empty: none

@@ -5,9 +5,10 @@
 // It is one record so that a part needs no map of its own, which would cost every session memory
 // and every message a lookup. Any part may read a field, but only one changes it, and that part's
 // header has the invariants:
-//   SessionTable   id, client_id, epoch, stream, nonce, connection.attached, rows.dirty, listed
+//   SessionTable   id, client_id, epoch, stream, nonce, connection.attached, and in rows dirty,
+//                  in_backlog, in_dropped
 //   Sessions       expiry_s, expires_at, receive_maximum, present, refuses_when_full
-//   Users          of_device, has_user, filtered
+//   Users          identity, of_device, by_own_name, has_user, filtered
 //   SessionHolders holder, has_holder
 //   Wills          will, will_at
 //   Subscriptions  subscriptions; lowered, which Inboxes clears
@@ -96,6 +97,7 @@ struct Will {
     std::uint32_t expiry_s = 0;
     std::uint8_t qos = 0;
     bool retain = false;
+    std::uint64_t device_hash = 0;  // its place in the index of Wills; in memory only
 };
 
 struct SessionHolder;
@@ -105,15 +107,13 @@ struct Session {
     std::string client_id;
     std::uint64_t epoch = 0;
     StreamId stream = 0;
-    // Whether it is in the lists of session_lists.h. In memory only.
-    struct {
-        bool backlog = false;
-        bool dropped = false;
-    } listed{};
     struct {
         bool has_row = false;    // it has a row in Table::kLogin
         bool of_device = false;  // a registered device that is no user has opened it
+        // The client id is its owner's by the registry, or is the name that the owner has proven.
+        bool by_own_name = false;
     } login{};
+    std::uint64_t identity = 0;  // as Opener has it; 0: it was last opened below level 22
     std::uint64_t nonce = 0;
     std::uint32_t expiry_s = 0;  // session expiry interval; kNeverExpires: never
     struct {
@@ -130,6 +130,8 @@ struct Session {
         bool has_user : 1 = false;  // these two: by its row in Table::kUser
         bool filtered : 1 = false;
         bool has_holder : 1 = false;  // it has a row in Table::kHolder
+        bool in_backlog : 1 = false;  // these two: it is in that list of session_lists.h
+        bool in_dropped : 1 = false;
     } rows{};
     std::uint32_t page_bytes = 0;  // of paced deliveries since its client last asked for more
     SetMs expires_at = 0;          // when detached; 0: not at all
@@ -141,6 +143,9 @@ struct Session {
     SubscriptionSet subscriptions;
     std::vector<std::uint16_t> incoming;  // QoS 2 packet ids received and not released, sorted
 };
+
+// A set may have a million: with malloc's own, 192 bytes.
+static_assert(sizeof(Session) <= 184);
 
 // Null: it has none of exactly this filter. Valid until the session's subscriptions change.
 inline const Subscription* subscription_of(const Session& session, std::string_view filter) {

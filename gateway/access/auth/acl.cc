@@ -536,8 +536,9 @@ bool Access::replace(std::shared_ptr<const Policy> policy) {
 }
 
 std::string Access::read_filter() const {
-    return policy_->mode() == Policy::Mode::kFiltering ? policy_->read_filter(values_)
-                                                       : std::string();
+    return wants_read_filter_ || policy_->mode() == Policy::Mode::kFiltering
+               ? policy_->read_filter(values_)
+               : std::string();
 }
 
 bool Access::may_subscribe(std::string_view filter, std::uint8_t qos) const {

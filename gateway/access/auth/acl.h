@@ -199,6 +199,8 @@ public:
     // For the session's set. Empty: the policy does not filter, or the set is to leave it to the
     // gateway, because the filter would take more than 256 KiB.
     [[nodiscard]] std::string read_filter() const;
+    // Effect: read_filter() answers from now on, although the policy does not filter.
+    void want_read_filter() { wants_read_filter_ = true; }
     [[nodiscard]] const std::string& device_key() const { return subject_.device_key; }
 
 private:
@@ -207,6 +209,7 @@ private:
     std::shared_ptr<const Policy> policy_;
     Subject subject_;
     Values values_;
+    bool wants_read_filter_ = false;
 };
 
 }  // namespace causeway::auth

@@ -126,14 +126,6 @@ bool still_proven(const std::string& secret, const std::vector<Credential>& secr
     return secret.empty() ? !live_values(secrets, now_s).empty() : has_live(secrets, secret, now_s);
 }
 
-bool may_have_client_id(std::string_view client_id, const Device& device, bool any,
-                        const Catalogue& catalogue) {
-    return client_id.empty() ||  // the server assigns one
-           (!device.client_id.empty() && client_id == device.client_id) ||
-           is_client_id_of(client_id, device.key()) ||
-           (any && !is_device_client_id(catalogue, client_id));
-}
-
 }  // namespace
 
 std::string_view name(Denial denial) {
@@ -254,7 +246,7 @@ Denial admit(const Claim& claim, const Device& device, const Catalogue& catalogu
     if (claim.other_client_id && !product->any_client_id) {
         return Denial::kClientId;
     }
-    return may_have_client_id(client_id, device, claim.user || product->any_client_id, catalogue)
+    return may_have_client_id(client_id, device, *product, claim.user, catalogue)
                ? Denial::kNone
                : Denial::kClientId;
 }
@@ -277,8 +269,7 @@ bool still_good(const Proof& proof, const Device& device, const Catalogue& catal
     const auto product = catalogue.product(device.product);
     if (product == nullptr || !product->enabled || !device.enabled ||
         !product->auth.has(proof.scheme) ||
-        !may_have_client_id(proof.client_id, device, proof.user || product->any_client_id,
-                            catalogue)) {
+        !may_have_client_id(proof.client_id, device, *product, proof.user, catalogue)) {
         return false;
     }
     switch (proof.scheme) {
@@ -341,6 +332,16 @@ bool is_client_id_of(std::string_view client_id, std::string_view device_key) {
     }
     return client_id.size() > device_key.size() && client_id.starts_with(device_key) &&
            client_id[device_key.size()] == '/';
+}
+
+bool may_have_client_id(std::string_view client_id, const Device& device, const Product& product,
+                        bool user, const Catalogue& catalogue) {
+    const bool any =
+        product.bind_client_ids ? client_id == device.name : user || product.any_client_id;
+    return client_id.empty() ||  // the server assigns one
+           (!device.client_id.empty() && client_id == device.client_id) ||
+           is_client_id_of(client_id, device.key()) ||
+           (any && !is_device_client_id(catalogue, client_id));
 }
 
 bool is_own_client_id(std::string_view client_id, const Device& device) {

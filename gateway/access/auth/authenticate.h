@@ -62,7 +62,7 @@ struct Presented {
     const Certificate* certificate = nullptr;  // verified
     std::string_view psk_identity;             // whose key TLS has checked; empty: none
     std::string_view psk_secret;               // that key, as a device's secret
-    bool known = false;                        // by a key of the listener's file: it is no device
+    std::string_view known;                    // its identity in the listener's file of keys
     std::optional<std::string_view> method;    // extended authentication
     std::string_view method_data;
 };
@@ -99,6 +99,7 @@ struct Proof {
     bool user = false;
     bool of_users = false;
     bool unregistered = false;  // it has no record, and its product needs none
+    bool own_id = false;        // is_own_client_id() held when its record was last read
 };
 
 // The first scheme of the listener whose credentials are shown decides; no other is tried after it.
@@ -146,6 +147,11 @@ struct Proof {
 // The client id is the device's by its key alone: the key, either way it is written, or the key
 // with anything behind a further slash.
 [[nodiscard]] bool is_client_id_of(std::string_view client_id, std::string_view device_key);
+
+// Whether the device may connect under the client id. `user`: as in Claim.
+[[nodiscard]] bool may_have_client_id(std::string_view client_id, const Device& device,
+                                      const Product& product, bool user,
+                                      const Catalogue& catalogue);
 
 // The client id is the device's own: one of the few that cannot be many. Not its key with a tail,
 // nor one that the server assigns.

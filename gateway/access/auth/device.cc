@@ -212,8 +212,13 @@ std::string encode(const Device& device) {
         writer.string(key);
         writer.string(value);
     }
-    if (device.incarnation != 0) {
+    const bool rotated = device.secret_rotated || device.password_rotated;
+    if (device.incarnation != 0 || rotated) {
         writer.varint(device.incarnation);
+    }
+    if (rotated) {
+        writer.u8(device.secret_rotated ? 1 : 0);
+        writer.u8(device.password_rotated ? 1 : 0);
     }
     return out;
 }
@@ -245,6 +250,10 @@ std::optional<Device> decode_device(std::string_view key, std::string_view value
         device.tags.emplace_back(std::move(tag), reader.string());
     }
     device.incarnation = reader.at_end() ? 0 : reader.varint();
+    if (!reader.at_end()) {
+        device.secret_rotated = reader.u8() == 1;
+        device.password_rotated = reader.u8() == 1;
+    }
     return reader.done() ? std::optional(std::move(device)) : std::nullopt;
 }
 

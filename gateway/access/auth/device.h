@@ -74,6 +74,10 @@ struct Device {
     std::vector<std::pair<std::string, std::string>> tags;
     // As in core/message/command.h; 0: it was added below level 15. It is not in the JSON.
     std::uint64_t incarnation = 0;
+    // The first of these credentials comes of a rotation, so a list of devices may still have an
+    // older one. From level 22 on; not in the JSON either.
+    bool secret_rotated = false;
+    bool password_rotated = false;
 
     // What the registry has it under.
     [[nodiscard]] std::string key() const { return product + "/" + name; }

@@ -46,8 +46,8 @@ std::string_view explain(Denial denial) {
         "there is no such device; causeway device add makes it",
         "the device or its product is disabled; causeway device enable, causeway product enable",
         "its product does not allow this scheme (`auth` of the product)",
-        "its client id is not one of the device's own; `any_client_id` of the product allows "
-        "others",
+        "its client id is not one of the device's own; a product with `any_client_id` and without "
+        "`bind_client_ids` allows others",
         "a value for its permissions is missing or holds a wildcard",
         "it is banned (causeway ban list)",
         "it failed too often and is kept out for a while (auth.failure_out_s)",

@@ -139,6 +139,7 @@ Result<Product> parse_product(std::string_view text) {
     reader.flag("enabled", product.enabled);
     reader.adopt(read_schemes(reader, product.auth));
     reader.flag("any_client_id", product.any_client_id);
+    reader.flag("bind_client_ids", product.bind_client_ids);
     reader.flag("any_certificate", product.any_certificate);
     reader.flag("outside_logins", product.outside_logins);
     reader.text("permissions_claim", kClaimBytesMax, product.permissions_claim);
@@ -176,6 +177,9 @@ std::string to_json(const Product& product, Secrets secrets) {
     }
     if (product.any_client_id) {
         json["any_client_id"] = true;
+    }
+    if (product.bind_client_ids) {
+        json["bind_client_ids"] = true;
     }
     if (product.any_certificate) {
         json["any_certificate"] = true;

@@ -68,9 +68,11 @@ struct Product {
     std::string description;
     bool enabled = true;
     SchemeSet auth;  // at least one
-    // Its devices may take any client id, so they must trust each other; else only their own
-    // (docs/devices/devices.md, "Client ids").
+    // Its devices may take any free client id; else only their own (docs/devices/devices.md,
+    // "Client ids").
     bool any_client_id = false;
+    // A device's name is a client id of its own, and neither it nor a user may take a free one.
+    bool bind_client_ids = false;
     // A user whose certificate names it needs no record (docs/devices/users.md).
     bool any_certificate = false;
     // Nor does a client that a token or the login service names

@@ -119,6 +119,9 @@ Verdict Authenticator::step(std::uint64_t nonce, const std::shared_ptr<Attempt>&
             return std::move(*verdict);
         }
     }
+    if (attempt->is_no_device) {
+        return grant_nobody(nonce, attempt, presented, listener);
+    }
     if (registry_ == nullptr || registry_->catalogue() == nullptr ||
         registry_->catalogue()->is_provisional) {
         return deny(Denial::kUnavailable, presented, {});
@@ -171,7 +174,8 @@ std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presen
         return deny(Denial::kBanned, presented, {});
     }
     if (listener.schemes.empty()) {
-        return grant_nobody(presented, listener);
+        attempt.claimed = attempt.is_no_device = true;
+        return std::nullopt;
     }
     std::optional<auth::JwtFault> token;
     const auth::Naming naming{listener.product, catalogue.get()};
@@ -194,8 +198,9 @@ std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presen
                     auth::explain_missing(presented, listener.schemes, naming));
     }
     if (!claim) {
-        if (claim.error() == Denial::kNone && (listener.anonymous || presented.known)) {
-            return grant_nobody(presented, listener);
+        if (claim.error() == Denial::kNone && (listener.anonymous || !presented.known.empty())) {
+            attempt.claimed = attempt.is_no_device = true;
+            return std::nullopt;
         }
         std::string& named = attempt.claim.device_key;
         std::string found;
@@ -478,27 +483,6 @@ Verdict Authenticator::grant(Attempt& attempt, const auth::Presented& presented,
     conduct_.forgive(attempt.claim.device_key, presented.host, loop_.now_ms());
     passwords_.welcome(attempt);
     return verdict;
-}
-
-// A client that is no device: of a listener without schemes, or one that shows nothing where it
-// need not.
-Verdict Authenticator::grant_nobody(const auth::Presented& presented,
-                                    const auth::ListenerPolicy& listener) {
-    const auto catalogue = registry_ == nullptr ? nullptr : registry_->catalogue();
-    if (catalogue != nullptr && auth::is_device_client_id(*catalogue, presented.client_id) &&
-        (presented.certificate == nullptr ||
-         !auth::is_client_id_of(presented.client_id, auth::named_device(*presented.certificate)))) {
-        return deny(Denial::kClientId, presented, {});
-    }
-    if (const std::uint64_t out = conduct_.flapping_ms(presented.client_id, loop_.now_ms());
-        out != 0) {
-        return deny(Denial::kFlapping, presented, {}, out);
-    }
-    Verdict verdict;
-    verdict.kind = Verdict::Kind::kGrant;
-    const Denial denial = memberships_.admit_nobody(presented, listener, verdict.grant);
-    const std::uint64_t retry_ms = denial == Denial::kNodeShare ? std::uint64_t{kBusyRetryS} * 1000 : 0;
-    return denial != Denial::kNone ? deny(denial, presented, {}, retry_ms) : std::move(verdict);
 }
 
 // --- pre-shared keys ----------------------------------------------------------------------------

@@ -117,7 +117,8 @@ private:
     Verdict grant(Attempt& attempt, const auth::Presented& presented,
                   const auth::ListenerPolicy& listener, std::string credential,
                   auth::Denial after_proof);
-    Verdict grant_nobody(const auth::Presented& presented, const auth::ListenerPolicy& listener);
+    Verdict grant_nobody(std::uint64_t nonce, const std::shared_ptr<Attempt>& attempt,
+                         const auth::Presented& presented, const auth::ListenerPolicy& listener);
     // `why`: in the log; empty: what is known of the denial. `found`: what the client has shown,
     // which the log does not count as another cause.
     Verdict deny(auth::Denial denial, const auth::Presented& presented, std::string_view identity,

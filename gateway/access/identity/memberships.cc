@@ -56,6 +56,10 @@ std::uint64_t hash_of_client(std::string_view device_key, std::string_view clien
     return hash64(client_id, hash64(device_key));
 }
 
+std::string_view user_name_of(const auth::Presented& presented, const auth::ProvenName& name) {
+    return name.is_user_name ? presented.user_name.value_or("") : std::string_view{};
+}
+
 // A whole fleet may share one device's login, so only users have a limit by default.
 std::uint32_t sessions_max_of(const auth::Product& product, bool user, std::uint32_t level) {
     if (user) {
@@ -149,9 +153,11 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
     auth::Subject subject;
     subject.device_key = device.key();
     subject.client_id = proof.client_id;
+    verdict.grant.name =
+        auth::proven_name(presented, proof.scheme, device, *product, proof.client_id);
     subject.user_name = proof.user || listener.is_of_users(device.product)
                             ? device.name
-                            : presented.user_name.value_or(std::string_view{});
+                            : user_name_of(presented, verdict.grant.name);
     subject.certificate_name =
         presented.certificate == nullptr ? "" : presented.certificate->common_name;
     verdict.grant.access = auth::Access::bind(policy_for(*membership), std::move(subject));
@@ -160,15 +166,17 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
     }
     verdict.grant.user = proof.user;
     verdict.grant.refuse_when_full = product->limits.refuse_when_full;
-    verdict.grant.own_id = auth::is_own_client_id(proof.client_id, device);
+    verdict.grant.own_id = proof.own_id = auth::is_own_client_id(proof.client_id, device);
     verdict.grant.sessions_max =
         sessions_max_of(*product, proof.user, registry_->catalogue()->level);
     if (registry_->catalogue()->level >= kLevelOfOffers) {
         verdict.grant.incarnation =
             proof.unregistered ? kUnregistered : std::max(device.incarnation, kUnnumbered);
     }
+    verdict.grant.checks_resumed_groups = registry_->catalogue()->level >= kLevelOfProvenNames;
     // Else a device could leave any number of sessions behind, each under a name of its own.
-    const bool further = !proof.user && !product->any_client_id && !verdict.grant.own_id;
+    const bool further = !proof.user && !product->any_client_id && !verdict.grant.own_id &&
+                         !verdict.grant.name.is_client_id;
     verdict.grant.ends_with_connection = further;
     verdict.grant.device = encode_device_facts(device.product, device.name, device.tags);
     Entrant entrant{device.key(), proof.client_id, product->limits.connections_max,
@@ -275,20 +283,24 @@ const auth::Catalogue* Memberships::rate_quotas() {
 }
 
 Denial Memberships::admit_nobody(const auth::Presented& presented,
-                                 const auth::ListenerPolicy& listener, Grant& grant) {
+                                 const auth::ListenerPolicy& listener, Verdict& verdict) {
+    Grant& grant = verdict.grant;
     if (!has_place_for_nobody()) {
         return Denial::kNodeShare;
+    }
+    grant.name = auth::proven_name(presented);
+    if (verdict.certified != nullptr) {
+        grant.expires_at = time_of(verdict.certified->ends_s());
+    } else if (presented.certificate != nullptr && !listener.anonymous) {
+        grant.expires_at = time_of(presented.certificate->ends_s);
     }
     const auto& permissions = listener.of_others();
     if (permissions == nullptr && listener.anonymous) {
         return Denial::kNone;
     }
-    if (presented.certificate != nullptr && !listener.anonymous) {
-        grant.expires_at = time_of(presented.certificate->ends_s);
-    }
     auth::Subject subject;
     subject.client_id = presented.client_id;
-    subject.user_name = presented.user_name.value_or(std::string_view{});
+    subject.user_name = user_name_of(presented, grant.name);
     subject.certificate_name =
         presented.certificate == nullptr ? "" : presented.certificate->common_name;
     const auto mode =
@@ -375,6 +387,15 @@ void Memberships::look_up(std::string_view device_key, auth::Registry::Found fou
     registry_->find(device_key, loop_.now_ms() + options_.lookup_timeout_ms, std::move(found));
 }
 
+Memberships::Rights Memberships::recheck(const auth::CertifiedDevice& certified) {
+    Rights rights;
+    rights.denial = certified.denial(*registry_->catalogue(), now_s());
+    rights.expires_at = time_of(certified.ends_s());
+    ++status_.rechecked;
+    status_.closed += rights.denial == Denial::kNone ? 0 : 1;
+    return rights;
+}
+
 Memberships::Rights Memberships::recheck(Membership& membership, std::string_view device_key,
                                          std::shared_ptr<const auth::Device> device) {
     ++status_.rechecked;
@@ -396,6 +417,10 @@ Memberships::Rights Memberships::recheck(Membership& membership, std::string_vie
         rights.denial = Denial::kDisabled;
     } else if (!product->auth.has(proof.scheme)) {
         rights.denial = Denial::kSchemeNotAllowed;
+    } else if (device == nullptr && !proof.own_id &&
+               !auth::may_have_client_id(proof.client_id, *stand_in(device_key, nullptr), *product,
+                                         proof.user, *catalogue)) {
+        rights.denial = Denial::kClientId;
     } else if (!auth::still_signed(proof, *options_.settings) ||
                (device != nullptr && !auth::still_good(proof, *device, *catalogue, now_s()))) {
         rights.denial = Denial::kBadCredentials;
@@ -409,6 +434,7 @@ Memberships::Rights Memberships::recheck(Membership& membership, std::string_vie
         membership.places.named = std::make_unique<ProductCounts::Named>(counts_, hash_of_client(device_key, proof.client_id));
     }
     if (device != nullptr) {
+        proof.own_id = auth::is_own_client_id(proof.client_id, *device);
         membership.until_s = short_seconds(auth::until_of(proof.scheme, proof.credential, *device));
         const bool own = !device->permissions.empty() || device->limits != auth::DeviceLimits{};
         membership.own = own ? std::move(device) : nullptr;

@@ -42,9 +42,9 @@ public:
     auth::Denial admit_as(Attempt& attempt, const auth::Presented& presented,
                           const auth::ListenerPolicy& listener, std::string credential,
                           Verdict& verdict);
-    // Puts the rights of a client that is no device into `grant`, or returns why it is refused.
+    // The same for a client that is no device. `verdict` has what its certificate names, if any.
     auth::Denial admit_nobody(const auth::Presented& presented,
-                              const auth::ListenerPolicy& listener, Grant& grant);
+                              const auth::ListenerPolicy& listener, Verdict& verdict);
     // Effect: counts the connection against its product and device, or returns which one is full.
     auth::Denial enter(const Entrant& entrant, Places& places);
     // The same for a product or a token alone. `most` is a limit beside its quota; 0: none. Only
@@ -71,6 +71,8 @@ public:
     // what `membership` keeps of the device). Brings `membership` up to date.
     Rights recheck(Membership& membership, std::string_view device_key,
                    std::shared_ptr<const auth::Device> device);
+    // The same for a client that is no device. Only `denial` and `expires_at` are set.
+    Rights recheck(const auth::CertifiedDevice& certified);
     // Effect: counts a connection whose device is gone.
     void count_closed() {
         ++status_.rechecked;

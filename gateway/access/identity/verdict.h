@@ -15,6 +15,8 @@
 #include "gateway/access/auth/authenticate.h"
 #include "gateway/access/auth/brought.h"
 #include "gateway/access/auth/callout.h"
+#include "gateway/access/auth/certified.h"
+#include "gateway/access/auth/proven_name.h"
 #include "gateway/access/auth/registry.h"
 #include "gateway/access/auth/scram.h"
 #include "gateway/access/identity/known_logins.h"
@@ -103,6 +105,8 @@ struct Attempt {
     PasswordAttempt login;
     std::vector<auth::ScramKeys> scram_keys;
     std::shared_ptr<ScramProof> scram;
+    bool is_no_device = false;
+    std::unique_ptr<auth::CertifiedDevice> certified;  // as in Verdict
 };
 
 // What the protocol needs to run SCRAM with a client.
@@ -121,14 +125,16 @@ struct Grant {
     std::string client_id;                 // replaces the client's own id, unless empty
     std::unique_ptr<ScramStart> scram;     // not null: it has still to prove itself
     auth::DeviceLimits limits;
-    MonoMs expires_at = 0;              // the connection ends then; 0: it need not
-    bool ends_with_connection = false;  // it may leave no session behind
+    MonoMs expires_at = 0;               // the connection ends then; 0: it need not
+    bool ends_with_connection = false;   // it may leave no session behind
+    bool checks_resumed_groups = false;  // a session that it resumes lists its shared subscriptions
     // The fields from `user` to `incarnation` are those of Opener (core/message/command.h).
     bool user = false;
     bool own_id = false;
     bool refuse_when_full = false;
     std::uint32_t sessions_max = 0;
     std::uint64_t incarnation = 0;
+    auth::ProvenName name;
     std::string device{};  // core/message/device_facts.h; empty: the client is no device
 };
 
@@ -140,6 +146,8 @@ struct Verdict {
     std::string why;                  // kDeny: more than `denial` says, or empty
     Grant grant;
     std::unique_ptr<Membership> membership;
+    // Null unless the client is no device, but its certificate names one.
+    std::unique_ptr<auth::CertifiedDevice> certified;
 };
 
 }  // namespace causeway::identity

@@ -225,8 +225,7 @@ std::string Channel::certificate_name() const {
     return with_product(device.empty() ? peer.common_name : device);
 }
 
-// Not 0. Of 64 bits: a key that is replaced must be told from the one before, nothing else.
-std::uint64_t Channel::hash_of_key(std::string_view key) { return hash64(key) | 1; }
+std::uint64_t hash_of_key(std::string_view key) { return hash64(key) | 1; }
 
 bool Channel::still_trusted() const {
     const io::TlsSession* tls = stream_->tls();

@@ -30,6 +30,9 @@ struct KeptCertificate {
 std::unique_ptr<const KeptCertificate> keep_certificate(io::TlsSession& tls,
                                                         const io::TlsPeer& peer);
 
+// Tells a pre-shared key from the one that it replaces. It is never 0.
+[[nodiscard]] std::uint64_t hash_of_key(std::string_view key);
+
 class Channel final : io::StreamOwner {
 public:
     // `subprotocols`: the protocol's names in WebSocket; static storage.
@@ -75,6 +78,8 @@ public:
     [[nodiscard]] const Listener& listener() const { return listener_; }
     // What admitted the client; null: it is no device.
     [[nodiscard]] identity::Membership* membership() { return membership_.get(); }
+    // Null unless the client is no device, but its certificate names one.
+    [[nodiscard]] auth::CertifiedDevice* certified() { return certified_.get(); }
     // Null: the client has shown no certificate that was accepted.
     [[nodiscard]] const KeptCertificate* certificate() const { return certificate_.get(); }
     // The device or common name of its client's certificate, even of one that was not accepted.
@@ -94,7 +99,6 @@ private:
     void take_frames(std::string_view bytes);
     [[nodiscard]] bool still_trusted() const;
     void dismiss();
-    [[nodiscard]] static std::uint64_t hash_of_key(std::string_view key);
 
     Protocol& protocol_;
     const Listener& listener_;
@@ -102,6 +106,7 @@ private:
     io::AnyStreamPtr stream_;
     std::unique_ptr<io::WebSocket> websocket_;
     std::unique_ptr<identity::Membership> membership_;
+    std::unique_ptr<auth::CertifiedDevice> certified_;
     std::unique_ptr<const KeptCertificate> certificate_;
     // A hash of the pre-shared key that the listener's file had for the handshake; 0: it had none.
     std::uint64_t psk_file_key_ = 0;

@@ -221,8 +221,8 @@ private:
             presented.psk_identity = tls->psk_identity;
             presented.psk_secret = tls->psk_secret;
             if (channel_.psk_file_key_ != 0) {
-                presented.psk_identity = {};  // it is no device of the registry
-                presented.known = true;
+                // It is no device of the registry.
+                presented.known = std::exchange(presented.psk_identity, {});
             }
         }
         identity::Verdict verdict =
@@ -237,8 +237,11 @@ private:
                 break;
             case identity::Verdict::Kind::kGrant:
                 channel_.membership_ = std::move(verdict.membership);
+                channel_.certified_ = std::move(verdict.certified);
                 connect.decision.grant = std::move(verdict.grant);
-                admit_or_queue(connect, owner_in(attempt->claim.device_key));
+                admit_or_queue(connect, attempt->is_no_device
+                                            ? std::string_view()
+                                            : owner_in(attempt->claim.device_key));
                 break;
         }
     }

@@ -187,7 +187,7 @@ DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& recor
         {"GET /v1/devices/{product}/{device}?presence:bool", kReader, use(&DevicesApi::show),
          "Show a device", "Device"},
         {"PUT /v1/devices/{product}/{device}?revision:int generate cost:full|light|none", kEdit,
-         use(&DevicesApi::put), "Put a device", "Device", "Device"},
+         use(&DevicesApi::put), "Put a device", "{key! revision!:int password}", "Device"},
         {"DELETE /v1/devices/{product}/{device}?revision:int", kEdit, use(&DevicesApi::erase),
          "Delete a device", "{deleted!}"},
         {"POST /v1/devices/{product}/{device}/enable", kEdit, use(&DevicesApi::act),
@@ -387,7 +387,13 @@ void DevicesApi::edit(const std::shared_ptr<Edit>& edit) {
             edit->responder.respond(error(409, "of a version this program cannot read"));
             return;
         }
+        const auth::Device before = *device;
         edit->answer = edit->change(*device, record.revision);
+        if (directory_.level() >= kLevelOfProvenNames) {
+            device->secret_rotated = before.secret_rotated || device->secrets != before.secrets;
+            device->password_rotated =
+                before.password_rotated || device->passwords != before.passwords;
+        }
         if (edit->answer.status != 200) {
             edit->responder.respond(std::move(edit->answer));
             return;

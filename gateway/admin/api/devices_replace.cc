@@ -1,7 +1,9 @@
 // A device over the one that is there: by PUT, and by an import with mode=replace. What was not
 // named stays, so the one that is there is read first.
+#include <algorithm>
 #include <utility>
 
+#include "core/base/concat.h"
 #include "gateway/access/auth/authenticate.h"
 #include "gateway/admin/api/changes.h"
 #include "gateway/admin/api/client_ids.h"
@@ -17,6 +19,26 @@ constexpr int kReadingsMax = 4;  // while others change it too
 
 Json shown(const auth::Device& device) {
     return Json::parse(auth::to_json(device, auth::Secrets::kShown));
+}
+
+bool has_first_of(const std::vector<auth::Credential>& held,
+                  const std::vector<auth::Credential>& wanted) {
+    return !held.empty() &&
+           std::ranges::count(wanted, held.front().value, &auth::Credential::value) != 0;
+}
+
+// Effect: `device` keeps the marks of the rotated credentials that it keeps. Returns the name of
+// one that it would replace by another; empty: none.
+std::string_view keep_rotations(const auth::Device& held, auth::Device& device) {
+    device.secret_rotated = held.secret_rotated && has_first_of(held.secrets, device.secrets);
+    device.password_rotated =
+        held.password_rotated && has_first_of(held.passwords, device.passwords);
+    if (held.secret_rotated && !device.secret_rotated && !device.secrets.empty()) {
+        return "secret";
+    }
+    return held.password_rotated && !device.password_rotated && !device.passwords.empty()
+               ? "password"
+               : "";
 }
 
 }  // namespace
@@ -104,6 +126,16 @@ void DevicesApi::replace(const std::shared_ptr<Replacement>& replacement) {
         }
         if (edits) {
             keep_expiries(*before, replacement->body, device);
+        }
+        // A list that is imported again must not bring back what a rotation has ended.
+        if (const std::string_view kind = before ? keep_rotations(*before, device) : "";
+            edits && !kind.empty() && replacement->password.bulk) {
+            replacement->done(*replacement,
+                              error(409, concat("its ", kind,
+                                                " was rotated, and an import does not replace "
+                                                "that: take the ",
+                                                kind, " out of this line")));
+            return;
         }
         using Effect = Replacement::Effect;
         replacement->effect = !before             ? Effect::kCreated

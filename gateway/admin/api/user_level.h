@@ -40,6 +40,9 @@ inline std::string device_below_level(const auth::Device& device, std::uint32_t 
 }
 
 inline std::string product_below_level(const auth::Product& product, std::uint32_t level) {
+    if (product.bind_client_ids && level < kLevelOfProvenNames) {
+        return needs_level("bind_client_ids", kLevelOfProvenNames);
+    }
     if ((product.outside_logins || !product.permissions_claim.empty() ||
          !product.tags_claim.empty()) &&
         level < kLevelOfOutsideLogins) {

@@ -292,7 +292,10 @@ private:
                        "run `causeway device enable " + key_for_shell(device_) + "`");
         }
         if (known_.device.status == Status::kNone && !product->any_certificate &&
-            !product->outside_logins && (last_ == nullptr || last_->cause == Cause::kPsk)) {
+            !product->outside_logins &&
+            (last_ == nullptr || last_->cause == Cause::kPsk ||
+             (last_->kind == history::Kind::kDisconnected && last_->device() == device_ &&
+              last_->cause != Cause::kUnknownDevice))) {
             return say(
                 "unknown_device", "is not connected, and no such device is registered",
                 "check the name, or run `causeway device add " + key_for_shell(device_) + "`");
@@ -329,6 +332,9 @@ private:
             end.kind == history::Kind::kRefused ? "was refused " : "was disconnected ";
         if (under_other_id(end)) {
             text += "under the client id " + first_words(end.client_id, kNameInSentenceMax) + " ";
+        }
+        if (end.cause == Cause::kClientId && !end.name.empty() && end.name != known_.client_id) {
+            text += "as " + first_words(end.name, kNameInSentenceMax) + " ";
         }
         text += end.count == 1
                     ? ago(end.time_ms)

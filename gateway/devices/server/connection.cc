@@ -34,11 +34,15 @@ session::Admission admission_of(identity::Grant grant, identity::Authenticator& 
     admission.expires_at = grant.expires_at;
     admission.device = std::move(grant.device);
     admission.ends_with_connection = grant.ends_with_connection;
+    admission.checks_resumed_groups = grant.checks_resumed_groups;
     admission.user = grant.user;
     admission.own_id = grant.own_id;
     admission.refuse_when_full = grant.refuse_when_full;
     admission.sessions_max = grant.sessions_max;
     admission.incarnation = grant.incarnation;
+    admission.identity = grant.name.identity;
+    admission.named_id = grant.name.is_client_id;
+    admission.ignores_user_name = grant.name.identity != kAnonymous && !grant.name.is_user_name;
     return admission;
 }
 
@@ -117,7 +121,7 @@ void enforce_early_limit(Connection& connection, Connection::Shared& shared, std
 }  // namespace
 
 // An idle connection costs little more than this, and a node has a million of them.
-static_assert(sizeof(Connection) <= sizeof(session::Session) + 168);
+static_assert(sizeof(Connection) <= sizeof(session::Session) + 176);
 
 Connection::Connection(Shared& shared, std::uint64_t nonce, transport::Lobby::Guest guest,
                        std::uint64_t random)
@@ -389,7 +393,8 @@ transport::Decision::Kind Connection::admit_connect(const mqtt::Connect& connect
     presented.method_data = connect.properties.authentication_data.value_or(std::string_view{});
     transport::Decision decision;
     channel_.step(transport::event::Connect{presented, bytes, decision});
-    if (decision.grant.access != nullptr || decision.grant.scram != nullptr) {
+    if (decision.grant.access != nullptr || decision.grant.scram != nullptr ||
+        decision.grant.name.identity != kAnonymous) {
         session_.admit(
             admission_of(std::move(decision.grant), channel_.listener().services.authenticator));
     }

@@ -6,13 +6,24 @@
 #include "core/message/device_facts.h"
 
 namespace causeway::net {
+namespace {
+
+history::Cause cause_of_change(auth::Denial denial) {
+    return denial == auth::Denial::kBadCredentials ? history::Cause::kCredentialsChanged
+                                                   : history::cause_of(denial);
+}
+
+}  // namespace
 
 std::optional<transport::Recheck::Client> SessionChecks::client_at(std::size_t slot) const {
     Connection* connection = connections_.slots().at(slot);
     if (connection == nullptr || !connection->open()) {
         return std::nullopt;
     }
-    return transport::Recheck::Client{connection->nonce(), device_of(*connection)};
+    const auth::CertifiedDevice* certified = connection->channel().certified();
+    return transport::Recheck::Client{connection->nonce(), certified != nullptr
+                                                               ? std::string_view{certified->key()}
+                                                               : device_of(*connection)};
 }
 
 void SessionChecks::look_up(std::string_view device_key, auth::Registry::Found found) {
@@ -54,12 +65,25 @@ void SessionChecks::check_nobody(Connection& connection) {
         memberships_.count_closed();
         net::dismiss(connections_, connection,
                      banned ? history::Cause::kBanned : history::Cause::kClientId);
+    } else if (const auth::CertifiedDevice* certified = connection.channel().certified()) {
+        const auto rights = memberships_.recheck(*certified);
+        if (rights.denial != auth::Denial::kNone) {
+            net::dismiss(connections_, connection, cause_of_change(rights.denial));
+            return;
+        }
+        connections_.step(connection,
+                          [&](auto& own, auto& out) { own.set_expiry(rights.expires_at, out); });
     }
 }
 
 void SessionChecks::check_device(std::uint64_t nonce, std::shared_ptr<const auth::Device> device) {
     Connection* connection = connections_.find_open(nonce);
     if (connection == nullptr) {
+        return;
+    }
+    if (auth::CertifiedDevice* certified = connection->channel().certified()) {
+        certified->set_record(device.get(), memberships_.now_s());
+        check_nobody(*connection);
         return;
     }
     if (identity::Membership* membership = connection->channel().membership()) {
@@ -82,10 +106,7 @@ void SessionChecks::apply_rights(Connection& connection,
         device ? encode_device_facts(device->product, device->name, device->tags) : std::string();
     auto rights = memberships_.recheck(*membership, device_of(connection), std::move(device));
     if (rights.policy == nullptr) {
-        net::dismiss(connections_, connection,
-                     rights.denial == auth::Denial::kBadCredentials
-                         ? history::Cause::kCredentialsChanged
-                         : history::cause_of(rights.denial));
+        net::dismiss(connections_, connection, cause_of_change(rights.denial));
         return;
     }
     follow_product(connection);

@@ -158,13 +158,13 @@ void on_connect(Context& c, const mqtt::Connect& packet, bool core_available, Ef
         std::min(packet.properties.topic_alias_maximum, c.limits->topic_alias_maximum));
     c.terms.asked_expiry_s =
         v5 ? packet.properties.session_expiry_interval_s : (packet.clean_start ? 0 : kNeverExpires);
-    if (packet.user_name) {
+    if (packet.user_name && !(c.admission && c.admission->ignores_user_name)) {
         c.username = std::string(*packet.user_name);
     }
 
     Open open;
     open.client_id = c.client_id;
-    open.username = packet.user_name.value_or(std::string_view{});
+    open.username = c.username;
     open.peer_host = c.peer.host;
     open.nonce = c.nonce;
     open.session_expiry_interval_s =
@@ -246,6 +246,7 @@ void opened(Context& c, ResultCode code, std::string_view detail, Effects& out) 
     ++c.counters->connects_ok;
     c.inbound.pay(c, 0, 0, out);
     tell_readable(c, out);
+    check_resumed_groups(c, detail, out);
     open_queues(c, c.terms.asked_expiry_s != 0 || answer.session_present, detail, out);
     if (c.rare) {
         if (const auto will = std::move(c.rare->dropped_will)) {

@@ -44,12 +44,16 @@ struct Admission {
     MonoMs expires_at = 0;  // the connection ends then; 0: it need not
     // The session ends with its connection, whatever the client asks for.
     bool ends_with_connection = false;
+    bool checks_resumed_groups = false;  // from level 22 on; see check_resumed_groups()
+    bool ignores_user_name = false;      // the one in CONNECT is not the name that was proven
     // These have the same meaning as in Opener (core/message/command.h).
     bool user = false;
     bool own_id = false;
     bool refuse_when_full = false;
+    bool named_id = false;
     std::uint32_t sessions_max = 0;
     std::uint64_t incarnation = 0;
+    std::uint64_t identity = kAnonymous;
     std::string device{};  // core/message/device_facts.h; empty: it is no registered device
     Offers offers{};       // kept here because only a device has offers
 };

@@ -72,6 +72,9 @@ void report_not_stored(Effects& out);
 void tell_readable(Context& c, Effects& out);
 // False: the client has too many shared subscriptions.
 bool note_shared(Context& c, const mqtt::Subscription& subscription);
+// Effect: the session leaves those of its resumed shared subscriptions that are now denied, and the
+// others are noted. `detail` is the answer to its OPEN.
+void check_resumed_groups(Context& c, std::string_view detail, Effects& out);
 // Effect: the session is in none of these groups any more. The client is not told.
 void leave_groups(Context& c, const causeway::Unsubscribe& groups, Effects& out);
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/message/own_topic.h"
+#include "core/message/session_queues.h"
 #include "core/message/topic.h"
 #include "gateway/access/history/history.h"
 #include "gateway/devices/session/bridge.h"
@@ -15,9 +16,17 @@ using mqtt::ReasonCode;
 
 namespace {
 
-constexpr std::size_t kSharedMax = 256;  // shared subscriptions of one client
 // One byte more than the history keeps, so that it sees where it cuts.
 constexpr std::size_t kDeniedTopicBytesMax = history::kIdBytesMax + 1;
+
+// Effect: the session's set chooses it for no message of a group that it may not read. False: the
+// filter is too large for that.
+bool send_read_filter(Context& c, Effects& out) {
+    c.admission->access->want_read_filter();
+    c.commands.readable_changed = true;
+    tell_readable(c, out);
+    return !c.access()->read_filter().empty();
+}
 
 }  // namespace
 
@@ -81,7 +90,9 @@ void report_not_stored(Effects& out) {
 
 Opener opener(const Context& c, std::string& readable) {
     if (c.access() == nullptr) {
-        return {};
+        return c.admission ? Opener{.identity = c.admission->identity,
+                                    .named_id = c.admission->named_id}
+                           : Opener{};
     }
     readable = c.access()->read_filter();
     const std::string_view key = c.access()->device_key();
@@ -94,7 +105,9 @@ Opener opener(const Context& c, std::string& readable) {
             c.admission->own_id,
             c.admission->refuse_when_full,
             c.admission->incarnation,
-            takes_commands};
+            takes_commands,
+            c.admission->identity,
+            c.admission->named_id};
 }
 
 void tell_readable(Context& c, Effects& out) {
@@ -114,11 +127,33 @@ bool note_shared(Context& c, const mqtt::Subscription& subscription) {
         known->qos = subscription.qos;
         return true;
     }
-    if (shared.size() >= kSharedMax) {
+    if (shared.size() >= kSharedSubscriptionsMax) {
         return false;
     }
     shared.push_back(SharedFilter{std::string(subscription.filter), subscription.qos});
     return true;
+}
+
+// The set has already pushed the session's backlog. The read filter makes it give each message
+// that is dropped here to another member, also at QoS 2, so the connection can stay.
+void check_resumed_groups(Context& c, std::string_view detail, Effects& out) {
+    const auto kept = c.access() == nullptr ? std::nullopt : queues_of_open(detail);
+    if (!kept) {
+        return;
+    }
+    causeway::Unsubscribe denied;
+    for (const auto& [filter, qos] : kept->shared) {
+        if (c.access()->may_subscribe(filter, qos)) {
+            c.extras().shared.push_back(SharedFilter{std::string(filter), qos});
+        } else {
+            denied.filters.push_back(filter);
+            report_denied_filter(c, filter, qos, out);
+        }
+    }
+    if (!denied.filters.empty()) {
+        send_read_filter(c, out);
+        leave_groups(c, denied, out);
+    }
 }
 
 void leave_groups(Context& c, const causeway::Unsubscribe& groups, Effects& out) {
@@ -160,7 +195,11 @@ void on_policy(Context& c, std::shared_ptr<const auth::Policy> policy, Effects& 
     }
     // Closed, because the core may have a message for it on the way, which others get then.
     if (!denied.filters.empty() || will_denied(c)) {
-        leave_groups(c, denied, out);
+        // Only a member hands over what is in flight to it. So it leaves when it returns.
+        if (!denied.filters.empty() &&
+            !(c.admission->checks_resumed_groups && send_read_filter(c, out))) {
+            leave_groups(c, denied, out);
+        }
         on_shutdown(c, ReasonCode::kNotAuthorized, out, Cause::kPermissionsChanged);
         return;
     }

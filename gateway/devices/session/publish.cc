@@ -26,7 +26,8 @@ std::uint64_t rate_account_of(const Context& c, std::uint32_t rate, std::uint32_
         return 0;
     }
     const std::uint64_t device = hash64(access->device_key(), (std::uint64_t{rate} << 32U | bytes_rate) ^ c.admission->incarnation);
-    const bool alone = c.admission->own_id || c.admission->ends_with_connection;
+    const bool alone =
+        c.admission->own_id || c.admission->named_id || c.admission->ends_with_connection;
     return (alone ? device : hash64(c.client_id, device)) | 1U;
 }
 

@@ -221,8 +221,15 @@ Permissions Acl::of_user(Draft& draft, const std::string& name) const {
 
 Permissions Acl::of_anonymous_clients(Draft& draft, bool named) const {
     std::vector<AclLine> usable = patterns;
-    std::erase_if(usable,
-                  [&](const AclLine& line) { return !named && has_text(line.topic, "%u"); });
+    const auto needs_name = [](const AclLine& line) { return has_text(line.topic, "%u"); };
+    if (const auto first = std::ranges::find_if(patterns, needs_name);
+        named && first != patterns.end()) {
+        draft.not_carried(first->place,
+                          "Without a password_file anybody can write any user name, so patterns "
+                          "with %u do not hold for anonymous clients. Give them passwords, and "
+                          "migrate again.");
+    }
+    std::erase_if(usable, needs_name);
     Permissions all = permissions_of(draft, anonymous);
     append(all, permissions_of(draft, usable));
     // An anonymous listener without any permission allows everything.

@@ -10,6 +10,7 @@
 #include "core/base/hash.h"
 #include "core/message/body.h"
 #include "core/message/device_facts.h"
+#include "core/message/usage.h"
 #include "core/shadow/model.h"
 #include "core/shadow/reading.h"
 #include "core/streaming/command.h"
@@ -339,6 +340,10 @@ std::uint64_t LaneRouter::route_event(const Event& event, SetMs now, std::string
     message.clientid = event.client_id;
     message.username = given(event.username);
     message.peerhost = given(event.peer_host);
+    if (!event.device.empty()) {
+        message.registry.product = owner_in(event.device);
+        message.registry.device = member_in(event.device);
+    }
     message.topic = event.topic;
     message.qos = event.qos;
     message.retain = event.retain;

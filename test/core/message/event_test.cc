@@ -27,6 +27,7 @@ TEST(Event, ComesBackAndMayGrow) {
     std::string bytes;
     encode(event, bytes);
     event.peer_host = "h";
+    event.device = "p/d";
     std::string longer;
     encode(event, longer);
     for (const std::string& whole : {bytes, longer, longer + "of a later version"}) {

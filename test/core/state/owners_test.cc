@@ -186,16 +186,16 @@ TEST_P(Owners, SessionsOfOneUserLeaveRoomForOthers) {
     EXPECT_EQ(holding_in(rig, "users", Budget::kSessions).largest, "ann");
 }
 
-TEST_P(Owners, AnyClientIdIsCountedAndKeptFromOtherProducts) {
-    const Opener red{.device = "red/d1", .sessions_max = 2};
+TEST_P(Owners, AnyClientIdIsCountedAndKeptFromOtherDevices) {
+    const Opener red{.device = "red/d1", .sessions_max = 2, .identity = 7};
     EXPECT_EQ(open("a", red), ResultCode::kOk);
     EXPECT_EQ(open("b", red), ResultCode::kOk);
     EXPECT_EQ(open("c", red), kRefused);
     EXPECT_EQ(open("a", red), ResultCode::kOk);
-    EXPECT_EQ(open("a", {.device = "blue/d1"}), ResultCode::kConflict);
-    EXPECT_EQ(open("a", {.device = "red/d2"}), ResultCode::kOk);
     EXPECT_TRUE(opened.session_present);
-    EXPECT_EQ(open("b", {.device = "blue/d1", .own_id = true}), ResultCode::kOk);
+    EXPECT_EQ(open("a", {.device = "blue/d1", .identity = 8}), ResultCode::kConflict);
+    EXPECT_EQ(open("a", {.device = "red/d2", .identity = 9}), ResultCode::kConflict);
+    EXPECT_EQ(open("b", {.device = "blue/d1", .own_id = true, .identity = 8}), ResultCode::kOk);
     EXPECT_FALSE(opened.session_present);
 }
 

@@ -211,7 +211,7 @@ TEST(Captures, AnEventHasTheFieldsOfItsKindAndNoOthers) {
     const std::string rest =
         R"(", "username": "u", "peerhost": "::1", "reason": "lost", "payload": 1, "device": "d"})";
     EXPECT_EQ(selected(items, R"({"event": "$events/client/connected)" + rest),
-              R"({"username":"u","peerhost":"::1","clean_start":false})");
+              R"({"username":"u","peerhost":"::1","clean_start":false,"device":"d"})");
     EXPECT_EQ(selected(items, R"({"event": "$events/queue/dead_letter)" + rest),
               R"({"reason":"lost","payload":1})");
     EXPECT_EQ(selected("reason", R"({"event": "$events/client/connack"})"),

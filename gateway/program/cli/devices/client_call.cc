@@ -196,6 +196,8 @@ void print_events(Json& events, const char* if_empty) {
         if (event.contains("device") && event["device"] != event.value("client_id", "")) {
             std::cout << (event.contains("user") ? " as user " : " as device ")
                       << cell(event, "device");
+        } else if (event.contains("name") && event["name"] != event.value("client_id", "")) {
+            std::cout << " as " << cell(event, "name");
         }
         if (event.contains("protocol")) {
             std::cout << " with " << cell(event, "protocol");

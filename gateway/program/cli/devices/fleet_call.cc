@@ -228,6 +228,10 @@ int call_device(const Call& call) {
                                                  query_of({{"wait_s", wait_s}})));
         if (next.status == 200) {
             command = Json::parse(next.body);
+        } else if (next.status == 404) {
+            std::cerr << "the command " << cell(command, "id")
+                      << " is gone: its device was deleted\n";
+            return 1;
         } else {  // The command stands, so its id must be told in any case.
             wait_s = 1;
             std::this_thread::sleep_for(std::chrono::seconds(wait_s));

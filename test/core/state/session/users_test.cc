@@ -7,6 +7,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "core/base/hash.h"
+#include "core/message/body.h"
 #include "core/message/read_filter.h"
 #include "core/state/table/tables.h"
 #include "test/core/state/rig.h"
@@ -26,7 +28,7 @@ std::string reading(std::string_view topics) {
 }
 
 Opener user(std::string_view key, std::uint32_t sessions_max = 0) {
-    return {key, {}, sessions_max, true, false};
+    return {.device = key, .sessions_max = sessions_max, .user = true, .identity = hash64(key)};
 }
 
 class UserSets : public ::testing::TestWithParam<Rig::Mode> {
@@ -121,7 +123,26 @@ TEST_P(Users, TheIdIsFreeWhenTheSessionHasExpired) {
     }
 }
 
-TEST_P(Users, AUserAdoptsASessionOfNobodyButNotADevices) {
+TEST_P(Users, ASessionFromBeforeIdentitiesGoesToItsLastDeviceOrElseToTheFirstClient) {
+    limits.level = kLevelOfProvenNames - 1;
+    sets.limits(limits);
+    const Opener a{.device = "p/a", .incarnation = 5, .identity = 7};
+    const Opener b{.device = "p/b", .incarnation = 6, .identity = 8};
+    open("chosen", b);
+    EXPECT_TRUE(open("chosen", a).answer.session_present);
+    open("certified", {.identity = 9});
+    limits.level = kLevelOfProvenNames;
+    sets.limits(limits);
+    EXPECT_EQ(open("chosen", b).code, ResultCode::kConflict);
+    EXPECT_EQ(open("chosen", {}).code, ResultCode::kConflict);
+    EXPECT_TRUE(open("chosen", a).answer.session_present);
+    EXPECT_TRUE(open("certified", {.identity = 9}).answer.session_present);
+    EXPECT_EQ(open("certified", {.identity = 10}).code, ResultCode::kConflict);
+}
+
+TEST_P(Users, BeforeIdentitiesAUserAdoptsASessionOfNobodyButNotADevices) {
+    limits.level = kLevelOfProvenNames - 1;
+    sets.limits(limits);
     open("anonymous", {});
     EXPECT_TRUE(open("anonymous", user("u/alice")).answer.session_present);
     EXPECT_EQ(open("anonymous", {}).code, ResultCode::kConflict);
@@ -275,6 +296,57 @@ TEST_P(Users, QosZeroIsPassedOnToASetWithAReader) {
     }
     EXPECT_THAT(got[reader.nonce], ElementsAre("x", "x", "x", "x"));
     EXPECT_THAT(got, SizeIs(1));
+}
+
+TEST_P(Users, OnlyItsIdentityTakesASession) {
+    const std::vector<Opener> all = {
+        {}, {.identity = 7}, {.identity = 8}, {.device = "p/a", .identity = 9}};
+    for (const Opener& owner : all) {
+        const std::string id = "of" + std::to_string(owner.identity);
+        leave(open(id, owner));
+        for (const Opener& other : all) {
+            const Client client = open(id, other);
+            EXPECT_EQ(client.answer.session_present, &other == &owner);
+            EXPECT_EQ(client.code, &other == &owner ? ResultCode::kOk : ResultCode::kConflict);
+        }
+    }
+    EXPECT_EQ(takeovers, 0U);
+}
+
+TEST_P(Users, AnOwnNameEndsAStrangersSessionButNotANamesakes) {
+    open("pump", {.identity = 7});
+    const Client named = open("pump", {.identity = 8, .named_id = true});
+    EXPECT_EQ(named.code, ResultCode::kOk);
+    EXPECT_FALSE(named.answer.session_present);
+    EXPECT_EQ(open("pump", {.identity = 9, .named_id = true}).code, ResultCode::kConflict);
+    EXPECT_EQ(open("pump", {.device = "p/d", .own_id = true, .identity = 10}).code,
+              ResultCode::kOk);
+    EXPECT_EQ(takeovers, 2U);
+}
+
+TEST_P(Users, ADeletedDeviceLeavesNoDelayedWillInAnySet) {
+    const Client watcher = subscriber(1, "#", "wills/#");
+    const std::string body = make_body("", "will");
+    for (const std::string_view device : {"p/gone", "p/stays"}) {
+        for (std::uint32_t home = 1; home <= 3; ++home) {
+            Open command;
+            const std::string id = sets.key_in(home, 10 + static_cast<int>(nonces));
+            command.client_id = id;
+            command.nonce = ++nonces;
+            command.session_expiry_interval_s = 60;
+            command.will = WillView{.topic = "wills/x", .body = body, .delay_s = 30, .qos = 1};
+            command.opener = {.device = device, .incarnation = 5, .identity = device.size()};
+            Client client{id, nonces};
+            decode(sets.run(home, command).detail, client.answer);
+            leave(client);
+        }
+    }
+    sets.run(sets.home("p/gone"), RecordPut{"p/gone", kAnyRevision, "record"});
+    sets.run(sets.home("p/gone"), RecordDelete{"p/gone", kAnyRevision});
+    sets.pump();
+    sets.pass_s(31);
+    sets.pump();
+    EXPECT_THAT(got[watcher.nonce], SizeIs(3));
 }
 
 TEST_P(Users, ARecordMayBeLargerFromTheLevelOn) {
