@@ -71,9 +71,9 @@ class Connection(Wire):
     def __enter__(self) -> "Connection":
         return self
 
-    def connect(self, client: str, will: Will | None, password: str) -> int:
+    def connect(self, client: str, will: Will | None, password: str, user: str = "") -> int:
         """Returns CONNACK's code. A client with a name has a lasting session."""
-        self.send(connect_packet(client, client if password else None, password or None, self.version,
+        self.send(connect_packet(client, user or client if password else None, password or None, self.version,
                                  clean=not client, keep_alive_s=0, expiry_s=YEAR_S if client else 0, will=will))
         answer = self._answer(CONNACK)
         self.present = bool(answer[0])

@@ -8,12 +8,13 @@ ANN = "ann@example.com"  # also her client id
 ANONYMOUS, USERS = 0, 3  # listeners
 
 
-def _connect(hub: Deployment, report: Report, listener: int) -> tuple[Connection, int]:
+def connect(hub: Deployment, report: Report, listener: int, client: str, user: str = "",
+            password: str = "") -> tuple[Connection, int]:
     tries: list[tuple[Connection, int]] = []
 
     def answered() -> bool:
         connection = Connection(hub.next_node().ports()["listeners"][listener]["port"], 5)
-        tries.append((connection, connection.connect(ANN, None, PASSWORD if listener == USERS else "")))
+        tries.append((connection, connection.connect(client, None, password, user)))
         return tries[-1][1] not in UNAVAILABLE
 
     report.wait(answered)
@@ -26,7 +27,7 @@ def fill(hub: Deployment) -> Json:
         "limits": {"sessions_max": 7, "refuse_when_full": True},
         "permissions": [{"effect": "allow", "action": "subscribe", "topics": ["home/${username}"]}]})
     hub.ask("PUT", "devices/users/ann%40example.com", {"passwords": [password_hash()]})
-    ann, code = _connect(hub, Report(), USERS)
+    ann, code = connect(hub, Report(), USERS, ANN, ANN, PASSWORD)
     with ann:
         assert code == 0, code
         ann.subscribe("home/#", 1)
@@ -37,12 +38,12 @@ def fill(hub: Deployment) -> Json:
 def check(hub: Deployment, expected: Json, report: Report) -> None:
     report.expect("a product that refuses", hub.ask("GET", "products/users")["limits"].get("refuse_when_full"),
                   expected.get("refuse_when_full"))
-    stranger, code = _connect(hub, report, ANONYMOUS)
+    stranger, code = connect(hub, report, ANONYMOUS, ANN)
     with stranger:
         report.expect("CONNACK for the id of a user's session", code, 0x85)
     session = hub.ask("GET", "clients/ann%40example.com")
     report.expect("the user of a session", [session.get("user"), session.get("filter_deliveries")],
                   [f"users/{ANN}", True])
-    ann, code = _connect(hub, report, USERS)
+    ann, code = connect(hub, report, USERS, ANN, ANN, PASSWORD)
     with ann:
         report.expect("CONNACK for a user", [code, ann.present], [0, True])
