@@ -98,6 +98,12 @@ inline constexpr std::uint32_t kLevelOfReusedPacketIds = 21;
 // From this level on a session belongs to the identity that made it, a device's will and commands
 // end with the device, and a product may bind client ids to its devices.
 inline constexpr std::uint32_t kLevelOfProvenNames = 22;
+// From this level on all kinds of backlog share the disk, and what is stored once counts once.
+inline constexpr std::uint32_t kLevelOfOnePool = 22;
+// From this level on an unread message ends by age only where somebody wrote that age.
+inline constexpr std::uint32_t kLevelOfWrittenAges = 22;
+// From this level on a set keeps the date apart from the age of things.
+inline constexpr std::uint32_t kLevelOfTwoTimes = 22;
 // The highest level that this program knows. It also applies entries at every lower level.
 inline constexpr std::uint32_t kLevel = 22;
 

@@ -277,6 +277,9 @@ struct Context {
     }
 
     [[nodiscard]] SetMs now() const { return meta.time; }
+    // How much of the set time since `at` has passed while the set did not run. It counts for ages
+    // that somebody wrote, and not for defaults.
+    [[nodiscard]] std::uint64_t downtime_since(SetMs /*at*/) const { return 0; }
     // When the hub accepted the message at hand.
     [[nodiscard]] SetMs accepted_at() const { return held_since != 0 ? held_since : now(); }
     // The set performs its entries by this level or a later one (kLevel).

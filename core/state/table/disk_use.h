@@ -14,6 +14,9 @@ struct DiskBytes {
     std::uint64_t ways = 0;
     std::uint64_t parked = 0;
     std::uint64_t queues = 0;  // They have no share, but take what is left.
+    // The part of `streams` that gives way when room is needed: records that every group has read,
+    // of streams without a written retention.
+    std::uint64_t spare = 0;
 
     friend bool operator==(const DiskBytes&, const DiskBytes&) = default;
 };
