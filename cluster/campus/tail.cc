@@ -77,6 +77,12 @@ void fill_tail(const CampusStatus& status, const std::vector<raft::Entry>& entri
 void annotate_tail(const state::Machine& machine, Tail& page) {
     std::map<streaming::Id, std::string> streams;
     for (Tail::Entry& entry : page.entries) {
+        ByteReader bytes(entry.bytes);
+        if (EntryHead head; decode(bytes, head)) {  // The reader has no calendar.
+            std::string dated;
+            begin_entry(machine.calendar().date(head.time), dated);
+            entry.bytes.replace(0, dated.size(), dated);
+        }
         for (const state::Undone& one : machine.undone_in(entry.index)) {
             flat::write(one, entry.undone);
         }

@@ -46,6 +46,7 @@ bool outlasts_outage(std::string_view command, const CommandTag& tag) {
         case CommandKind::kRefused:
             return true;
         case CommandKind::kBarrier:
+        case CommandKind::kReread:
             return false;
         default:
             return tag.standby || tag.generation == 0;

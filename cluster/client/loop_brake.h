@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include "core/base/time.h"
@@ -30,7 +32,10 @@ public:
 
     // Call when the leader is lost. The window stays: all that the loop takes until the next leader
     // serves reaches that one in one burst.
-    void lose_leader() { shut_ = false; }
+    void lose_leader() {
+        shut_ = false;
+        set_slow_readers({});
+    }
     // Call when the set is given up for now. A client that is held cannot even ping.
     void forget_window() { window_ = kNoWindow; }
     void set(bool shut) {
@@ -40,6 +45,15 @@ public:
             window_ = window_ == kNoWindow ? kLeastWindow : std::max(window_ / 4, kLeastWindow);
         }
     }
+
+    // The set's part of Submitter::slow_readers().
+    [[nodiscard]] const std::string& slow_readers() const { return slow_readers_; }
+    void set_slow_readers(std::string_view list) {
+        other_readers_ = other_readers_ || list != slow_readers_;
+        slow_readers_ = list;
+    }
+    // It is true once after they have changed.
+    [[nodiscard]] bool has_other_readers() { return std::exchange(other_readers_, false); }
 
     // Call whenever the set is heard. Effect: the window doubles in a round trip, but stays within
     // four times what was lately in use.
@@ -64,6 +78,8 @@ private:
     std::size_t window_ = kNoWindow;
     std::size_t in_use_ = 0;
     MonoMs forget_at_ = 0;
+    std::string slow_readers_;
+    bool other_readers_ = false;
 };
 
 }  // namespace causeway::node

@@ -41,9 +41,10 @@ struct LocalNews {
     Index upto;
     std::shared_ptr<const StreamOutputs> outputs;  // null: none
 };
-using ToLoop = std::variant<LeaderIs, PeerReset, GatewayCount, LayoutIs, Elsewhere, LocalNews,
-                            wire::StreamOpened, wire::Welcome, wire::StreamRefused,
-                            wire::StreamNews, wire::RecordsRead, wire::RecordsChanged>;
+using ToLoop =
+    std::variant<LeaderIs, PeerReset, GatewayCount, LayoutIs, Elsewhere, LocalNews,
+                 wire::StreamOpened, wire::Welcome, wire::StreamRefused, wire::StreamNews,
+                 wire::RecordsRead, wire::RecordsChanged, wire::SlowEntries>;
 
 struct FromLoop {
     NodeId to;

@@ -14,6 +14,7 @@ constexpr std::uint32_t kQuickPerPlace = 8;  // a window of quick answers widens
 constexpr MonoMs kWindowLastsMs = 1'000;
 constexpr MonoMs kShortestPeriodMs = 30'000;
 constexpr MonoMs kShortestMaxMs = 200;
+constexpr MonoMs kSlowDisksLastMs = 2'000;
 
 std::uint64_t connection_of(const CommandTag& tag) {
     return std::uint64_t{tag.slot} << 32U | tag.generation;
@@ -53,7 +54,16 @@ void Pacer::share_among(std::size_t gateways) {
     window_ = empty() ? first_window() : std::max(window_, window_min_);
 }
 
+void Pacer::on_slow_disks(MonoMs delay_ms, MonoMs now) {
+    const MonoMs windows =
+        std::min<MonoMs>(delay_ms / std::max<MonoMs>(options_.slow_ms, 1), options_.window_max);
+    disks_.window =
+        std::min(window_min_ * static_cast<std::uint32_t>(windows), options_.window_max);
+    disks_.until = now + kSlowDisksLastMs;
+}
+
 bool Pacer::must_wait(MonoMs now) {
+    disks_.window = now < disks_.until ? disks_.window : 0;
     if (empty() && now - needed_at_ >= kWindowLastsMs) {
         window_ = first_window();
     }
@@ -140,6 +150,7 @@ MonoMs Pacer::slow_from(MonoMs delay_ms, MonoMs now) {
 void Pacer::answered(MonoMs now) {
     const MonoMs delay_ms = now - sent_at_.front();
     sent_at_.pop_front();
+    disks_.window = now < disks_.until ? disks_.window : 0;
     needed_at_ = empty() ? needed_at_ : now;
     const bool slow = delay_ms > slow_from(delay_ms, now);
     if (sent_before_ != 0) {

@@ -1,7 +1,8 @@
 // Paces the commands of a connection storm on one command channel (docs/decisions/0048): OPEN,
 // SUBSCRIBE and the CLOSE of a lost connection. Only a window of them is in flight, so that other
 // commands never queue after many. The rest waits here, without a number. The window halves when
-// answers are slow, and widens slowly while they are not.
+// answers are slow, and widens slowly while they are not. Slow disks make slow answers too, which
+// no smaller window would help. The set says so, and then the window grows with their delay.
 //
 // Invariants (INV-paced):
 // - A connection has at most one command here. Streams takes it out before it numbers the next one
@@ -13,6 +14,7 @@
 // Pure.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -55,6 +57,9 @@ public:
     // kFewGateways, but not below 1. Else a large cluster would flood its leaders at the minimum.
     void share_among(std::size_t gateways);
     static constexpr std::size_t kFewGateways = 4;
+    // Effect: for the next two seconds at least the minimum window may be sent per `slow_ms` of the
+    // disks' delay, up to the maximum. Ask next() afterwards.
+    void on_slow_disks(MonoMs delay_ms, MonoMs now);
 
     // False: a command that comes now may be sent at once.
     [[nodiscard]] bool must_wait(MonoMs now);
@@ -87,7 +92,9 @@ private:
 
     [[nodiscard]] static Line line_of(std::string_view command);
     [[nodiscard]] std::uint32_t first_window() const;
-    [[nodiscard]] bool has_room() const { return ended_ || sent_at_.size() < window_; }
+    [[nodiscard]] bool has_room() const {
+        return ended_ || sent_at_.size() < std::max(window_, disks_.window);
+    }
     Held take(Place place);
     // The delay from which an answer counts as slow.
     MonoMs slow_from(MonoMs delay_ms, MonoMs now);
@@ -100,6 +107,10 @@ private:
     std::size_t bytes_ = 0;
     std::size_t turn_ = 0;  // the line that was served last
     std::uint32_t window_;
+    struct {
+        std::uint32_t window = 0;
+        MonoMs until = 0;
+    } disks_{};  // by on_slow_disks()
     bool ended_ = false;
     std::deque<MonoMs> sent_at_;   // of commands in flight, bounded by the channel's window
     std::size_t sent_before_ = 0;  // of those, how many were sent before the window was halved

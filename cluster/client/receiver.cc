@@ -80,6 +80,13 @@ void Receiver::take(const wire::StreamNews& news) {
     take_news(news.set, news.attachment, news.upto, &news.outputs);
 }
 
+void Receiver::take(const wire::SlowEntries& slow) {
+    if (const auto found = loop_.streams_.find(slow.set); found != loop_.streams_.end()) {
+        found->second.pacer.on_slow_disks(slow.delay_ms, loop_.now_);
+        loop_.go_on(found->second);
+    }
+}
+
 void Receiver::take_news(GroupId set, wire::Attachment attachment, Index upto,
                          const StreamOutputs* outputs) {
     LoopStream* stream = find(set, attachment);
@@ -101,6 +108,7 @@ void Receiver::take_news(GroupId set, wire::Attachment attachment, Index upto,
     stream->level = std::max(stream->level, outputs->level);
     if (outputs->brake != Brake::kUnchanged) {
         stream->brake.set(outputs->brake == Brake::kShut);
+        stream->brake.set_slow_readers(outputs->slow_readers);
     }
     stream->unlogged.credit(outputs->unlogged_bytes_done, loop_.now_);
     // The next attach asks only for what follows these outputs, so all of them are taken first.

@@ -22,6 +22,7 @@ public:
     void take(const LocalNews& news);
     void take(const wire::StreamNews& news);
     void take(wire::RecordsRead& answer);
+    void take(const wire::SlowEntries& slow);
     // Effect: a command that waited for other sets will never be settled.
     void give_up(const LoopStream::Later& later);
     // Effect: answers the retained publishes that the set has logged and their topic's set has not

@@ -24,6 +24,11 @@ bool ends_ownership(std::string_view command) {
     return kind == CommandKind::kClose || kind == CommandKind::kOpen;
 }
 
+bool window_open(const LoopStream& stream, const StreamsOptions& options) {
+    return stream.commands.waiting().size() < options.window_commands &&
+           stream.commands.bytes() < options.window_bytes && stream.unlogged.has_room();
+}
+
 }  // namespace
 
 Streams::Streams(const StreamsOptions& options, SubmitterEvents& events, Send send, MonoMs now)
@@ -194,11 +199,6 @@ bool Streams::is_braked(GroupId set) const {
     return found != streams_.end() && found->second.brake.holds(found->second.commands.waiting().size());
 }
 
-bool Streams::window_open(const Stream& stream) const {
-    return stream.commands.waiting().size() < options_.window_commands &&
-           stream.commands.bytes() < options_.window_bytes && stream.unlogged.has_room();
-}
-
 std::size_t Streams::run_messages_max(GroupId set) const {
     const auto found = streams_.find(set);
     if (found == streams_.end() || found->second.level < kLevelOfRuns) {
@@ -211,7 +211,7 @@ std::size_t Streams::run_messages_max(GroupId set) const {
 }
 
 bool Streams::has_room(const Stream& stream) const {
-    const bool room = window_open(stream);
+    const bool room = window_open(stream, options_);
     // Whoever is told so waits for on_room(), even if room comes back before this turn ends.
     stream.blocked = stream.blocked || !room;
     return room;
@@ -219,14 +219,23 @@ bool Streams::has_room(const Stream& stream) const {
 
 void Streams::tell_room() {
     bool opened = false;
+    bool other_readers = false;
     for (auto& [set, stream] : streams_) {
-        if (stream.blocked && window_open(stream)) {
+        other_readers = stream.brake.has_other_readers() || other_readers;
+        if (stream.blocked && window_open(stream, options_)) {
             stream.blocked = false;
             opened = true;
         }
         opened = stream.brake.releases(stream.commands.waiting().size()) || opened;
     }
-    if (opened) {
+    if (other_readers) {
+        slow_readers_.clear();
+        for (const auto& [set, stream] : streams_) {
+            slow_readers_ += stream.brake.slow_readers();
+        }
+        slow_readers_version_ = static_cast<std::uint8_t>(slow_readers_version_ % 255 + 1);
+    }
+    if (opened || other_readers) {
         events_.on_room();
     }
 }

@@ -76,6 +76,9 @@ public:
     bool submit_unlogged(std::string_view key, const Publish& publish) override;
     [[nodiscard]] bool has_room(GroupId set) const override;
     [[nodiscard]] bool is_braked(GroupId set) const override;
+    [[nodiscard]] SlowReaders slow_readers() const override {
+        return {slow_readers_, slow_readers_version_};
+    }
     [[nodiscard]] std::size_t run_messages_max(GroupId set) const override;
     [[nodiscard]] bool available(GroupId set) const override;
     [[nodiscard]] bool all_available() const override;
@@ -141,7 +144,6 @@ private:
 
     Stream& stream_of(std::string_view key) { return stream_of(home(key)); }
     Stream& stream_of(GroupId set);
-    [[nodiscard]] bool window_open(const Stream& stream) const;
     [[nodiscard]] bool has_room(const Stream& stream) const;
     void tell_room();
     void stir();
@@ -179,6 +181,8 @@ private:
                     },
                     [this](Stream& stream) { receiver_.answer_retained(stream); }}};
     std::optional<std::string> elsewhere_;
+    std::string slow_readers_;  // of all sets
+    std::uint8_t slow_readers_version_ = 0;
     wire::Attachment last_attachment_;
     MonoMs acks_since_ = 0;  // 0: no acknowledgement waits
     std::uint64_t unlogged_dropped_ = 0;

@@ -149,7 +149,7 @@ private:
         control::Command command;
         Answered answered;
         MonoMs until = 0;
-        bool under_way = false;
+        MonoMs again_at = 0;  // when it is proposed once more
     };
 
     [[nodiscard]] MonoMs now() const { return clock_.mono_ms(); }

@@ -53,7 +53,7 @@ void Control::propose(const control::Command& command, Answered answered) {
         return;
     }
     const std::uint64_t id = next_proposal_++;
-    proposals_.emplace(id, Proposal{command, std::move(answered), now() + kProposeMs, false});
+    proposals_.emplace(id, Proposal{command, std::move(answered), now() + kProposeMs, 0});
     try_proposal(id);
 }
 
@@ -63,7 +63,7 @@ void Control::try_proposals() {
     for (const auto& [id, proposal] : proposals_) {
         if (proposal.until <= now()) {
             over.push_back(id);
-        } else if (!proposal.under_way) {
+        } else if (proposal.again_at <= now()) {
             waiting.push_back(id);
         }
     }
@@ -88,12 +88,12 @@ void Control::try_proposal(std::uint64_t id) {
     }
     Proposal& proposal = found->second;
     if (group_.serving()) {
-        proposal.under_way = true;
+        proposal.again_at = proposal.until;
         decide(proposal.command, [this, id](const std::optional<control::Outcome>& outcome) {
             if (outcome) {
                 finish(id, answer_of(*outcome));
             } else if (const auto again = proposals_.find(id); again != proposals_.end()) {
-                again->second.under_way = false;
+                again->second.again_at = 0;
             }
         });
         return;
@@ -102,15 +102,16 @@ void Control::try_proposal(std::uint64_t id) {
     if (!to) {
         return;
     }
-    proposal.under_way = true;
-    calls_.call(to, "propose", control::encode(proposal.command), kAnswerMs * 2,
+    // The answer to an earlier try still counts: on slow disks each takes longer than this.
+    proposal.again_at = now() + (kAnswerMs * 2);
+    calls_.call(to, "propose", control::encode(proposal.command), kProposeMs,
                 [this, id](bool ok, std::string_view body) {
                     control::Outcome outcome;
                     const auto again = proposals_.find(id);
                     if (ok && control::read_tagged(body, outcome)) {
                         finish(id, answer_of(outcome));
                     } else if (again != proposals_.end()) {
-                        again->second.under_way = false;
+                        again->second.again_at = 0;
                     }
                 });
 }

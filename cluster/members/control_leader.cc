@@ -29,6 +29,7 @@ bool waits_for_record(const placement::Step& step, const control::Model& model) 
 ControlLeader::ControlLeader(Control& control)
     : control_(control),
       balance_(control.options_.balance_ms),
+      slow_nodes_(std::max(control.options_.balance_ms, kReportMs)),
       splits_(fresh_splits()),
       auto_spread_(control.options_.spread_after_ms) {}
 
@@ -111,7 +112,8 @@ void ControlLeader::steer(NodeReport own) {
     for (const control::SetZone& zone : zones_to_record(control_.model(), reports)) {
         control_.group_.propose(zone, [](const std::optional<control::Outcome>&) {});
     }
-    std::vector<Order> orders = off_unfit_leaders(control_.model(), reports);
+    const std::set<NodeId> slow = slow_nodes_.next(reports, control_.now());
+    std::vector<Order> orders = off_unfit_leaders(control_.model(), reports, slow);
     for (const Order& step : steps(control_.model(), reports)) {
         orders.push_back(step);
     }
@@ -125,7 +127,7 @@ void ControlLeader::steer(NodeReport own) {
     if (const auto raise = raise_due(control_.model(), reports)) {
         control_.group_.propose(*raise, [](const std::optional<control::Outcome>&) {});
     }
-    if (const auto transfer = balance_.next(control_.model(), reports, control_.now())) {
+    if (const auto transfer = balance_.next(control_.model(), reports, control_.now(), slow)) {
         order(*transfer);
     }
 }

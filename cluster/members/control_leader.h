@@ -5,6 +5,7 @@
 #include <map>
 
 #include "cluster/members/auto_spread.h"
+#include "cluster/members/slow_nodes.h"
 #include "cluster/members/split_coordinator.h"
 
 namespace causeway::node {
@@ -38,6 +39,7 @@ private:
 
     Control& control_;
     Balance balance_;
+    SlowNodes slow_nodes_;
     SplitCoordinator splits_;
     AutoSpread auto_spread_;
     bool creating_ = false;

@@ -263,7 +263,7 @@ Order transfer_to(NodeId to, const GroupReport& report) {
 // lane, so that idle sets are spread by their number. Loads waver, so the gain must exceed a
 // quarter of the load that the giver leads. Precondition: every set has a leader.
 std::optional<Order> best_transfer(const control::Model& model, const Reports& reports,
-                                   bool by_load) {
+                                   const std::set<NodeId>& slow, bool by_load) {
     constexpr std::uint64_t kIdleSet = 100;
     const auto load_of = [by_load](const GroupReport& set) { return by_load ? set.load : 0; };
     std::vector<const GroupReport*> sets;
@@ -279,10 +279,15 @@ std::optional<Order> best_transfer(const control::Model& model, const Reports& r
     std::optional<Order> best;
     std::uint64_t best_gain = 0;
     for (const GroupReport* set : sets) {
+        const auto quick = static_cast<std::size_t>(
+            std::ranges::count_if(set->voters, [&slow](NodeId id) { return !slow.contains(id); }));
+        if (!raft::is_majority(quick, set->voters.size())) {
+            continue;
+        }
         const std::uint64_t moved = kIdleSet + load_of(*set);
         const std::uint64_t margin = std::max(kIdleSet / 2, load[set->leader] / 4);
         for (const NodeId to : set->voters) {
-            if (!placement::may_hold(model, to) || !may_lead(reports, to) ||
+            if (!placement::may_hold(model, to) || !may_lead(reports, to) || slow.contains(to) ||
                 declines_transfer(reports, to, set->group) ||
                 led[set->leader] <= led[to] + moved + margin) {
                 continue;
@@ -299,7 +304,8 @@ std::optional<Order> best_transfer(const control::Model& model, const Reports& r
 
 }  // namespace
 
-std::vector<Order> off_unfit_leaders(const control::Model& model, const Reports& reports) {
+std::vector<Order> off_unfit_leaders(const control::Model& model, const Reports& reports,
+                                     const std::set<NodeId>& slow) {
     std::map<NodeId, std::size_t> led;
     std::vector<const GroupReport*> to_move;
     for (const auto& [group, members] : model.groups) {
@@ -310,6 +316,7 @@ std::vector<Order> off_unfit_leaders(const control::Model& model, const Reports&
             }
         }
     }
+    const auto burden = [&](NodeId id) { return std::pair(slow.contains(id), led[id]); };
     std::vector<Order> out;
     for (const GroupReport* report : to_move) {
         std::size_t able = 0;
@@ -321,7 +328,8 @@ std::vector<Order> off_unfit_leaders(const control::Model& model, const Reports&
             ++able;
             const auto node = model.nodes.find(id);
             const bool stays = node != model.nodes.end() && !node->second.draining;
-            if (stays && is_fit(*report, id) && !declines_transfer(reports, id, report->group) && (!best || led[id] < led[best])) {
+            if (stays && is_fit(*report, id) && !declines_transfer(reports, id, report->group) &&
+                (!best || burden(id) < burden(best))) {
                 best = id;
             }
         }
@@ -333,8 +341,8 @@ std::vector<Order> off_unfit_leaders(const control::Model& model, const Reports&
     return out;
 }
 
-std::optional<Order> Balance::next(const control::Model& model, const Reports& reports,
-                                   MonoMs now) {
+std::optional<Order> Balance::next(const control::Model& model, const Reports& reports, MonoMs now,
+                                   const std::set<NodeId>& slow) {
     std::map<GroupId, std::pair<NodeId, Term>> leaders;
     for (const auto& [group, members] : model.groups) {
         const GroupReport* report = leading(reports, group);
@@ -355,7 +363,7 @@ std::optional<Order> Balance::next(const control::Model& model, const Reports& r
     if (now - calm_since_ < (grown_ ? std::min(calm_ms_, kCalmAfterGrowthMs) : calm_ms_)) {
         return std::nullopt;
     }
-    const std::optional<Order> best = best_transfer(model, reports, !grown_);
+    const std::optional<Order> best = best_transfer(model, reports, slow, !grown_);
     grown_ = grown_ && best;
     if (best) {
         calm_since_ = 0;

@@ -8,6 +8,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "cluster/control/command.h"
@@ -67,8 +68,9 @@ std::vector<Order> steps(const control::Model& model, const Reports& reports);
 
 // A leader without room refuses the publishes of all nodes, and one that leaves will soon be gone.
 // So each group that has such a leader, and a majority of voters that are neither, goes to the one
-// of those that leads least.
-std::vector<Order> off_unfit_leaders(const control::Model& model, const Reports& reports);
+// of those that leads least. A node with a `slow` disk comes last.
+std::vector<Order> off_unfit_leaders(const control::Model& model, const Reports& reports,
+                                     const std::set<NodeId>& slow = {});
 
 // How leaderships are spread. A transfer costs its set some tens of milliseconds, so nothing is
 // done for a small difference in number or load, and nothing before all has been calm for a while.
@@ -77,8 +79,10 @@ class Balance {
 public:
     // `calm_ms` 0: leaders stay where they are.
     explicit Balance(MonoMs calm_ms) : calm_ms_(calm_ms) {}
-    // Effect: says which leadership moves, if any; then none for calm_ms.
-    std::optional<Order> next(const control::Model& model, const Reports& reports, MonoMs now);
+    // Effect: says which leadership moves, if any; then none for calm_ms. None moves to a node with
+    // a `slow` disk, or needs such a node's vote: the set would stand still for several fsyncs.
+    std::optional<Order> next(const control::Model& model, const Reports& reports, MonoMs now,
+                              const std::set<NodeId>& slow = {});
 
 private:
     MonoMs calm_ms_;

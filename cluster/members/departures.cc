@@ -6,6 +6,7 @@
 
 #include "core/base/encoding.h"
 #include "core/message/level.h"
+#include "core/raft/quorum.h"
 
 namespace causeway::node {
 namespace {
@@ -21,6 +22,51 @@ bool leaves_out(const auto& members, NodeId node) {
 const wal::GroupSummary* summary_in(const std::vector<wal::GroupSummary>& log, GroupId group) {
     const auto found = std::ranges::find(log, group, &wal::GroupSummary::group);
     return found == log.end() ? nullptr : &*found;
+}
+
+// Whether the node has room for all snapshots that it is being sent, and a quarter more for the log
+// and for compactions.
+bool snapshots_fit(const Reports& reports, NodeId self) {
+    std::uint64_t bytes = 0;
+    for (const auto& [id, node] : reports) {
+        for (const GroupReport& group : node.groups) {
+            const auto own = std::ranges::find(group.members, self, &MemberReport::id);
+            bytes += own != group.members.end() && own->refilled ? group.bytes : 0;
+        }
+    }
+    const auto own = reports.find(self);
+    return own == reports.end() || own->second.room_bytes.value_or(UINT64_MAX) >= bytes + bytes / 4;
+}
+
+// Whether the replica's present leader refills it, and has a majority without it that is well and
+// has got further than the replica ever was.
+bool is_dispensable(const raft::Raft& raft, const GroupReport& leader) {
+    bool refilled = false;
+    std::size_t others = 0;
+    for (const MemberReport& member : leader.members) {
+        if (member.id == raft.id()) {
+            refilled = member.refilled;
+        } else if (std::ranges::count(leader.voters, member.id) != 0 && is_fit(leader, member.id) &&
+                   member.match > raft.log().last()) {
+            ++others;
+        }
+    }
+    return refilled && leader.settled && leader.term == raft.term() &&
+           raft::is_majority(others, leader.voters.size());
+}
+
+// The index of the snapshot that is to replace the replica's table. 0: there is none, or no table.
+Index replacement_of(const SetReplica& held) {
+    const replica::Replica& replica = held.replica();
+    const Index index = held.snapshots().arriving();
+    const bool replaces = replica.applied() && !held.is_mirror() && !replica.installing() &&
+                          replica.raft().log().last() < index;
+    return replaces ? index : Index{};
+}
+
+bool notes(const std::map<GroupId, Index>& snapshots, GroupId set, Index index) {
+    const auto found = snapshots.find(set);
+    return found != snapshots.end() && found->second == index;
 }
 
 }  // namespace
@@ -58,6 +104,7 @@ Result<Departures::Departure> Departures::read(GroupId set,
     departure.end.term = Term(in.u64());
     departure.end.index = Index(in.u64());
     departure.members = raft::decode_configuration(kept->configuration);
+    departure.stays = departure.members.has_value();
     if (in.failed()) {
         return fail("the log's record that set " + std::to_string(set.value()) +
                     " was moved away is damaged");
@@ -99,6 +146,16 @@ Result<wal::Batch> Departures::given_up(GroupId set, const std::vector<wal::Grou
     return record(set, *departure, false);
 }
 
+Result<replica::LogEnd> Departures::erased_end(GroupId set,
+                                               const std::vector<wal::GroupSummary>& log) {
+    return read(set, log).map([](const Departure& departure) { return departure.end; });
+}
+
+bool Departures::stays(GroupId set) const {
+    const auto found = departures_.find(set);
+    return found != departures_.end() && found->second.stays;
+}
+
 bool Departures::is_away(GroupId set) const {
     const auto found = departures_.find(set);
     return found != departures_.end() && found->second.stage != Stage::kBack;
@@ -136,8 +193,14 @@ std::optional<raft::Start> Departures::welcome(GroupId set, bool to_vote) {
 
 bool Departures::tick(const control::Model& model) {
     const MonoMs now = lane_.view().clock.mono_ms();
-    if (asking_ || now - looked_at_ < kDepartureLookMs) {
+    // An older program would not know the record, and would take the set for one it founds.
+    const bool may_erase = model.level >= kLevelOfDepartures;
+    if (asking_) {
         return false;
+    }
+    if (now - looked_at_ < kDepartureLookMs) {
+        asking_ = may_erase && may_lack_room(false);
+        return asking_;
     }
     looked_at_ = now;
     for (const auto& [set, departure] : departures_) {
@@ -145,8 +208,7 @@ bool Departures::tick(const control::Model& model) {
             erase(set);
         }
     }
-    // An older program would not know the record, and would take the set for one it founds.
-    if (model.level < kLevelOfDepartures) {
+    if (!may_erase) {
         return false;
     }
     erase_abandoned(model);
@@ -157,8 +219,41 @@ bool Departures::tick(const control::Model& model) {
             suspects_[set] = held->messages_heard();
         }
     }
-    asking_ = !suspects_.empty();
+    asking_ = !suspects_.empty() || may_lack_room(true);
     return asking_;
+}
+
+bool Departures::may_lack_room(bool again) const {
+    const bool waits = !lane_.view().snapshot_room.takes_chunks;
+    return std::ranges::any_of(std::as_const(lane_).sets(), [&](const auto& held) {
+        const Index index = replacement_of(*held.second);
+        return index && (again ? waits || !notes(fitting_, held.first, index)
+                               : !notes(judged_, held.first, index));
+    });
+}
+
+// The room shrinks as a snapshot arrives, so one that did fit is judged no more by its size.
+void Departures::make_room(const Reports& reports) {
+    const NodeView& view = lane_.view();
+    const bool fit = snapshots_fit(reports, view.self);
+    const Lane::Sets& sets = lane_.sets();
+    for (auto next = sets.begin(); next != sets.end();) {
+        const SetReplica& held = *(next++)->second;
+        const Index index = replacement_of(held);
+        if (!index) {
+            continue;
+        }
+        judged_[held.id()] = index;
+        const GroupReport* leader = leading(reports, held.id());
+        if (leader == nullptr) {
+            continue;
+        }
+        if (view.snapshot_room.takes_chunks && (fit || notes(fitting_, held.id(), index))) {
+            fitting_[held.id()] = index;
+        } else if (is_dispensable(held.replica().raft(), *leader)) {
+            depart(held.id(), held.replica().raft(), true);
+        }
+    }
 }
 
 void Departures::erase_abandoned(const control::Model& model) {
@@ -186,10 +281,15 @@ void Departures::on_reports(const Reports& reports) {
             depart(set, raft);
         }
     }
+    make_room(reports);
 }
 
-void Departures::depart(GroupId set, const raft::Raft& raft) {
+void Departures::depart(GroupId set, const raft::Raft& raft, bool stays) {
     Departure& departure = departures_[set];
+    departure.stays = stays;
+    if (stays && !raft.configuration().voters.empty()) {
+        departure.members = raft.configuration();
+    }
     departure.stage = Stage::kErasing;
     departure.said = raft::HardState{raft.term(), raft.status().vote, Index{}};
     // It may leave again before it has caught up with what it held the first time.

@@ -1,7 +1,7 @@
 // Frees the log and the state of replicas that were moved away from this node, and keeps of each
 // what makes it safe to come back empty: its term, its vote and where its log ended
-// (docs/decisions/0027). It also frees the child of an abandoned split, and a replica that is to be
-// refilled.
+// (docs/decisions/0027). It also frees the child of an abandoned split, a replica that is to be
+// refilled, and one that leaves no room for the snapshot that it is sent (docs/decisions/0086).
 //
 // The steps, each durable before the next: the record says "erasing"; the log forgets the set; the
 // store erases it; the record says "erased". A node that starts and finds "erasing" does them
@@ -43,6 +43,8 @@ public:
     Result<> recover(const std::vector<wal::GroupSummary>& log);
     // The set was moved away and has not come back: a node that starts must not open it.
     [[nodiscard]] bool is_away(GroupId set) const;
+    // The set is or was erased to be refilled here, and not because it has left.
+    [[nodiscard]] bool stays(GroupId set) const;
     // For ReplicaOptions::erased.
     [[nodiscard]] replica::LogEnd erased_end(GroupId set) const;
     // A leader has contacted this node about a set that it does not hold. Returns what the empty
@@ -58,6 +60,9 @@ public:
     // Returns a batch that, appended to a stopped node's log, makes the node erase its replica at
     // the next start. It stays a member, and the leader refills it. Errors: set not in log; damage.
     static Result<wal::Batch> given_up(GroupId set, const std::vector<wal::GroupSummary>& log);
+    // The same as erased_end(), from the log of a stopped node. Error: damage.
+    static Result<replica::LogEnd> erased_end(GroupId set,
+                                              const std::vector<wal::GroupSummary>& log);
 
     // The number under which the log keeps the record of a set; no set has such a number.
     static constexpr GroupId record_of(GroupId set) {
@@ -72,9 +77,14 @@ private:
         replica::LogEnd end;
         // For a replica that is refilled, since no entry names the founding members of a set.
         std::optional<raft::Configuration> members;
+        bool stays = false;
     };
 
-    void depart(GroupId set, const raft::Raft& raft);
+    // Whether some replica is being sent a snapshot that may not fit. `again`: even if it was found
+    // to fit, should the disk take no more.
+    [[nodiscard]] bool may_lack_room(bool again) const;
+    void make_room(const Reports& reports);
+    void depart(GroupId set, const raft::Raft& raft, bool stays = false);
     void erase(GroupId set);
     void on_erased(GroupId set, bool erased);
     void erase_abandoned(const control::Model& model);
@@ -86,6 +96,9 @@ private:
     std::map<GroupId, Departure> departures_;
     // Replicas that seem to have left, with how many messages each had heard when it was noticed.
     std::map<GroupId, std::uint64_t> suspects_;
+    // For each set, the index of the last snapshot that was found to fit or not.
+    std::map<GroupId, Index> judged_;
+    std::map<GroupId, Index> fitting_;  // the same for those that did fit
     MonoMs looked_at_ = 0;
     bool asking_ = false;
 };

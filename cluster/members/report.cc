@@ -83,6 +83,8 @@ void fields(auto& a, flat::Is<NodeReport> auto& v) {
     a.field(15, "zone", v.zone);
     a.field(16, "leaving", v.leaving);
     a.field(17, "log stalls", v.log_stalls);
+    a.unless_zero(19, "log writes", v.log_writes.count);
+    a.unless_zero(20, "log writes us", v.log_writes.us);
     a.repeated(18, "covers", v.covers, SIZE_MAX);
     // Abandoned children may not be erased yet.
     a.repeated(8, "groups", v.groups, control::kSetIdMax + 1);

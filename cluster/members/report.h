@@ -88,6 +88,12 @@ struct NodeReport {
     bool leaving = false;                       // It is about to stop, and should lead nothing.
     bool log_stalls = false;                    // A write has waited for over a second.
     std::vector<CoverReport> covers{};
+    // The log's writes since the process began, and how long they took with their fsyncs.
+    struct LogWrites {
+        std::uint64_t count = 0;
+        std::uint64_t us = 0;
+        bool operator==(const LogWrites&) const = default;
+    } log_writes{};
     bool operator==(const NodeReport&) const = default;
 };
 

@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "cluster/members/report.h"
+#include "cluster/sets/disk_forecast.h"
+#include "cluster/sets/timekeeper.h"
 #include "core/wal/writer.h"
 
 namespace causeway::node {
@@ -38,7 +40,9 @@ struct Vitals {
     bool disk_low = false;
     std::uint64_t disk_free_bytes = 0;
     std::uint64_t disk_reserve_bytes = 0;
+    BacklogRoom backlogs;
     wal::WriterStatus log;
+    std::vector<TimeTrouble> times{};  // of the sets that are led here
 };
 
 // An Announce that owns its bytes.

@@ -139,7 +139,9 @@ void ControlHost::open_group(GroupId group, bool to_vote) {
 
 void ControlHost::measure(NodeReport& report) {
     report.zone = data_.options().zone;
-    report.log_stalls = data_.writer().status().oldest_pending_ms > 1'000;
+    const wal::WriterStatus log = data_.writer().status();
+    report.log_stalls = log.oldest_pending_ms > 1'000;
+    report.log_writes = {log.syncs, log.sync_us};
     report.leaving = data_.options().is_leaving && data_.options().is_leaving();
     if (const auto free_bytes = data_.log_disk().free_bytes()) {
         report.room_bytes = *free_bytes - std::min(*free_bytes, data_.options().disk_reserve_bytes);

@@ -15,6 +15,8 @@ namespace {
 
 // The store reserves 4 MiB for its manifest and writes a few small files.
 constexpr std::uint64_t kStartBytes = 8U << 20;
+constexpr std::uint64_t kFilesPerDiskMin = 256;
+constexpr std::uint64_t kFileBytesMin = 4U << 20;
 
 OpenFault fault_of(wal::LogFault fault) {
     return fault == wal::LogFault::kNoSpace   ? OpenFault::kNotNow
@@ -153,6 +155,13 @@ Opened DataDirectory::open_store() {
     }
     store::StoreOptions store_options;
     store_options.write_buffer_bytes = options_.store_write_buffer_bytes;
+    // Compactions and half-erased files take a few files' worth of room, even on a small disk.
+    if (const std::uint64_t part = options_.disk_plan.disk_bytes / kFilesPerDiskMin;
+        part != 0 && part < store_options.file_bytes) {
+        store_options.file_bytes = std::max(part, kFileBytesMin);
+        store_options.write_buffer_bytes =
+            std::min(store_options.write_buffer_bytes, store_options.file_bytes);
+    }
     store_options.block_cache_bytes = options_.store_cache_bytes;
     store_options.open_files_max = options_.store_files_max;
     store_options.fatal = fatal_;

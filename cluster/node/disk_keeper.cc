@@ -1,6 +1,8 @@
 #include "cluster/node/disk_keeper.h"
 
 #include <algorithm>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 namespace causeway::node {
@@ -40,12 +42,14 @@ DiskKeeper::DiskKeeper(DataDirectory& data, ControlHost& host, Lanes& lanes,
       lanes_(lanes),
       backups_(backups),
       watch_(data.options().disk_reserve_bytes, data.options().log.segment_bytes),
+      plan_(data.options().disk_plan),
       flushed_at_(host.core().clock().mono_ms()) {}
 
 void DiskKeeper::on_tick() {
     const MonoMs now = host_.core().clock().mono_ms();
     watch_space(now);
     share_space();
+    watch_snapshots(now);
     watch_departures();
     release_kept_logs(now);
     flush(now);
@@ -76,10 +80,27 @@ void DiskKeeper::watch_space(MonoMs now) {
     const auto free_bytes = data_.log_disk().free_bytes();
     const auto line = watch_.look(free_bytes ? std::optional(*free_bytes) : std::nullopt,
                                   data_.writer().status(), now, data_.store().commits_wait());
-    host_.core().set_disk_low(watch_.low(), watch_.scarce());
+    host_.core().set_disk_low(watch_.low());
     if (line) {
         data_.note(*line);
     }
+    if (plan_.disk_bytes != 0) {
+        std::error_code unknown;
+        const auto space = std::filesystem::space(data_.options().data_dir, unknown);
+        plan_.disk_bytes = unknown ? plan_.disk_bytes : space.capacity;
+    }
+}
+
+void DiskKeeper::measure_backlogs(const state::DiskBytes& backlogs) {
+    const std::uint64_t pool = pool_of(plan_);
+    const std::uint64_t reserve = std::min(watch_.free_bytes(), data_.options().disk_reserve_bytes);
+    const std::uint64_t free = std::min(watch_.free_bytes() - reserve, pool);
+    if (!watch_.scarce()) {
+        plan_.scarce_bytes = 0;
+    } else if (plan_.scarce_bytes == 0) {
+        plan_.scarce_bytes = 1 + sum_of(backlogs) + backlogs.spare + free - free / 4;
+    }
+    forecast_.look(backlogs, pool, free + backlogs.spare, host_.core().clock().mono_ms());
 }
 
 void DiskKeeper::share_space() {
@@ -93,7 +114,8 @@ void DiskKeeper::share_space() {
             all.merge(some);
         }
         const SetsOnDisk before = all;
-        divide_disk(data_.options().disk_plan, all);
+        measure_backlogs(backlogs_of(all));
+        divide_disk(plan_, all);
         for (const auto& [id, set] : all) {
             if (set.allowed != before.at(id).allowed) {
                 host_.core().tell_lane(id, [id = id, allowed = set.allowed](Lane& lane) {
@@ -122,6 +144,31 @@ void DiskKeeper::watch_departures() {
                 });
             });
         });
+    });
+}
+
+void DiskKeeper::watch_snapshots(MonoMs now) {
+    if (!data_.options().core || !data_.has_links()) {
+        return;
+    }
+    const auto tell_lanes = [this] {
+        host_.core().tell_lanes(
+            [room = snapshot_room_](Lane& lane) { lane.view().snapshot_room = room; });
+    };
+    const bool takes = !data_.store().commits_wait() &&
+                       watch_.takes_chunks(data_.options().store_write_buffer_bytes);
+    if (std::exchange(snapshot_room_.takes_chunks, takes) != takes) {
+        tell_lanes();
+    }
+    if (!pace_.is_due(data_.logged_bytes(), watch_.free_bytes(), now)) {
+        return;
+    }
+    host_.control().view([this, tell_lanes](const ClusterView& view) {
+        std::set<NodeId> pressed = pace_.look(view.reports, host_.core().clock().mono_ms());
+        if (pressed != snapshot_room_.pressed) {
+            snapshot_room_.pressed = std::move(pressed);
+            tell_lanes();
+        }
     });
 }
 

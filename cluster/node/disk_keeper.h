@@ -1,6 +1,6 @@
 // Keeps a node's disk from filling: it watches the free space, divides the disk among the sets, has
-// the store flushed and then the log compacted, and has replicas erased that were moved away. Core
-// loop; work on a set is posted to that set's lane.
+// the store flushed and then the log compacted, has replicas erased that were moved away, and paces
+// what snapshots take. Core loop; work on a set is posted to that set's lane.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,9 @@
 #include <vector>
 
 #include "cluster/backup/backup_source.h"
+#include "cluster/members/transfer_pace.h"
 #include "cluster/node/control_host.h"
+#include "cluster/sets/disk_forecast.h"
 #include "cluster/sets/disk_watch.h"
 
 namespace causeway::node {
@@ -22,13 +24,16 @@ public:
     // Call it a few times a second.
     void on_tick();
     [[nodiscard]] const DiskWatch& watch() const { return watch_; }
+    [[nodiscard]] const BacklogRoom& room() const { return forecast_.room(); }
 
 private:
     using KeptLogs = std::vector<std::pair<replica::Replica*, Index>>;
 
     void watch_space(MonoMs now);
+    void measure_backlogs(const state::DiskBytes& backlogs);
     void share_space();
     void watch_departures();
+    void watch_snapshots(MonoMs now);
     void measure_sets(MonoMs now);
     void flush(MonoMs now);
     void release_kept_logs(MonoMs now);
@@ -42,7 +47,11 @@ private:
     Lanes& lanes_;
     const BackupSource& backups_;
     DiskWatch watch_;
-    std::weak_ptr<void> flush_;  // The lanes hold it while they wait for a flush.
+    DiskPlan plan_;  // with the size that the file system has now
+    DiskForecast forecast_;
+    TransferPace pace_;
+    SnapshotRoom snapshot_room_;  // as the lanes were told
+    std::weak_ptr<void> flush_;   // The lanes hold it while they wait for a flush.
     MonoMs flushed_at_;
     std::uint64_t flushed_bytes_ = 0;  // the bytes that had been logged at `flushed_at_`
     MonoMs released_at_ = 0;

@@ -95,7 +95,10 @@ void GatewayLoops::tell(wire::LoopId loop, ToLoop message) {
         if (changed != nullptr && link->backlog().stands_still()) {
             changed->keys = std::vector<std::string>();  // "any of them" takes no room
         }
-        link->deliver(std::move(message));
+        if (!std::holds_alternative<wire::SlowEntries>(message) ||
+            !link->backlog().stands_still()) {
+            link->deliver(std::move(message));
+        }
     }
 }
 

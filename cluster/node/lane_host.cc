@@ -364,7 +364,8 @@ void LaneHost::record(wal::Batch batch, std::function<void()> done) {
 void LaneHost::erase_state(GroupId set, std::function<void(bool)> done) {
     const char* why = share_.sets.slots()->count(set) == 0
                           ? " was made for a split that was given up: "
-                          : " was moved away from this node: ";
+                      : departures_.stays(set) ? " makes room for its leader's copy: "
+                                               : " was moved away from this node: ";
     const auto erase = [this, set, why, done = std::move(done)] {
         const Result<> freed = share_.data.store().free_group(set);
         share_.data.note("set " + std::to_string(set.value()) + why +

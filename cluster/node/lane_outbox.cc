@@ -32,12 +32,18 @@ void tell_owed(LaneHost& host, GroupId set) {
 // One block has all requests, since allocating each costs more than reading it.
 std::vector<OwedDelivery> read_owed(state::Machine& machine, std::string_view sink,
                                     std::uint64_t after, std::uint64_t bytes_max) {
+    const Calendar& calendar = machine.calendar();
+    const SetMs now = machine.time();
     std::vector<OwedDelivery> owed;
     std::vector<std::size_t> sizes;
     std::string requests;
     owed.reserve(1024);
     machine.read_outbox(sink, after, bytes_max, [&](std::uint64_t n, const state::Item& item) {
-        owed.push_back({n, item.sent_at, std::string(item.key), {}});
+        // A sink gives up by age, for which a gap counts only once it is beyond doubt.
+        const bool doubted = now < calendar.doubted_until;
+        const SetMs sent_at = item.sent_at + (doubted ? calendar.downtime_since(item.sent_at)
+                                                      : calendar.void_since(item.sent_at));
+        owed.push_back({n, sent_at, std::string(item.key), {}});
         sizes.push_back(item.message.body.size());
         requests.append(item.message.body);
     });

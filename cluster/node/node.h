@@ -18,6 +18,7 @@
 #include <absl/functional/any_invocable.h>
 
 #include "cluster/members/cluster_view.h"
+#include "cluster/sets/disk_forecast.h"
 #include "cluster/sets/disk_shares.h"
 #include "cluster/sets/queue_declaration.h"
 #include "core/base/latency.h"
@@ -185,6 +186,7 @@ struct PeerLink {
 struct NodeStatus {
     bool serving = false;  // every set has a leader
     bool disk_low = false;
+    BacklogRoom backlogs;
     std::string founding;    // Founding::problem()
     bool stands_by = false;  // the other campus serves
     std::vector<SetStatus> sets;

@@ -115,6 +115,7 @@ NodeStatus NodeQueries::status_of(const std::vector<LaneStatus>& lanes) const {
     const Core& core = host_.core();
     NodeStatus status;
     status.disk_low = core.disk_low();
+    status.backlogs = disk_.room();
     status.founding = host_.control().founding().problem();
     status.log = data_.writer().status();
     status.store = data_.store().status();
@@ -254,6 +255,16 @@ void take_standby_leaders(const Core& core, Vitals& vitals) {
     }
 }
 
+constexpr auto times_of = [](Lane& lane) {
+    std::vector<TimeTrouble> times;
+    for (const auto& [id, held] : lane.sets()) {
+        if (held->serving()) {
+            times.push_back(held->time().trouble(held->now(), lane.view().read_clocks()));
+        }
+    }
+    return times;
+};
+
 void take_links(const link::Status& links, Vitals& vitals) {
     for (const link::PeerStatus& peer : links.peers) {
         if (const auto member = vitals.members.find(peer.id); member != vitals.members.end()) {
@@ -303,11 +314,18 @@ void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
         if (!control::serves(model.campus)) {
             take_standby_leaders(core, vitals);
         }
-        vitals.disk_low = disk_.low();
-        vitals.disk_free_bytes = disk_.free_bytes();
+        vitals.disk_low = disk_.watch().low();
+        vitals.backlogs = disk_.room();
+        vitals.disk_free_bytes = disk_.watch().free_bytes();
         vitals.disk_reserve_bytes = data_.options().disk_reserve_bytes;
         vitals.log = data_.writer().status();
-        take(std::move(vitals));
+        host_.core().ask_lanes(times_of, [vitals = std::move(vitals),
+                                          take = std::move(take)](const auto& lanes) mutable {
+            for (const std::vector<TimeTrouble>& times : lanes) {
+                vitals.times.insert(vitals.times.end(), times.begin(), times.end());
+            }
+            take(std::move(vitals));
+        });
     });
 }
 
@@ -351,8 +369,9 @@ void NodeQueries::survey_on(const std::shared_ptr<Surveying>& all) {
             if (all->survey.set_is_done()) {
                 // The limit 1 stands for a low disk, which has an alarm of its own.
                 if (const auto limit = state.machine().limits().streams_bytes_max; limit > 1) {
+                    const auto used = state.machine().disk_use();
                     all->survey.streams_full_percent[id.value()] =
-                        state.machine().disk_use().streams * 100 / limit;
+                        (used.streams - used.spare) * 100 / limit;
                 }
                 all->done.push_back(id);
                 ++all->at;

@@ -14,7 +14,7 @@ class NodeQueries {
 public:
     // All arguments must outlive this object.
     NodeQueries(DataDirectory& data, ControlHost& host, Lanes& lanes, GatewayLoops& loops,
-                const DiskWatch& disk)
+                const DiskKeeper& disk)
         : data_(data), host_(host), lanes_(lanes), loops_(loops), disk_(disk) {}
 
     // Each implements the method of Node with the same name.
@@ -39,7 +39,7 @@ private:
     ControlHost& host_;
     Lanes& lanes_;
     GatewayLoops& loops_;
-    const DiskWatch& disk_;
+    const DiskKeeper& disk_;
 };
 
 }  // namespace causeway::node

@@ -44,7 +44,7 @@ public:
     Scrub scrub;
     CampusHost campus{data, loop, host, lanes};
     DiskKeeper disk_keeper{data, host, lanes, backup_source};
-    NodeQueries queries{data, host, lanes, loops, disk_keeper.watch()};
+    NodeQueries queries{data, host, lanes, loops, disk_keeper};
 
 private:
     void on_tick();

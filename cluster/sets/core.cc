@@ -21,10 +21,7 @@ Core::Core(const CoreOptions& options, Clock& clock, NodePorts& ports, LaneMail&
     }
 }
 
-void Core::set_disk_low(bool low, bool scarce) {
-    if (std::exchange(disk_scarce_, scarce) != scarce) {
-        tell_lanes([scarce](Lane& lane) { lane.view().disk.scarce = scarce; });
-    }
+void Core::set_disk_low(bool low) {
     if (std::exchange(disk_low_, low) != low) {
         tell_lanes([low](Lane& lane) { lane.view().disk_low = low; });
     }
@@ -95,7 +92,7 @@ void Core::send_to_all(const wire::Frame& frame) {
     }
 }
 
-// A leader starts the set's time at the clock in the middle of those it knows (the earlier of two),
+// A leader keeps the set's date on the clock in the middle of those it knows (the earlier of two),
 // and only if a majority agrees about it: one wrong clock moves nothing.
 void Core::compare_clocks() {
     constexpr std::uint64_t kApartMs = 10'000;
@@ -111,21 +108,22 @@ void Core::compare_clocks() {
     }
     std::sort(walls.begin(), walls.end());
     const std::uint64_t middle = walls[(walls.size() - 1) / 2];
-    const auto agree = std::count_if(walls.begin(), walls.end(), [middle](std::uint64_t wall) {
-        return std::max(wall, middle) - std::min(wall, middle) <= kApartMs;
-    });
-    const bool trusted = static_cast<std::size_t>(agree) * 2 > options_.nodes && middle > now;
+    const auto first =
+        std::lower_bound(walls.begin(), walls.end(), middle - std::min(middle, kApartMs));
+    const auto end = std::upper_bound(first, walls.end(), middle + kApartMs);
+    const bool trusted = static_cast<std::size_t>(end - first) * 2 > options_.nodes && middle > now;
     if (trusted) {
-        set_wall_at_boot(middle - now);
+        set_wall_at_boot(middle - now, *std::prev(end) - *first);
         agreed_at_ = now;
     } else if (now - agreed_at_ >= kTrustMs) {
         set_wall_at_boot(0);
     }
 }
 
-void Core::set_wall_at_boot(std::uint64_t wall_ms) {
-    if (std::exchange(wall_at_boot_ms_, wall_ms) != wall_ms) {
-        tell_lanes([wall_ms](Lane& lane) { lane.view().wall_at_boot_ms = wall_ms; });
+void Core::set_wall_at_boot(std::uint64_t wall_ms, std::uint64_t error_ms) {
+    if (const AgreedWall wall{wall_ms, error_ms}; wall != wall_) {
+        wall_ = wall;
+        tell_lanes([wall](Lane& lane) { lane.view().wall = wall; });
     }
 }
 
@@ -287,7 +285,7 @@ void Core::take(NodeId from, Message& message) {
                                   wire::StreamNews, wire::RecordsRead>) {
         const wire::LoopId loop = message.loop;
         ports_.tell_loop(loop, std::move(message));
-    } else if constexpr (kIsOneOf<Message, wire::RecordsChanged>) {
+    } else if constexpr (kIsOneOf<Message, wire::RecordsChanged, wire::SlowEntries>) {
         ports_.tell_loops(message);
     } else if constexpr (kIsOneOf<Message, wire::QueuesReady>) {
         if (!message.queues.empty()) {
@@ -323,7 +321,7 @@ void Core::take(NodeId from, wire::Ping& ping) {
     Peer& peer = peers_[from];
     peer.wall_ms = ping.wall_ms;
     peer.pinged_at = clock_.mono_ms();
-    if (wall_at_boot_ms_ == 0) {
+    if (wall_.at_boot_ms == 0) {
         compare_clocks();  // else with the next ping of our own: it looks at every node
     }
     if (control_ != nullptr) {

@@ -59,7 +59,7 @@ public:
     void set_nodes(std::size_t nodes) { options_.nodes = nodes; }
     // Effect: the clocks have to agree anew.
     void distrust_clocks() { set_wall_at_boot(0); }
-    void set_disk_low(bool low, bool scarce);  // as DiskWatch has them
+    void set_disk_low(bool low);  // as DiskWatch has it
     [[nodiscard]] bool disk_low() const { return disk_low_; }
 
     // The random number of a peer's data directory as it said itself; 0: not heard yet.
@@ -153,7 +153,7 @@ private:
     void compare_clocks();
     void notice_stall(MonoMs now);
     void find_leaderless();
-    void set_wall_at_boot(std::uint64_t wall_ms);
+    void set_wall_at_boot(std::uint64_t wall_ms, std::uint64_t error_ms = 0);
 
     CoreOptions options_;
     Clock& clock_;
@@ -166,8 +166,7 @@ private:
     std::map<GroupId, MonoMs> led_at_;     // when a leader of each was last heard
     std::set<GroupId> leaderless_;
     bool disk_low_ = false;
-    bool disk_scarce_ = false;
-    std::uint64_t wall_at_boot_ms_ = 0;  // as in NodeView
+    AgreedWall wall_;
     MonoMs pinged_at_ = 0;
     MonoMs woke_at_ = 0;     // from its last stall
     MonoMs agreed_at_ = 0;   // a majority of the clocks

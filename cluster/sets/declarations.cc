@@ -30,12 +30,20 @@ void Declarations::propose_queues() {
     for (const QueueDeclaration& queue : view_.queues) {
         QueueDeclare command;
         command.queue = queue.name;
-        command.messages_max = queue.messages_max;
-        command.bytes_max = queue.bytes_max;
-        command.visibility_timeout_s = queue.visibility_timeout_s;
-        command.retention_s = queue.retention_s;
-        command.receive_count_max = queue.receive_count_max;
-        command.dead_letter = queue.dead_letter;
+        const auto take = [](const auto& written, auto& value, bool& left_out) {
+            left_out = !written;
+            if (written) {
+                value = *written;
+            }
+        };
+        QueueDeclare::LeftOut& left_out = command.left_out;
+        take(queue.messages_max, command.messages_max, left_out.messages_max);
+        take(queue.bytes_max, command.bytes_max, left_out.bytes_max);
+        take(queue.visibility_timeout_s, command.visibility_timeout_s, left_out.visibility_timeout);
+        take(queue.retention_s, command.retention_s, left_out.retention);
+        take(queue.receive_count_max, command.receive_count_max, left_out.receive_count_max);
+        take(queue.dead_letter, command.dead_letter, left_out.dead_letter);
+        command.unconfirmed = queue.unconfirmed;
         set_.propose_own(command);
     }
 }
@@ -57,10 +65,6 @@ void Declarations::propose_limits() {
     wanted.wills_skip_rules =
         wanted.level >= kLevelOfStorms && !capturing_.in_charge().reads_messages();
     wanted.disk_low = wanted.level >= kLevelOfBackpressure && view_.disk_low;
-    if (wanted.level >= kLevelOfOwners && view_.disk.scarce) {
-        wanted.queues_bytes_max =
-            limit_of_scarce_queues(proposed_limits_.value_or(applied_limits_), set_.on_disk());
-    }
     reset_later_limits(wanted);
     if (wanted.level < kLevelOfStreaming) {
         wanted.streams_bytes_max = StateLimits{}.streams_bytes_max;
@@ -75,9 +79,13 @@ void Declarations::propose_limits() {
     if (wanted == proposed_limits_.value_or(applied_limits_)) {
         return;
     }
+    const bool rises = wanted.level > std::max(applied_limits_.level, proposed_level_);
     proposed_limits_ = wanted;
     proposed_level_ = wanted.level;
     set_.propose_own(wanted);
+    if (rises && wanted.level >= kLevelOfWrittenAges) {
+        propose_queues();  // The rise drops values that a rule file may have written.
+    }
 }
 
 // Without waiting for a tick: a rule sees every will of what is proposed after it became active.

@@ -1,10 +1,11 @@
 #include "cluster/sets/disk_shares.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
-#include <initializer_list>
 
 #include "core/message/level.h"
+#include "core/message/usage.h"
 
 namespace causeway::node {
 namespace {
@@ -12,11 +13,18 @@ namespace {
 using state::DiskBytes;
 
 constexpr std::uint64_t kUnknownDiskBytes = 128ULL << 30;
-// A start reads all that waits in inboxes.
-constexpr std::uint64_t kInboxShareMax = 32ULL << 30;
+// Each kind may hold one of so many parts of the pool, however full the others are.
+constexpr std::uint64_t kOwnParts = 64;
+// When the free space is short, backlogs below this are not the cause.
+constexpr std::uint64_t kScarceBytesMin = 256U << 20;
 // An outbox or a cover may hold so much however full the others are.
 constexpr std::uint64_t kOneOfManyBytesMin = 8U << 20;
 constexpr std::uint64_t kNeverReached = 1ULL << 50;
+
+using Kind = std::uint64_t DiskBytes::*;
+constexpr std::array<Kind, 7> kKinds{&DiskBytes::inboxes, &DiskBytes::outboxes, &DiskBytes::streams,
+                                     &DiskBytes::queues,  &DiskBytes::covers,   &DiskBytes::ways,
+                                     &DiskBytes::parked};
 
 std::uint64_t left_of(std::uint64_t all, std::uint64_t taken) { return all - std::min(all, taken); }
 
@@ -27,20 +35,67 @@ std::uint64_t in_steps(std::uint64_t bytes) {
     return std::max<std::uint64_t>(bytes - bytes % step, 1);
 }
 
-// Each sink has the same limit, and so has each covered set. None may hold more than is still free,
-// so any number of them fit together, and a full one leaves room for the others.
+// Each sink has the same limit, and so has each covered set. Each may take 31/32 of what the others
+// leave, so any number of them fit together, and a full one leaves room for the others.
 std::uint64_t for_one_of_many(std::uint64_t allowed, std::uint64_t used) {
-    return std::max(in_steps(std::min(allowed / 2, left_of(allowed, used))), kOneOfManyBytesMin);
+    const std::uint64_t most = std::min(allowed - allowed / 32, 31 * left_of(allowed, used));
+    return std::max(in_steps(most), kOneOfManyBytesMin);
 }
 
-// A limit falls only to an eighth above what the set holds, and follows as that drains. So an
-// upgrade, a split or a leader with a smaller disk makes no inbox and no stream full.
-std::uint64_t sparing(std::uint64_t allowed, std::uint64_t used, std::uint64_t logged) {
-    return std::max(in_steps(allowed), std::min(logged, in_steps(used + used / 8)));
+// The limit of a kind that drops falls only to a little above what the set holds, and follows as
+// that drains. So it deletes nothing that another kind grows, or that a leader has a smaller disk.
+std::uint64_t sparing(std::uint64_t allowed, std::uint64_t held, std::uint64_t logged) {
+    return std::max(in_steps(allowed), std::min(logged, in_steps(held + held / 32)));
+}
+
+DiskBytes backlogs_in(const SetOnDisk& set) {
+    DiskBytes held = set.used;
+    held.queues = left_of(held.queues, held.parked);
+    held.streams = left_of(held.streams, held.spare);
+    return held;
+}
+
+// What others hold counts in steps, so that ordinary traffic changes no limit.
+std::uint64_t counted(std::uint64_t pool, std::uint64_t others) {
+    return others - others % std::max<std::uint64_t>(pool / 256, 1);
+}
+
+// Spare records may fill what no backlog needs, and each set has a right to an equal part of that.
+std::uint64_t room_with_spare(std::uint64_t pool, const DiskBytes& all, const DiskBytes& own,
+                              std::uint64_t sets) {
+    const std::uint64_t others = left_of(sum_of(all) + all.spare, own.streams + own.spare);
+    const std::uint64_t unused = left_of(pool, counted(pool, sum_of(all)));
+    return std::max(left_of(pool, counted(pool, others)),
+                    counted(pool, own.streams) + std::max(unused / sets, pool / kOwnParts));
+}
+
+// Inboxes drop only while they are the largest kind, and only in the sets that hold most of them.
+// What they keep against other kinds they give up for a smaller set whose inboxes run short.
+void choose_yielding_inboxes(const DiskBytes& all, SetsOnDisk& sets) {
+    const bool is_largest =
+        std::ranges::all_of(kKinds, [&all](Kind kind) { return all.*kind <= all.inboxes; });
+    std::uint64_t most = 0;
+    for (const auto& [id, set] : sets) {
+        most = std::max(most, set.used.inboxes);
+    }
+    const auto holds_most = [most](const SetOnDisk& set) {
+        return set.used.inboxes >= most - most / 8;
+    };
+    const bool one_is_short = std::ranges::any_of(sets, [&holds_most](const auto& one) {
+        const SetOnDisk& set = one.second;
+        return !holds_most(set) && set.used.inboxes > set.allowed.inboxes - set.allowed.inboxes / 8;
+    });
+    for (auto& [id, set] : sets) {
+        const std::uint64_t held = set.used.inboxes;
+        set.allowed.inboxes_yield = is_largest && holds_most(set) && held > set.allowed.inboxes / 2;
+        set.allowed.inboxes_kept =
+            set.allowed.inboxes_yield && one_is_short ? held - held / 16 : kNeverReached;
+    }
 }
 
 // These are the numbers of version 1.11. Its leaders would lower any higher ones and evict.
 StateLimits limits_before_shares(const DiskPlan& plan) {
+    constexpr std::uint64_t kInboxShareMax = 32ULL << 30;
     const std::uint64_t disk = plan.disk_bytes;
     const std::uint64_t sets = std::max<std::uint32_t>(plan.founding_sets, 1);
     StateLimits limits;
@@ -53,18 +108,17 @@ StateLimits limits_before_shares(const DiskPlan& plan) {
 }
 
 StateLimits limits_of_shares(const SetOnDisk& set, const StateLimits& logged) {
-    const DiskBytes& allowed = set.allowed;
+    const DiskAllowance& allowed = set.allowed;
     const DiskBytes& used = set.used;
     StateLimits limits;
     limits.inbox.bytes_max = kNeverReached;
     limits.all_inboxes_bytes_max =
-        sparing(allowed.inboxes, used.inboxes, logged.all_inboxes_bytes_max);
+        sparing(allowed.inboxes, std::min(used.inboxes, allowed.inboxes_kept),
+                logged.all_inboxes_bytes_max);
     limits.outbox.bytes_max = for_one_of_many(allowed.outboxes, used.outboxes);
-    // The defaults of these two bound the time of a snapshot and of a hand-back.
-    limits.streams_bytes_max = sparing(std::min(allowed.streams, limits.streams_bytes_max),
-                                       used.streams, logged.streams_bytes_max);
-    limits.cover_bytes_max =
-        std::min(for_one_of_many(allowed.covers, used.covers), limits.cover_bytes_max);
+    limits.streams_bytes_max = in_steps(allowed.streams);
+    limits.queues_bytes_max = in_steps(allowed.queues + used.parked);  // Apply counts both.
+    limits.cover_bytes_max = for_one_of_many(allowed.covers, used.covers);
     limits.parked_bytes_max =
         std::max(sparing(allowed.parked, used.parked, logged.parked_bytes_max), kOneOfManyBytesMin);
     limits.peer.bytes_max = in_steps(allowed.ways);
@@ -74,36 +128,67 @@ StateLimits limits_of_shares(const SetOnDisk& set, const StateLimits& logged) {
 
 }  // namespace
 
-// What has no share is left for queues, retained messages, devices and the store's compactions.
-DiskBytes shares_of(const DiskPlan& plan) {
+std::uint64_t pool_of(const DiskPlan& plan) {
     const std::uint64_t disk = plan.disk_bytes == 0 ? kUnknownDiskBytes : plan.disk_bytes;
-    const std::uint64_t ways = plan.ways_bytes_max == kByDisk ? disk / 16 : plan.ways_bytes_max;
     // The log seldom reaches its bound, so a hub also works on a disk that is smaller than that.
-    const std::uint64_t rest = std::max(left_of(disk, plan.kept_bytes + ways), disk / 4);
-    return {.inboxes = std::min(rest / 4, kInboxShareMax),
-            .outboxes = rest / 4,
-            .streams = rest / 4,
-            .covers = rest / 16,
-            .ways = ways,
-            .parked = rest / 32};
+    return std::max(left_of(disk, plan.kept_bytes), disk / 4) / 32 * 25;
+}
+
+DiskAllowance shares_of(const DiskPlan& plan) {
+    SetsOnDisk alone{{GroupId(1), {}}};
+    divide_disk(plan, alone);
+    return alone.begin()->second.allowed;
+}
+
+DiskBytes backlogs_of(const SetsOnDisk& sets) {
+    DiskBytes all;
+    for (const auto& [id, set] : sets) {
+        const DiskBytes held = set.copied ? DiskBytes{} : backlogs_in(set);
+        for (const Kind kind : kKinds) {
+            all.*kind += held.*kind;
+        }
+        all.spare += held.spare;
+    }
+    return all;
+}
+
+std::uint64_t sum_of(const DiskBytes& backlogs) {
+    std::uint64_t sum = 0;
+    for (const Kind kind : kKinds) {
+        sum += backlogs.*kind;
+    }
+    return sum;
 }
 
 void divide_disk(const DiskPlan& plan, SetsOnDisk& sets) {
-    const DiskBytes shares = shares_of(plan);
-    for (const auto kind : {&DiskBytes::inboxes, &DiskBytes::outboxes, &DiskBytes::streams,
-                            &DiskBytes::covers, &DiskBytes::ways, &DiskBytes::parked}) {
-        const std::uint64_t kept = shares.*kind / 4 / std::max<std::uint64_t>(sets.size(), 1);
-        const auto taken_by = [&](const SetOnDisk& set) {
-            return set.copied ? kept : std::max(set.used.*kind, kept);
+    const std::uint64_t whole = pool_of(plan);
+    const std::uint64_t refusing =
+        plan.scarce_bytes == 0 ? whole
+                               : std::min(whole, std::max(plan.scarce_bytes, kScarceBytesMin));
+    const DiskBytes all = backlogs_of(sets);
+    for (auto& [id, set] : sets) {
+        const DiskBytes own = backlogs_in(set);
+        const auto of_others = [copied = set.copied](std::uint64_t sum, std::uint64_t held) {
+            return copied ? sum : sum - held;
         };
-        std::uint64_t taken = 0;
-        for (const auto& [id, set] : sets) {
-            taken += taken_by(set);
+        for (const Kind kind : kKinds) {
+            const bool refuses = kind == &DiskBytes::queues || kind == &DiskBytes::outboxes ||
+                                 kind == &DiskBytes::streams;
+            const std::uint64_t pool = refuses ? refusing : whole;
+            const std::uint64_t others = counted(pool, of_others(sum_of(all), own.*kind));
+            set.allowed.*kind =
+                std::max(fair_room({others, pool}, 0), pool / kOwnParts / sets.size());
         }
-        for (auto& [id, set] : sets) {
-            set.allowed.*kind = std::max(left_of(shares.*kind, taken - taken_by(set)), kept);
+        if (const std::uint64_t ways = plan.ways_bytes_max; ways != kByDisk) {
+            const std::uint64_t kept = ways / 4 / sets.size();
+            set.allowed.ways = std::max(left_of(ways, of_others(all.ways, own.ways)), kept);
+        }
+        if (own.spare != 0) {
+            set.allowed.streams =
+                std::min(set.allowed.streams, room_with_spare(refusing, all, own, sets.size()));
         }
     }
+    choose_yielding_inboxes(all, sets);
 }
 
 StateLimits limits_by_disk(StateLimits wanted, const StateLimits& logged, const DiskPlan& plan,
@@ -113,6 +198,8 @@ StateLimits limits_by_disk(StateLimits wanted, const StateLimits& logged, const 
     const auto derive = [](std::uint64_t& limit, std::uint64_t by_disk) {
         limit = limit == kByDisk ? by_disk : limit;
     };
+    wanted.inboxes_yield = wanted.all_inboxes_bytes_max != kByDisk || set.allowed.inboxes_yield;
+    wanted.queues_bytes_max = std::min(wanted.queues_bytes_max, derived.queues_bytes_max);
     derive(wanted.inbox.bytes_max, derived.inbox.bytes_max);
     derive(wanted.all_inboxes_bytes_max, derived.all_inboxes_bytes_max);
     derive(wanted.outbox.bytes_max, derived.outbox.bytes_max);
@@ -122,12 +209,6 @@ StateLimits limits_by_disk(StateLimits wanted, const StateLimits& logged, const 
     derive(wanted.peer.messages_max, derived.peer.messages_max);
     derive(wanted.parked_bytes_max, derived.parked_bytes_max);
     return wanted;
-}
-
-std::uint64_t limit_of_scarce_queues(const StateLimits& logged, const SetOnDisk& set) {
-    constexpr std::uint64_t kLeastBytes = 256U << 20;
-    const bool is_set = logged.queues_bytes_max != StateLimits{}.queues_bytes_max;
-    return is_set ? logged.queues_bytes_max : std::max(set.used.queues, kLeastBytes);
 }
 
 void reset_later_limits(StateLimits& wanted) {
@@ -140,8 +221,17 @@ void reset_later_limits(StateLimits& wanted) {
     if (wanted.level < kLevelOfCovers) {
         wanted.cover_bytes_max = StateLimits{}.cover_bytes_max;
     }
+    if (wanted.level < kLevelOfOwners) {
+        wanted.queues_bytes_max = StateLimits{}.queues_bytes_max;
+    }
+    if (wanted.level < kLevelOfOnePool) {
+        wanted.inboxes_yield = StateLimits{}.inboxes_yield;
+    }
     if (wanted.level < kLevelOfFoldedInterests) {
         wanted.peer.unfolded_filters_max = StateLimits{}.peer.unfolded_filters_max;
+    }
+    if (wanted.level < kLevelOfWrittenAges) {
+        wanted.session_abandoned_after_s = StateLimits{}.session_abandoned_after_s;
     }
 }
 

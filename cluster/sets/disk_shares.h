@@ -1,6 +1,6 @@
-// The one place where a node's disk is divided (docs/decisions/0063-shares-of-the-disk.md). Each
-// kind of data has a share, which all sets of the node use together. The leader of a set logs what
-// the other sets leave of it as the set's limit. Pure; any thread.
+// The one place where a node's disk is divided (docs/decisions/0081-one-pool.md). All kinds of
+// backlog in all sets of the node use one pool. The leader of a set logs what the others leave of
+// it as the set's limits. Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -19,32 +19,48 @@ struct DiskPlan {
     std::uint64_t kept_bytes = 0;  // The log and the reserve take so much.
     std::uint64_t ways_bytes_max = kByDisk;
     std::uint32_t founding_sets = 1;
-    bool scarce = false;  // as DiskWatch has it
+    // What the backlogs held when the free space ran short, and most of what was still free; 0: it
+    // is not short. Queues, outboxes and streams make do with that, if it is less than the pool.
+    std::uint64_t scarce_bytes = 0;
 };
 
-// Returns the share of each kind, for all sets of the node together.
-[[nodiscard]] state::DiskBytes shares_of(const DiskPlan& plan);
+// What all backlogs of the node may hold together. The rest is left for retained messages, devices,
+// the reserves of small users and the store's compactions.
+[[nodiscard]] std::uint64_t pool_of(const DiskPlan& plan);
+
+struct DiskAllowance : state::DiskBytes {
+    // Up to this, the set's inboxes keep what they hold even if other kinds need the room.
+    std::uint64_t inboxes_kept = 0;
+    bool inboxes_yield = false;  // as StateLimits has it
+
+    friend bool operator==(const DiskAllowance&, const DiskAllowance&) = default;
+};
+
+// What a set is allowed that has the disk to itself.
+[[nodiscard]] DiskAllowance shares_of(const DiskPlan& plan);
 
 struct SetOnDisk {
     state::DiskBytes used{};
     // The set is a mirror or a half of a split, so another set holds the same rows.
     bool copied = false;
-    state::DiskBytes allowed{};
+    DiskAllowance allowed{};
 };
 using SetsOnDisk = std::map<GroupId, SetOnDisk>;
 
-// Effect: sets what each of the node's sets is allowed. A quarter of each share is kept for the
-// sets in equal parts, and the rest goes to whichever uses it first.
+// What the sets hold together, with each byte in one kind. So `queues` is without `parked`, and
+// `streams` without `spare`.
+[[nodiscard]] state::DiskBytes backlogs_of(const SetsOnDisk& sets);
+// The sum of what backlogs_of() has returned, without `spare`.
+[[nodiscard]] std::uint64_t sum_of(const state::DiskBytes& backlogs);
+
+// Effect: sets what each of the node's sets is allowed. Each kind in each set claims of the pool as
+// an owner claims of a budget (fair_room()), and has a small part whatever the others hold.
 void divide_disk(const DiskPlan& plan, SetsOnDisk& sets);
 
 // Returns `wanted` with a number for each limit that is kByDisk, as it is to be logged at
 // `wanted.level`. `logged` are the set's limits so far.
 [[nodiscard]] StateLimits limits_by_disk(StateLimits wanted, const StateLimits& logged,
                                          const DiskPlan& plan, const SetOnDisk& set);
-
-// Queues have no share, so that they can use all that is left. When the disk runs short, what they
-// hold by then becomes their limit, unless it is too little to be the cause.
-[[nodiscard]] std::uint64_t limit_of_scarce_queues(const StateLimits& logged, const SetOnDisk& set);
 
 // Effect: resets the limits that `wanted.level` cannot log to the values that decoding gives them.
 void reset_later_limits(StateLimits& wanted);

@@ -30,8 +30,13 @@ public:
                                     bool store_waits = false);
 
     [[nodiscard]] bool low() const { return low_; }
-    // The disk is full, or soon will be. The largest users of queues are refused from here on.
+    // The disk is full, or soon will be. The largest backlogs that can refuse do so from here on.
     [[nodiscard]] bool scarce() const { return scarce_; }
+    // Whether a snapshot may arrive. It leaves half of the reserve for the work that frees space.
+    // `unwritten_bytes` are those that the store has yet to write.
+    [[nodiscard]] bool takes_chunks(std::uint64_t unwritten_bytes) const {
+        return free_bytes_ > reserve_bytes_ / 2 + unwritten_bytes;
+    }
     [[nodiscard]] std::uint64_t free_bytes() const { return free_bytes_; }
 
 private:

@@ -70,9 +70,13 @@ std::optional<UnloggedOrder::Key> client_of(CommandKind kind, ByteReader fields)
     }
 }
 
+// Rules know only dates.
+DateMs date_of(SetReplica& set) { return set.time().date(set.now()); }
+
 // The version of the rules that were asked; 0: none.
-std::uint64_t route_event(Router& router, const state::SelfItem& item, SetMs now,
+std::uint64_t route_event(Router& router, const state::SelfItem& item, SetReplica& set,
                           std::string& outputs) {
+    const DateMs now = date_of(set);
     if (keyed::is_recall(item.event)) {
         return router.route_recall(item.event, now, outputs);
     }
@@ -83,7 +87,7 @@ std::uint64_t route_event(Router& router, const state::SelfItem& item, SetMs now
     if (!decode(item.event, event)) {
         return 0;  // of a newer version: nothing is made of it
     }
-    event.at = item.at;
+    event.at = set.time().calendar().date(item.at);
     event.client_id = item.client_id;
     event.topic = item.topic;
     event.body = item.body;
@@ -334,7 +338,7 @@ void Intake::take_command(std::string_view command, StreamId stream, SetMs arriv
         frame_in_place(replica_.open_entry(arrived),
                        [&](std::string& out) { encode(header, order, out); });
     } else if (header.kind == CommandKind::kCursor) {
-        const std::string routed = route_advance(command, router(), set_.now());
+        const std::string routed = route_advance(command, router(), date_of(set_));
         set_.declarations().prepare_streams();
         append_frame(routed, replica_.open_entry(arrived));
     } else {
@@ -359,7 +363,7 @@ void Intake::add_publish(std::string_view command, ByteReader fields, SetMs arri
     outputs_ = publish.outputs;  // a device's request, which its gateway has read
     std::uint64_t rule_version = 0;
     if (sound && is_for_rules(router(), publish)) {
-        rule_version = router().route(publish, set_.now(), outputs_);
+        rule_version = router().route(publish, date_of(set_), outputs_);
         set_.declarations().prepare_streams();
     }
     std::string& entry = order_.open_entry(UnloggedOrder::key_of(publish.client_id), arrived);
@@ -387,7 +391,7 @@ void Intake::add_run(const CommandHeader& header, const PublishRun& run, SetMs a
     }
     RunRouter parts(router(), costs_, header, run);
     while (!parts.done()) {
-        const std::size_t count = parts.route_part(set_.now(), outputs_, &prefixes_);
+        const std::size_t count = parts.route_part(date_of(set_), outputs_, &prefixes_);
         if (count == 0) {
             break;
         }
@@ -452,7 +456,7 @@ void Intake::route_unlogged(std::string_view command) {
     prefixes_.count(publish);
     outputs_.clear();
     if (for_rules) {
-        publish.rule_version = router().route(publish, set_.now(), outputs_);
+        publish.rule_version = router().route(publish, date_of(set_), outputs_);
         set_.declarations().prepare_streams();
     }
     const UnloggedOrder::Keys client{UnloggedOrder::key_of(publish.client_id), publish.epoch};
@@ -500,9 +504,8 @@ bool Intake::propose_self(const state::SelfItem& item) {
     SelfPublish command;
     command.n = item.n;
     outputs_.clear();
-    command.rule_version = item.event.empty()
-                               ? route_self(router(), item, set_.now(), outputs_)
-                               : route_event(view_.router, item, set_.now(), outputs_);
+    command.rule_version = item.event.empty() ? route_self(router(), item, date_of(set_), outputs_)
+                                              : route_event(view_.router, item, set_, outputs_);
     command.outputs = outputs_;
     set_.declarations().prepare_streams();
     set_.propose_own(command);

@@ -97,6 +97,7 @@ void Lane::on_tick() {
         held->tick(now);
         if (beats) {
             held->beat();
+            tell_of_slow_entries(*held);
         }
         if (watches && held->serving()) {
             view_.ports.list_streams(id);
@@ -105,21 +106,31 @@ void Lane::on_tick() {
     tell_changes();
 }
 
+void Lane::tell_of_slow_entries(const SetReplica& set) {
+    constexpr MonoMs kMsPerTick = 10;
+    const wire::SlowEntries slow{set.id(),
+                                 set.replica().log_watch().slow_entry_ticks() * kMsPerTick};
+    if (slow.delay_ms != 0) {
+        view_.ports.tell_loops(slow);
+        mail_.to_core([slow](Core& core) { core.send_to_all(slow); });
+    }
+}
+
 // Consumers and devices may be anywhere. Once a tick, however many messages come.
 void Lane::tell_changes() {
     constexpr std::size_t kNames = 256;  // of a frame: 32 KiB at most
-    while (!view_.ready_queues.empty()) {
+    while (!view_.untold.ready_queues.empty()) {
         wire::QueuesReady ready;
-        while (!view_.ready_queues.empty() && ready.queues.size() < kNames) {
-            ready.queues.push_back(
-                std::move(view_.ready_queues.extract(view_.ready_queues.begin()).value()));
+        while (!view_.untold.ready_queues.empty() && ready.queues.size() < kNames) {
+            ready.queues.push_back(std::move(
+                view_.untold.ready_queues.extract(view_.untold.ready_queues.begin()).value()));
         }
         if (senders_.size() > 1) {
             mail_.to_core(
                 [frame = wire::Frame(std::move(ready))](Core& core) { core.send_to_all(frame); });
         }
     }
-    for (auto& [set, changed] : std::exchange(view_.changed_records, {})) {
+    for (auto& [set, changed] : std::exchange(view_.untold.changed_records, {})) {
         wire::RecordsChanged told{set, changed.index, {}};
         told.keys.assign(changed.keys.begin(), changed.keys.end());
         view_.ports.tell_loops(told);
@@ -267,7 +278,11 @@ void Lane::take(NodeId from, Message& message) {
                 to->intake().take(who, message);
             }
         }
-    } else if constexpr (kIsOneOf<Message, wire::SnapshotChunk, wire::SnapshotAck>) {
+    } else if constexpr (kIsOneOf<Message, wire::SnapshotChunk>) {
+        if (SetReplica* to = find_set(message.group)) {
+            to->snapshots().take(from, message, view_.snapshot_room.takes_chunks);
+        }
+    } else if constexpr (kIsOneOf<Message, wire::SnapshotAck>) {
         if (SetReplica* to = find_set(message.group)) {
             to->snapshots().take(from, message);
         }

@@ -73,6 +73,7 @@ private:
     [[nodiscard]] Sender sender(NodeId node) const;
     void share_windows();
     void tell_changes();
+    void tell_of_slow_entries(const SetReplica& set);
     void drain(SetReplica& set);
 
     CoreOptions options_;

@@ -12,6 +12,7 @@
 #include "cluster/sets/disk_shares.h"
 #include "cluster/sets/ports.h"
 #include "cluster/sets/queue_declaration.h"
+#include "cluster/sets/timekeeper.h"
 #include "core/message/router.h"
 
 namespace causeway::node {
@@ -49,6 +50,22 @@ struct Batching {
     MonoMs propose_at = kNever;  // when the entries that are kept back are due
 };
 
+// What the disks allow while snapshots are on their way (docs/decisions/0086).
+struct SnapshotRoom {
+    bool takes_chunks = true;    // as DiskWatch has it
+    std::set<NodeId> pressed{};  // The sets with a replica on these nodes brake their publishers.
+};
+
+// The wall clock on which most nodes agree.
+struct AgreedWall {
+    // The median of the nodes' wall clocks, minus this node's boot clock. 0: for a day, no majority
+    // of the clocks was within 10 s of the median.
+    std::uint64_t at_boot_ms = 0;
+    std::uint64_t error_ms = 0;  // how far the clocks that agree are from it
+
+    friend bool operator==(const AgreedWall&, const AgreedWall&) = default;
+};
+
 // What the sets of a lane share. It belongs to the Lane, and Core keeps it up to date.
 struct NodeView {
     Clock& clock;
@@ -56,27 +73,33 @@ struct NodeView {
     Ports& ports;
     NodeId self{};
     bool disk_low = false;
-    // The median of the nodes' wall clocks, minus this node's boot clock. 0: for a day, no majority
-    // of the clocks was within 10 s of the median.
-    std::uint64_t wall_at_boot_ms = 0;
+    AgreedWall wall{};
+    [[nodiscard]] ClockReading read_clocks() const {
+        const MonoMs now = clock.mono_ms();
+        return {now, wall.at_boot_ms == 0 ? 0 : wall.at_boot_ms + now, wall.error_ms};
+    }
     StateLimits limits{};  // as configured, so some may be kByDisk
     DiskPlan disk{};
     std::vector<QueueDeclaration> queues{};
     SlotMap slots{};                              // as the cluster was founded
     std::map<GroupId, LeaderIs> leaders{};        // of every set, as far as known
-    absl::btree_set<std::string> ready_queues{};  // the other nodes are told at the next tick
-    // Records changed in sets led here; told at the next tick.
+    // Records changed in a set that is led here.
     struct Changed {
         Index index;
         absl::btree_set<std::string> keys;
         bool all = false;  // too many to name
     };
-    std::map<GroupId, Changed> changed_records{};
+    // What the other nodes are told at the next tick.
+    struct Untold {
+        absl::btree_set<std::string> ready_queues{};
+        std::map<GroupId, Changed> changed_records{};
+    } untold{};
     std::map<NodeId, std::uint32_t> levels{};  // the highest level that each linked peer knows
     std::uint32_t level = kLevel;              // in force in the cluster: sets rise to it
     Batching batching{};
     ExchangeLimits exchange{};
     FollowLimits follow{};
+    SnapshotRoom snapshot_room{};
     bool keeps_for_campus = false;   // another campus follows this one, or has until lately
     std::set<GroupId> leaderless{};  // no leader of these was heard for a while
 

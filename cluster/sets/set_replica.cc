@@ -15,9 +15,6 @@ namespace {
 constexpr MonoMs kHandOverAgainMs = 1'000;
 // So long until the other nodes' clocks should be known.
 constexpr MonoMs kTimeWaitMs = 1'000;
-// So long after a start a set with a time waits for clocks that agree; then it goes on with the
-// time it has, late by what it does not know of. Who ran longer has seen the time pass.
-constexpr MonoMs kStartMs = 10'000;
 // So long at most long work waits for links that are crowded: one may be to a node that hangs.
 constexpr MonoMs kCrowdedMs = 500;
 
@@ -26,7 +23,7 @@ void note_changed(NodeView& view, GroupId set, Index applied, std::vector<std::s
         return;
     }
     constexpr std::size_t kNamed = 1'024;
-    NodeView::Changed& changed = view.changed_records[set];
+    NodeView::Changed& changed = view.untold.changed_records[set];
     changed.index = applied;
     changed.all = changed.all || changed.keys.size() + keys.size() > kNamed;
     if (changed.all) {
@@ -94,12 +91,8 @@ SetReplica::SetReplica(const replica::ReplicaOptions& options, const raft::Start
       applied_limits_(machine.limits()),
       on_disk_{.used = machine.disk_use(), .allowed = shares_of(view.disk)} {
     replica_.observe_time(machine.time(), view_.clock.mono_ms());
-    had_time_at_ = started_at_ = view_.clock.mono_ms();
-}
-
-void SetReplica::check_time() {
-    const bool ran = view_.clock.mono_ms() - started_at_ >= kStartMs;
-    replica_.know_time(view_.wall_at_boot_ms != 0 || (ran && replica_.set_time() != 0));
+    time_.observe(machine.time(), machine.calendar(), level(), view_.read_clocks());
+    had_time_at_ = view_.clock.mono_ms();
 }
 
 LeaderIs SetReplica::leader() const {
@@ -110,20 +103,19 @@ LeaderIs SetReplica::leader() const {
 }
 
 SetMs SetReplica::now() {
-    const MonoMs now = view_.clock.mono_ms();
-    return replica_.stamp(now, view_.wall_at_boot_ms == 0 ? 0 : view_.wall_at_boot_ms + now);
+    const ClockReading clock = view_.read_clocks();
+    return replica_.stamp(clock.mono_ms, time_.estimate(clock));
 }
 
 void SetReplica::tick(MonoMs now_ms) {
     intake_.notice_stall();
     replica_.tick();
     campus_.tick(now_ms);
-    const bool stalls = replica_.log_stalls() && replica_.raft().leads();
     if (!replica_.lacks_time()) {
         had_time_at_ = now_ms;
     }
     const bool waits = now_ms - had_time_at_ >= kTimeWaitMs;
-    if ((stalls || waits) && now_ms - handed_over_at_ >= kHandOverAgainMs) {
+    if (waits && now_ms - handed_over_at_ >= kHandOverAgainMs) {
         handed_over_at_ = now_ms;
         replica_.hand_over();
     }
@@ -136,6 +128,9 @@ void SetReplica::tick(MonoMs now_ms) {
         propose_step();
     }
     if (serving_) {
+        if (const auto command = time_.tick(now(), view_.read_clocks())) {
+            propose_own(*command);
+        }
         declarations_.propose_limits();  // the rules may ask for other events than before
         declarations_.prepare_streams();
         for (const CoverOrder& order : fence_.overdue(now_ms)) {
@@ -154,7 +149,7 @@ void SetReplica::step(raft::Message message) {
 }
 
 void SetReplica::drain() {
-    check_time();
+    replica_.know_time(time_.knows_time(view_.read_clocks()));
     propose_in_order();
     if (follower_) {
         follower_->go_on();
@@ -372,6 +367,9 @@ void SetReplica::on_role(GroupId group, bool leads) {
     view_.ports.role_changed(group, serving);
     if (serving) {
         next_seq_ = std::max(next_seq_, first);
+        if (const auto command = time_.begin_to_lead(now(), view_.read_clocks())) {
+            propose_own(*command);
+        }
         declarations_.propose_layout();
         declarations_.propose_limits();
         declarations_.propose_queues();
@@ -386,6 +384,7 @@ void SetReplica::on_applied(replica::Applied& applied) {
     on_disk_.used = applied.disk_use;
     const bool other_captures = capturing_.use(applied.captures);
     replica_.observe_time(applied.time, view_.clock.mono_ms());
+    time_.observe(applied.time, applied.calendar, level(), view_.read_clocks());
     replica_.on_applied(applied.index);
     split_ = applied.split;
     if (fence_.on_applied(std::move(applied.covers))) {
@@ -421,7 +420,7 @@ void SetReplica::on_applied(replica::Applied& applied) {
         }
     }
     if (!applied.ready.queues.empty()) {
-        view_.ready_queues.insert(applied.ready.queues.begin(), applied.ready.queues.end());
+        view_.untold.ready_queues.insert(applied.ready.queues.begin(), applied.ready.queues.end());
         view_.ports.queues_ready(std::move(applied.ready.queues));
     }
     if (!applied.ready.sinks.empty()) {
@@ -434,12 +433,12 @@ void SetReplica::on_applied(replica::Applied& applied) {
     intake_.go_on_spreading(applied.exchange.spread_turn);
     note_changed(view_, id(), replica_.applied(), applied.changed_records);
     step_at_ = applied.next_timer;
-    if (!applied.has_work) {
+    if (!applied.work.any) {
         work_since_ = 0;
         return;
     }
     work_since_ = work_since_ == 0 ? view_.clock.mono_ms() : work_since_;
-    quiet_work_ = applied.has_quiet_work;
+    quiet_work_ = applied.work.quiet;
     if ((quiet_work_ || !sending_waits()) && !step_pace_.rests(view_.clock.mono_ms())) {
         propose_step();
     }

@@ -64,6 +64,7 @@ public:
     SetOnDisk& on_disk() { return on_disk_; }
     // The set's time at this moment, which may be long after its last entry. Leader only.
     [[nodiscard]] SetMs now();
+    [[nodiscard]] const Timekeeper& time() const { return time_; }
 
     void tick(MonoMs now);
     // Effect: proposes what waits, and performs what raft asks for. At the end of each turn.
@@ -126,7 +127,6 @@ public:
     Declarations& declarations() { return declarations_; }
     void declare_dead(StreamId stream);
     void beat();
-    void check_time();
 
     // Effect: while held this replica votes and does not stand for election.
     void hold(bool held);
@@ -193,7 +193,7 @@ private:
     std::size_t from_peers_bytes_ = 0;  // QoS 0 given to apply, not handed out
     MonoMs handed_over_at_ = 0;         // because the log stalls or there is no time
     MonoMs had_time_at_ = 0;            // see Replica::lacks_time()
-    MonoMs started_at_ = 0;
+    Timekeeper time_{view_.clock.mono_ms()};
     StepPace step_pace_;
     SetMs step_at_ = 0;        // 0: no timer
     MonoMs work_since_ = 0;    // long work waits for the links; 0: none does

@@ -22,6 +22,7 @@ void SnapshotExchange::send(raft::Message install) {
     const replica::TransferId transfer = replica::transfer_id(install.term, ++transfers_);
     const NodeId to = install.to;
     senders_.erase(to);
+    unsent_.erase(to);
     senders_.emplace(
         to, replica::SnapshotSender(replica_.options().snapshots, transfer, std::move(install)));
 }
@@ -53,6 +54,7 @@ void SnapshotExchange::tick(MonoMs now, std::optional<std::uint64_t> bytes_per_s
     if (!catch_ups_.empty()) {
         catch_ups_.look(replica_.raft().status().peers, replica_.applied(), now);
     }
+    bool failed = false;
     for (auto at = senders_.begin(); at != senders_.end();) {
         replica::SnapshotSender& sender = at->second;
         if (pace_.allowed() != 0) {
@@ -68,9 +70,16 @@ void SnapshotExchange::tick(MonoMs now, std::optional<std::uint64_t> bytes_per_s
             network_.send(at->first, wire::RaftFrame{replica_.group(), sender.install()});
             catch_ups_.begin(at->first, offer_.applied, now);
         }
+        // The follower may have erased its log to make room for the snapshot.
+        replica_.report_restarted(at->first);
         replica_.report_snapshot(at->first, delivered);
         at = senders_.erase(at);
         offer_.used_at = now;
+        failed = failed || !delivered;
+    }
+    // One offer for try after try would keep the log and all that is erased meanwhile for ever.
+    if (failed && senders_.empty()) {
+        close_offer();
     }
 }
 
@@ -155,6 +164,9 @@ void SnapshotExchange::on_pieces(NodeId to, replica::TransferId transfer,
     for (const replica::SnapshotChunk& chunk : found->second.on_pieces(pieces)) {
         if (can_read_(to) && network_.link_has_room(to)) {
             pace_.spend(chunk.bytes.size());
+            std::uint64_t& unsent = unsent_[to];
+            repeated_bytes_ += chunk.number < unsent ? chunk.bytes.size() : 0;
+            unsent = std::max(unsent, chunk.number + 1);
             network_.send(to, wire::SnapshotChunk{replica_.group(), chunk.meta, chunk.transfer,
                                                   chunk.number, chunk.last, chunk.bytes});
         }
@@ -178,9 +190,12 @@ void SnapshotExchange::on_peer_reset(NodeId peer) {
 
 // --- the follower ------------------------------------------------------------------------------
 
-void SnapshotExchange::take(NodeId from, wire::SnapshotChunk& chunk) {
+void SnapshotExchange::take(NodeId from, wire::SnapshotChunk& chunk, bool has_room) {
     if (stepped_ || founds()) {
         return;  // it might replace what the replica is about to install, and is sent again
+    }
+    if (!has_room && receiver_.busy() && chunk.number != 0) {
+        return;
     }
     receiving_from_ = from;
     replica::SnapshotReceiver::Actions actions;
@@ -203,7 +218,8 @@ void SnapshotExchange::on_added(replica::TransferId transfer, std::uint64_t numb
 void SnapshotExchange::perform(const replica::SnapshotReceiver::Actions& actions) {
     using Receiving = replica::SnapshotReceiver;
     for (const Receiving::Action& action : actions) {
-        if (std::holds_alternative<Receiving::Begin>(action)) {
+        if (const auto* begin = std::get_if<Receiving::Begin>(&action)) {
+            arriving_ = begin->meta.index;
             store_.take_snapshot(replica_.group(), true);
         } else if (std::holds_alternative<Receiving::Abandon>(action)) {
             store_.take_snapshot(replica_.group(), false);

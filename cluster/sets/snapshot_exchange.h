@@ -44,7 +44,8 @@ public:
         }
     }
     [[nodiscard]] bool founds() const { return founding_.under_way(); }
-    [[nodiscard]] std::uint64_t copied_bytes() const { return pace_.spent(); }
+    // A chunk that is repeated counts once.
+    [[nodiscard]] std::uint64_t copied_bytes() const { return pace_.spent() - repeated_bytes_; }
     // Effect: gives the message to the replica, unless it names a snapshot that has not arrived.
     void step(raft::Message message);
     // Call after Replica::drain(). Effect: drops a snapshot that the replica did not want.
@@ -56,8 +57,9 @@ public:
     // Effect: keeps the replica from standing for election, as arriving chunks do too.
     void hold_elections(bool held);
 
-    // From other nodes.
-    void take(NodeId from, wire::SnapshotChunk& chunk);
+    // From other nodes. Without room a transfer may begin, but then it waits: its further chunks
+    // are dropped, and the sender repeats them.
+    void take(NodeId from, wire::SnapshotChunk& chunk, bool has_room = true);
     void take(NodeId from, const wire::SnapshotAck& ack);
     void on_peer_reset(NodeId peer);
 
@@ -74,6 +76,8 @@ public:
     [[nodiscard]] bool receives() const {
         return receiver_.busy() || founds() || replica_.installing();
     }
+    // The index of the snapshot that is arriving; 0: none is.
+    [[nodiscard]] Index arriving() const { return receiver_.busy() ? arriving_ : Index{}; }
 
 private:
     // The snapshot this leader can send: one reader, for all followers that need it.
@@ -100,11 +104,14 @@ private:
     Offer offer_;
     std::uint32_t opening_ = 0;  // readers asked for and not yet answered; the last one counts
     std::map<NodeId, replica::SnapshotSender> senders_;
+    std::map<NodeId, std::uint64_t> unsent_;  // the first chunk that each sender has never sent
+    std::uint64_t repeated_bytes_ = 0;
     std::uint32_t transfers_ = 0;
     CatchUps catch_ups_;
 
     replica::SnapshotReceiver receiver_{replica::SnapshotReceiverOptions{}};
     NodeId receiving_from_;
+    Index arriving_;
     bool stepped_ = false;  // the replica was told of the received snapshot in this turn
 };
 

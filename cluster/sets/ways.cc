@@ -136,7 +136,11 @@ void Ways::adjust_brake() {
             view_.ports.send(leader, wire::PeerItemsAck{set, set_, 0, false});
         }
     }
-    if (braked_ != (behind_ || feeds || overloaded_)) {
+    const raft::Configuration& members = replica_.raft().configuration();
+    const bool pressed = std::ranges::any_of(view_.snapshot_room.pressed, [&members](NodeId node) {
+        return members.has_voter(node) || members.has_learner(node);
+    });
+    if (braked_ != (behind_ || feeds || overloaded_ || pressed)) {
         braked_ = !braked_;
         view_.ports.apply(set_, replica::SetBrake{braked_});
     }

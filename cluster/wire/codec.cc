@@ -39,6 +39,7 @@ void append(const RecordsRead& frame, std::string& out) { write_frame(frame, out
 void append(const RecordsChanged& frame, std::string& out) { write_frame(frame, out); }
 void append(const FetchEntries& frame, std::string& out) { write_frame(frame, out); }
 void append(const ParentEntries& frame, std::string& out) { write_frame(frame, out); }
+void append(const SlowEntries& frame, std::string& out) { write_frame(frame, out); }
 void append(const Frame& frame, std::string& out) {
     std::visit([&out](const auto& one) { append(one, out); }, frame);
 }

@@ -45,6 +45,7 @@ enum class FrameType : std::uint8_t {
     kFetchEntries = 21,
     kParentEntries = 22,
     kAlive = 23,  // It has no fields, and only cluster/link sees it.
+    kSlowEntries = 24,
 };
 
 // Effect: appends the whole frame. One above kFrameBytesMax resets the link that it is given to.
@@ -74,6 +75,7 @@ void append(const RecordsRead& frame, std::string& out);
 void append(const RecordsChanged& frame, std::string& out);
 void append(const FetchEntries& frame, std::string& out);
 void append(const ParentEntries& frame, std::string& out);
+void append(const SlowEntries& frame, std::string& out);
 void append(const Frame& frame, std::string& out);
 
 // Whether decode() knows frames of this type. Others are skipped: a later version sent them.

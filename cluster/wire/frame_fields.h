@@ -133,7 +133,7 @@ void fields(auto& a, flat::Is<StreamOutputs> auto& v) {
     });
     a.list("takeovers", v.takeovers, flat::kAnyCount);
     a.list("late answers", v.settled, flat::kAnyCount);
-    const bool spreads = !v.spread.empty();
+    const bool spreads = !v.spread.empty() || !v.slow_readers.empty();
     const bool brakes = v.brake != Brake::kUnchanged || spreads;
     a.trailing("it is told, from level 7", v.level != 0 || v.child || brakes, [&] {
         a.varint("level of the set", v.level);
@@ -141,8 +141,14 @@ void fields(auto& a, flat::Is<StreamOutputs> auto& v) {
             a.varint("child", v.child);
             a.trailing("it has changed or more follows, from level 13", brakes, [&] {
                 a.fixed("brake (1 open, 2 shut)", v.brake);
-                a.trailing("the set has spread a prefix, from level 16", spreads,
-                           [&] { a.string("prefix", v.spread); });
+                a.trailing(
+                    "the set has spread a prefix or more follows, from level 16", spreads, [&] {
+                        a.string("prefix", v.spread);
+                        a.trailing("there are any, from level 22", !v.slow_readers.empty(), [&] {
+                            a.string("slow readers (filters and a read filter for each)",
+                                     v.slow_readers);
+                        });
+                    });
             });
         });
     });
@@ -329,6 +335,11 @@ void fields(auto& a, flat::Is<ParentEntries> auto& v) {
     a.list("entries", v.entries, flat::kAnyCount, [&](auto& entry) { a.string("entry", entry); });
 }
 
+void fields(auto& a, flat::Is<SlowEntries> auto& v) {
+    a.varint("set", v.set);
+    a.varint("delay (ms)", v.delay_ms);
+}
+
 // All kinds of frame but the hello, which is protobuf (hello.h).
 inline constexpr flat::Kinds kFrameKinds{
     flat::Kind<RaftFrame>(FrameType::kRaft, "raft"),
@@ -352,6 +363,7 @@ inline constexpr flat::Kinds kFrameKinds{
     flat::Kind<RecordsChanged>(FrameType::kRecordsChanged, "records changed"),
     flat::Kind<FetchEntries>(FrameType::kFetchEntries, "fetch entries"),
     flat::Kind<ParentEntries>(FrameType::kParentEntries, "parent entries"),
+    flat::Kind<SlowEntries>(FrameType::kSlowEntries, "slow entries"),
 };
 
 }  // namespace causeway::wire

@@ -201,6 +201,13 @@ struct RecordsChanged {
     std::vector<std::string> keys;
 };
 
+// The entries of a set that the sender leads take so long until they can be applied. It is sent to
+// the gateway loops of all nodes twice a second, and only while that is slow.
+struct SlowEntries {
+    GroupId set;
+    MonoMs delay_ms = 0;
+};
+
 // A question to a node and its answer, matched by `id`; for what is rare: joining, control, queues
 // of another node's sets.
 struct Call {
@@ -217,6 +224,6 @@ struct Reply {
 using Frame = std::variant<RaftFrame, SnapshotChunk, SnapshotAck, OpenStream, AttachStream,
                            Commands, StreamOpened, Welcome, StreamRefused, StreamNews, Ping,
                            PeerItems, PeerItemsAck, Call, Reply, QueuesReady, ReadRecords,
-                           RecordsRead, RecordsChanged, FetchEntries, ParentEntries>;
+                           RecordsRead, RecordsChanged, FetchEntries, ParentEntries, SlowEntries>;
 
 }  // namespace causeway::wire

@@ -37,6 +37,12 @@ public:
         return SharedBytes(std::shared_ptr<const char[]>(std::move(owner), view.data()), view);
     }
 
+    // Bytes inside an object that never changes them, and that lives as long as any slice.
+    template <typename Owner>
+    static SharedBytes owned_by(const std::shared_ptr<Owner>& owner, std::string_view bytes) {
+        return SharedBytes(std::shared_ptr<const char[]>(owner, bytes.data()), bytes);
+    }
+
     // A slice [offset, offset + size) that keeps the whole allocation alive. Clamped to the bytes.
     [[nodiscard]] SharedBytes slice(std::size_t offset,
                                     std::size_t size = std::string_view::npos) const {

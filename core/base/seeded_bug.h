@@ -147,6 +147,10 @@ enum class SeededBug : std::uint8_t {
     // In folded interests, for the simulation of a whole cluster.
     kFoldEndsWithFirstFilter,  // core/state: a fold of several filters is dropped with one of them.
     kFoldForgetsChild,         // core/state: a parent's fold does not stand for its child's slots.
+    // In the two kinds of time, for the simulation of clocks.
+    kCorrectionAges,  // cluster/sets: a new leader takes a corrected clock for time that has
+                      // passed.
+    kWrongClockAges,  // core/base: a gap still counts after the clock was put back.
 };
 
 #if defined(CAUSEWAY_SEEDED_BUGS)

@@ -2,7 +2,8 @@
 // and a pure module takes "now" as an argument.
 //   MonoMs   the machine's monotonic boot clock, milliseconds: timers, keep-alive.
 //   SetMs    the set's time, milliseconds since the Unix epoch, stamped into each log entry by the
-//            leader; never falls. All expiry in the replicated state is in set time.
+//            leader; never falls. All expiry in the replicated state is in set time. It is the
+//            date only until a clock is corrected: calendar.h.
 #pragma once
 
 #include "core/base/tagged.h"

@@ -89,7 +89,10 @@ struct LoopState {
 
     // One read buffer for all streams: libuv fills it and the owner's callback empties it before
     // the next read, so an idle connection holds no buffer.
-    std::unique_ptr<char[]> read_buffer = std::make_unique_for_overwrite<char[]>(kReadBufferBytes);
+    struct {
+        std::unique_ptr<char[]> buffer = std::make_unique_for_overwrite<char[]>(kReadBufferBytes);
+        unsigned bytes = kReadBufferBytes;  // that one read may take
+    } reads;
     std::string cipher_scratch;
     std::vector<std::unique_ptr<OutputQueue>> spare_queues;
 

@@ -72,6 +72,7 @@ public:
     virtual void limit_unsent(std::uint32_t /*bytes*/) {}
     virtual void begin_message() {}
     [[nodiscard]] virtual std::size_t queued_bytes() const { return 0; }
+    [[nodiscard]] virtual std::size_t buffer_bytes() const { return 0; }
     // Effect: takes the stream over, and closes it after sending what was written.
     static void close_after_flush(AnyStreamPtr stream) { stream.release()->linger(); }
 

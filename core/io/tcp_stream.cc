@@ -33,7 +33,7 @@ struct StreamCallbacks {
         const auto& stream = *static_cast<const TcpStream*>(handle->data);
         const bool later = state.handshakes.left == 0 && stream.handshaking_with_client();
         // Without a buffer libuv reads nothing and reports UV_ENOBUFS.
-        *buffer = uv_buf_init(state.read_buffer.get(), later ? 0 : kReadBufferBytes);
+        *buffer = uv_buf_init(state.reads.buffer.get(), later ? 0 : state.reads.bytes);
     }
     static void read(uv_stream_t* handle, ssize_t size, const uv_buf_t* buffer) {
         auto& stream = *static_cast<TcpStream*>(handle->data);
@@ -70,6 +70,10 @@ private:
     };
     using StreamOf = std::unique_ptr<TcpStream, Delete>;
 };
+
+void limit_reads(Loop& loop, std::size_t bytes) {
+    loop.state().reads.bytes = static_cast<unsigned>(std::min(bytes, kReadBufferBytes));
+}
 
 TcpStream::TcpStream(LoopState& state) : state_(&state) {
     static_assert(sizeof(uv_tcp_t) <= sizeof(handle_));

@@ -40,6 +40,9 @@ inline constexpr std::size_t kFlushesPerTurn = 256;
 inline constexpr std::size_t kFlushesPerShortTurn = 64;
 inline constexpr std::size_t kUrgentOutputBytes = std::size_t{16} * 1024;
 
+// Effect: the loop's streams read at most `bytes` at a time from now on, and never above 64 KiB.
+void limit_reads(Loop& loop, std::size_t bytes);
+
 using StreamPtr = std::unique_ptr<TcpStream, StreamCloser>;
 
 // An accepted connection between two loops. Its end closes the socket.
@@ -107,6 +110,9 @@ public:
     void write_ahead(std::string_view bytes) override;
     // Bytes accepted and not yet taken by the socket.
     [[nodiscard]] std::size_t queued_bytes() const override;
+    // The memory of output that waits for the peer to read, without the bodies that are kept by
+    // reference. It is 0 while the socket takes all.
+    [[nodiscard]] std::size_t buffer_bytes() const override;
     // Effect: after what is queued, says to the peer that no more will come (close_notify, FIN).
     void finish();
     // Effect: the same, and takes the stream over: what the peer still sends is discarded, and the
@@ -144,6 +150,7 @@ private:
     struct Backlog {
         std::deque<std::unique_ptr<OutputQueue>> slices;
         std::size_t full_bytes = 0;  // of all but the last
+        std::size_t full_buffer_bytes = 0;  // the same for OutputQueue::buffer_bytes()
     };
 
     explicit TcpStream(LoopState& state);
@@ -184,7 +191,6 @@ private:
     bool send_cipher();
     void write_failed(int status);
     void take_rest();
-    void park_cipher(std::size_t sent);
     void submit(std::unique_ptr<WriteRequest> request);
     void written(WriteRequest* request, int status);
     void send_fin();

@@ -2,7 +2,9 @@
 // the clear or encrypted in records; the rest goes to one uv_write, whose request owns the
 // bytes, and nothing more is sent or encrypted until that completes. What has gone so far cannot be
 // overtaken, so a long queue goes there one slice at a time.
+#include <linux/sockios.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -51,6 +53,15 @@ uv_os_fd_t socket_of(const uv_stream_t* stream) {
     return fd;
 }
 
+// What the socket does not take must be kept for this one peer, while the plaintext may be shared.
+// So a socket that is behind already gets one record at a time.
+std::size_t cipher_ahead(const uv_stream_t* stream, std::size_t waiting_bytes) {
+    int unsent = 0;
+    const bool behind = waiting_bytes > kTlsRecordBytes &&
+                        ::ioctl(socket_of(stream), SIOCOUTQNSD, &unsent) == 0 && unsent != 0;
+    return behind ? kTlsRecordBytes : kCipherAheadBytes;
+}
+
 // Cheaper than uv_try_write, whose write(2) goes through the kernel's checks for files first.
 // Precondition: no uv_write is under way, since this would overtake it.
 SendOutcome send_bytes(const uv_stream_t* stream, std::string_view bytes) {
@@ -86,7 +97,6 @@ struct TcpStream::WriteRequest {
     TcpStream* stream = nullptr;
     std::unique_ptr<OutputQueue> plain;
     std::string cipher;
-    std::size_t cipher_sent = 0;
 };
 
 OutputQueue& TcpStream::front_output() {
@@ -115,6 +125,7 @@ bool TcpStream::next_output() {
             backlog_.reset();
         } else {
             backlog_->full_bytes -= out_->size();
+            backlog_->full_buffer_bytes -= out_->buffer_bytes();
         }
     }
     return true;
@@ -135,6 +146,7 @@ void TcpStream::begin_message() {
         backlog_ = std::make_unique<Backlog>();
     } else {
         backlog_->full_bytes += last->size();
+        backlog_->full_buffer_bytes += last->buffer_bytes();
     }
     backlog_->slices.push_back(state_->take_queue());
 }
@@ -171,6 +183,17 @@ std::size_t TcpStream::queued_bytes() const {
     return (out_ != nullptr ? out_->size() : 0) + cipher_.size() +
            (backlog_ != nullptr ? backlog_->full_bytes + backlog_->slices.back()->size() : 0) +
            uv_stream_get_write_queue_size(reinterpret_cast<const uv_stream_t*>(handle_));
+}
+
+std::size_t TcpStream::buffer_bytes() const {
+    if (in_flight_ == nullptr) {
+        return 0;
+    }
+    const auto of = [](const std::unique_ptr<OutputQueue>& queue) {
+        return queue != nullptr ? queue->buffer_bytes() : 0;
+    };
+    return in_flight_->cipher.size() + of(in_flight_->plain) + of(out_) + cipher_.size() +
+           (backlog_ != nullptr ? backlog_->full_buffer_bytes + of(backlog_->slices.back()) : 0);
 }
 
 void TcpStream::finish() {
@@ -300,7 +323,8 @@ bool TcpStream::flush_tls() {
         }
         cipher_.swap(state_->cipher_scratch);
         char scratch[kTlsRecordBytes];
-        while (!out_->empty() && cipher_.size() < kCipherAheadBytes) {
+        const std::size_t ahead = cipher_ahead(handle(), out_->size());
+        while (!out_->empty() && cipher_.size() < ahead) {
             const std::string_view record = out_->front(scratch, tls_->record_bytes_max());
             if (!tls_->write(record, cipher_)) {
                 end(StreamEnd::kTlsFailed, tls_->error());
@@ -321,10 +345,7 @@ bool TcpStream::send_cipher() {
         return false;
     }
     const auto sent = static_cast<std::size_t>(std::max<ssize_t>(taken, 0));
-    if (sent < cipher_.size()) {
-        park_cipher(sent);
-        return false;
-    }
+    std::string rest = cipher_.substr(sent);
     // The loop keeps one buffer for all sessions' ciphertext; this one keeps none.
     cipher_.clear();
     if (cipher_.capacity() <= kKeptScratchBytesMax &&
@@ -332,7 +353,13 @@ bool TcpStream::send_cipher() {
         state_->cipher_scratch.swap(cipher_);
     }
     std::string().swap(cipher_);
-    return true;
+    if (rest.empty()) {
+        return true;
+    }
+    auto request = std::make_unique<WriteRequest>();
+    request->cipher = std::move(rest);
+    submit(std::move(request));
+    return false;
 }
 
 void TcpStream::write_failed(int status) {
@@ -349,19 +376,12 @@ void TcpStream::take_rest() {
         return;
     }
     for (unsigned reads = 0; reads < kRestReads && !closing_ && !read_ended_; ++reads) {
-        const ssize_t size = ::recv(fd, state_->read_buffer.get(), kReadBufferBytes, MSG_DONTWAIT);
+        const ssize_t size = ::recv(fd, state_->reads.buffer.get(), kReadBufferBytes, MSG_DONTWAIT);
         if (size <= 0) {
             return;
         }
-        on_read({state_->read_buffer.get(), static_cast<std::size_t>(size)});
+        on_read({state_->reads.buffer.get(), static_cast<std::size_t>(size)});
     }
-}
-
-void TcpStream::park_cipher(std::size_t sent) {
-    auto request = std::make_unique<WriteRequest>();
-    request->cipher = std::exchange(cipher_, {});
-    request->cipher_sent = sent;
-    submit(std::move(request));
 }
 
 void TcpStream::submit(std::unique_ptr<WriteRequest> request) {
@@ -371,7 +391,7 @@ void TcpStream::submit(std::unique_ptr<WriteRequest> request) {
         views.resize(request->plain->piece_count());
         request->plain->gather(views);
     } else {
-        views.push_back(std::string_view(request->cipher).substr(request->cipher_sent));
+        views.emplace_back(request->cipher);
     }
     std::vector<uv_buf_t> bufs(views.size());
     std::transform(views.begin(), views.end(), bufs.begin(), to_buf);

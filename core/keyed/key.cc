@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/keyed/catalog.h"
+#include "core/keyed/row_dates.h"
 
 namespace causeway::keyed {
 namespace {
@@ -81,8 +82,8 @@ SetMs end_of_once_per(const Row& row) {
     return std::max(row.let_through_at + row.once_per + kOncePerKeptMs, row.once_per_kept_until);
 }
 
-SetMs next_due(const Row& row) {
-    SetMs due = remembers(row) ? row.at + row.expire : ~SetMs{0};
+SetMs next_due(const Row& row, SetMs expires_at) {
+    SetMs due = remembers(row) ? expires_at : ~SetMs{0};
     if (const auto timer = first_timer(row)) {
         due = std::min(due, timer->at);
     }
@@ -155,24 +156,29 @@ void drop_panes(Row& row, SetMs end) {
 // One key, from its stored row to its Change.
 class Turn {
 public:
-    Turn(std::string_view stored, const Name& name, std::string_view key, const Totals& totals)
-        : name_(name),
+    Turn(std::string_view stored, const Name& name, std::string_view key, const Totals& totals,
+         const Calendar& calendar)
+        : calendar_(calendar),
+          name_(name),
           key_(key),
           totals_(totals),
           bytes_before_(stored.empty() ? 0 : key.size() + stored.size()) {
         if (stored.empty() || !decode(stored, row_)) {
             row_ = Row{};
         }
+        stored_at_ = row_.at;
+        to_dates(row_, calendar);
     }
 
     [[nodiscard]] SetMs last_message_at() const { return row_.at; }
 
     void pass_time(SetMs now) {
+        close_windows_ahead(now);
         for (auto timer = first_timer(row_); timer && timer->at <= now; timer = first_timer(row_)) {
             fire(*timer);
             row_.once_per_kept_until = row_.once_per == 0 ? 0 : now + kOncePerKeptMs;
         }
-        if (remembers(row_) && row_.at + row_.expire <= now) {
+        if (remembers(row_) && expires_at() <= now) {
             ++totals_.expired;
             row_.cells.clear();
             row_.recent.clear();
@@ -198,8 +204,7 @@ public:
         const auto given = [](const Input& input) { return input.given; };
         const bool heard = std::any_of(observation.inputs.begin(), observation.inputs.end(), given);
         if (heard || observation.identity) {
-            row_.at = at;
-            row_.expire = observation.budget.expire + kept_period;
+            note_message(at, observation.budget.expire + kept_period);
             row_.own_time = own_time;
         }
         if (heard) {
@@ -217,8 +222,7 @@ public:
     void take_catalog(const Observation& observation, SetMs at) {
         const Input& input = observation.inputs[0];
         if (input.flag || at - row_.at >= kCatalogUseMs) {
-            row_.at = at;
-            row_.expire = observation.budget.expire;
+            note_message(at, observation.budget.expire);
         }
         if (input.flag) {
             row_.cells.assign(input.value.empty() ? 0 : 1, Cell{});
@@ -264,8 +268,10 @@ public:
             row_.from_event = false;
         }
         if (remembers(row_) || row_.once_per != 0) {
+            const SetMs due = next_due(row_, expires_at()) - calendar_.offset();
+            change_.due = static_cast<std::int64_t>(due) > 0 ? due : 1;
+            to_set_times(row_, stored_at_, calendar_);
             encode(row_, change_.row);
-            change_.due = next_due(row_);
             ++totals_.keys;
             totals_.bytes += key_.size() + change_.row.size();
         }
@@ -276,6 +282,41 @@ public:
     }
 
 private:
+    void note_message(SetMs at, SetMs expire) {
+        row_.at = at;
+        row_.expire = expire;
+        stored_at_ = at - calendar_.offset();
+    }
+
+    // Not before the windows close that wait for dates which came twice.
+    [[nodiscard]] SetMs expires_at() const {
+        const SetMs end =
+            calendar_.end_of(stored_at_, stored_at_ + row_.expire) + calendar_.offset();
+        return row_.window.hop == 0 ? end : std::max(end, calendar_.repeats_until() + row_.expire);
+    }
+
+    // Windows stand still while dates come twice, so that none opens again.
+    [[nodiscard]] SetMs window_time(SetMs at) const {
+        return std::max(at, calendar_.repeats_until());
+    }
+
+    // After a longer step back they begin anew, and those of the wrong dates end at once.
+    void close_windows_ahead(SetMs now) {
+        const Window& window = row_.window;
+        if (calendar_.changes.empty() || window.hop == 0) {
+            return;
+        }
+        const SetMs reach = end_of_hop(window, window_time(now) + window.late) + 2 * window.hop;
+        const bool has_panes = !row_.cells.empty() && !row_.cells[0].panes.empty();
+        if (std::max(row_.open_from, has_panes ? row_.cells[0].panes.back().end : 0) <= reach) {
+            return;
+        }
+        while (next_window_end(row_)) {
+            fire({now, 0, 0});
+        }
+        row_.open_from = 0;
+    }
+
     [[nodiscard]] Recall recall_at(SetMs at, Occasion occasion) const {
         Recall recall;
         recall.name = name_;
@@ -370,7 +411,8 @@ private:
         }
         const Window& window = observation.window;
         const SetMs time = *observation.own_time;
-        bool late = time > at + std::max(window.late, window.hop == 0 ? kAheadMaxMs : window.hop);
+        const SetMs now = window.hop == 0 ? at : window_time(at);
+        bool late = time > now + std::max(window.late, window.hop == 0 ? kAheadMaxMs : window.hop);
         SetMs missed = 0;
         if (!late && window.hop == 0) {
             late = time < row_.own_time.value_or(0);
@@ -378,8 +420,9 @@ private:
         } else if (!late) {
             const SetMs first = end_of_hop(window, time);
             // Before level 6, windows that a longer LATE could not open again were not looked at.
-            const SetMs open = std::max(at < window.late ? 0 : end_of_hop(window, at - window.late),
-                                        observation.recalls_late ? reopened_from(window) : 0);
+            const SetMs open =
+                std::max(now < window.late ? 0 : end_of_hop(window, now - window.late),
+                         observation.recalls_late ? reopened_from(window) : 0);
             late = first + window.size <= open;
             missed = first >= open
                          ? 0
@@ -457,7 +500,7 @@ private:
     // The first cell counts all messages, so it has every pane that another has.
     bool feed_window(const Observation& observation, Recall& recall) {
         const Window& window = row_.window;
-        const SetMs at = recall.at;
+        const SetMs at = window.hop == 0 ? recall.at : window_time(recall.at);
         const SetMs time = observation.own_time.value_or(at);
         SetMs end = window.hop == 0 ? at : end_of_hop(window, time);
         if (window.hop == 0) {
@@ -480,11 +523,13 @@ private:
         return window.hop == 0;
     }
 
+    const Calendar& calendar_;
     const Name& name_;
     std::string_view key_;
     Totals totals_;
     std::size_t bytes_before_;
     Row row_;
+    SetMs stored_at_ = 0;  // the set time of its last message
     Change change_;
 };
 
@@ -503,37 +548,10 @@ std::optional<SetMs> timer_of(const Row& row, const Cell& cell) {
     return end ? std::optional(set_time_of(row, *end)) : std::nullopt;
 }
 
-SetMs moment_of(const Window& window, SetMs local) {
-    const std::vector<Shift>& shifts = window.shifts;
-    for (std::size_t i = 0; i < shifts.size(); ++i) {
-        const SetMs time = std::max(shifts[i].from, local - std::min(local, shifts[i].offset));
-        if (i + 1 == shifts.size() || time < shifts[i + 1].from) {
-            return time;
-        }
-    }
-    return local;
-}
-
-std::optional<SetMs> next_window_end(const Row& row) {
-    if (row.window.hop == 0 || row.cells.empty() || row.cells[0].panes.empty()) {
-        return std::nullopt;
-    }
-    return std::max(row.open_from, row.cells[0].panes.front().end);
-}
-
-Summary in_window(const Cell& cell, const Window& window, SetMs end) {
-    Summary all;
-    for (const Pane& pane : cell.panes) {
-        if (pane.end <= end && pane.end + window.size > end) {
-            merge(all, pane.summary);
-        }
-    }
-    return all;
-}
-
-Change observe(std::string_view row, const Observation& observation, SetMs now, Totals& totals) {
-    Turn turn(row, observation.name, observation.key, totals);
-    const SetMs at = std::max({observation.at, now, turn.last_message_at()});
+Change observe(std::string_view row, const Observation& observation, SetMs now, Totals& totals,
+               const Calendar& calendar) {
+    Turn turn(row, observation.name, observation.key, totals, calendar);
+    const SetMs at = std::max({observation.at, now + calendar.offset(), turn.last_message_at()});
     if (observation.waiting) {
         turn.ask_once_per(observation);
     } else if (is_of_catalog(observation)) {
@@ -549,16 +567,16 @@ Change observe(std::string_view row, const Observation& observation, SetMs now, 
         totals = after;
         return change;
     }
-    Turn refusal(row, observation.name, observation.key, totals);
+    Turn refusal(row, observation.name, observation.key, totals, calendar);
     refusal.pass_time(at);
     refusal.refuse(observation, at);
     return refusal.finish(totals);
 }
 
 Change advance(std::string_view row, const Name& name, std::string_view key, SetMs now,
-               Totals& totals) {
-    Turn turn(row, name, key, totals);
-    turn.pass_time(now);
+               Totals& totals, const Calendar& calendar) {
+    Turn turn(row, name, key, totals, calendar);
+    turn.pass_time(now + calendar.offset());
     return turn.finish(totals);
 }
 

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/calendar.h"
 #include "core/keyed/model.h"
 
 namespace causeway::keyed {
@@ -23,16 +24,19 @@ struct Change {
 // `row` is what the last Change of this key gave, or empty. `totals` are those of its Name.
 // A message counts at its own time stamp or at `now`, whichever is later. If the budget refuses it,
 // the key stays as it was, and there is a recall with Occasion::kNoRoom.
+// `now` and Change::due are set times, and the times of observations and recalls are dates.
 [[nodiscard]] Change observe(std::string_view row, const Observation& observation, SetMs now,
-                             Totals& totals);
+                             Totals& totals, const Calendar& calendar = {});
 [[nodiscard]] Change advance(std::string_view row, const Name& name, std::string_view key,
-                             SetMs now, Totals& totals);
+                             SetMs now, Totals& totals, const Calendar& calendar = {});
+// The row with dates in the place of its set times, as the functions below take it.
+[[nodiscard]] std::string with_dates(std::string_view row, const Calendar& calendar);
 
 // When the cell's held_for() or absent_for() fires, unless a message comes first.
 [[nodiscard]] std::optional<SetMs> timer_of(const Row& row, const Cell& cell);
 // The end of the row's first open window that has a message. A sliding one has none.
 [[nodiscard]] std::optional<SetMs> next_window_end(const Row& row);
-// The set time at which the clocks of the window's zone show `local`, such as a window's end.
+// The date at which the clocks of the window's zone show `local`, such as a window's end.
 [[nodiscard]] SetMs moment_of(const Window& window, SetMs local);
 // The summary of the cell's values in the window that ends at `end`.
 [[nodiscard]] Summary in_window(const Cell& cell, const Window& window, SetMs end);

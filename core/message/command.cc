@@ -163,6 +163,16 @@ void encode(const CommandHeader& header, const DevicesSeen& command, std::string
 }
 bool decode(ByteReader& in, DevicesSeen& out) { return read_command(in, out); }
 
+void encode(const CommandHeader& header, const Reread& command, std::string& out) {
+    write_command(header, command, out);
+}
+bool decode(ByteReader& in, Reread& out) { return read_command(in, out); }
+
+void encode(const CommandHeader& header, const SetClock& command, std::string& out) {
+    write_command(header, command, out);
+}
+bool decode(ByteReader& in, SetClock& out) { return read_command(in, out); }
+
 void encode(const Covered& covered, std::string& out) { flat::write(covered, out); }
 bool decode(std::string_view in, Covered& out) {
     return flat::read<flat::Refuse::kOverflow>(in, out);

@@ -24,6 +24,7 @@
 #include "core/base/time.h"
 #include "core/message/event.h"
 #include "core/message/level.h"
+#include "core/message/queue_declare.h"
 
 namespace causeway {
 
@@ -76,6 +77,8 @@ enum class CommandKind : std::uint8_t {
     kSpread,  // an order about a spread prefix (spread.h); from level 16 on
     kQuota,   // what a quota leaves an owner in this set (usage.h); from level 17 on
     kSeen,    // when devices were last connected (seen.h); from level 18 on
+    kReread,  // a gateway reads deliveries that it did not keep (reread.h); from level 22 on
+    kClock,   // the date was corrected, or the set has not run (clock.h); from level 22 on
 };
 
 // What apply decided. The gateway maps it to an MQTT reason code, the API to an HTTP status.
@@ -303,16 +306,6 @@ struct Barrier {
     absl::InlinedVector<GroupId, 2> sets;
 };
 
-struct QueueDeclare {
-    std::string_view queue;
-    std::uint64_t messages_max = 0;
-    std::uint64_t bytes_max = 0;
-    std::uint32_t visibility_timeout_s = 30;
-    std::uint32_t retention_s = 0;        // 0: kept until acknowledged
-    std::uint32_t receive_count_max = 0;  // 0: no dead letter by count
-    std::string_view dead_letter;         // a queue
-};
-
 struct QueueSend {
     std::string_view queue;
     std::string_view key;
@@ -416,10 +409,13 @@ struct RecordLimits {
 // What apply decides by. Part of the replicated state. The values here are those of a set before
 // its first kSetLimits: logs are replayed by them, so they never change. What a configuration
 // leaves out is in gateway/program/config/config.h.
+// Large because it is one logged record, with a member for each limit.
 struct StateLimits {
     std::uint64_t sessions_max = 1'000'000;
     std::uint64_t subscriptions_per_session_max = 1'000;
     std::uint32_t session_expiry_max_s = 7 * 86'400;
+    // A session that is absent for so long ends when room is short. From kLevelOfWrittenAges on.
+    std::uint32_t session_abandoned_after_s = 7 * 86'400;
     struct Inbox {
         std::uint64_t messages_max = 1'000;
         std::uint64_t bytes_max = 16U << 20;
@@ -463,8 +459,11 @@ struct StateLimits {
     bool disk_low = false;
     // Of its parking queues together, or kNoParking. Only from kLevelOfParking on.
     std::uint64_t parked_bytes_max = 1U << 30;
-    // Of its queues together, while the leader's disk runs short. Only from kLevelOfOwners on.
+    // Of its queues together. Only from kLevelOfOwners on.
     std::uint64_t queues_bytes_max = ~std::uint64_t{0};
+    // False: another kind of backlog or another set has filled the disk, so no inbox drops at
+    // `all_inboxes_bytes_max`. Only from kLevelOfOnePool on.
+    bool inboxes_yield = true;
 
     friend bool operator==(const StateLimits&, const StateLimits&) = default;
 };

@@ -7,10 +7,12 @@
 
 #include "core/base/flat.h"
 #include "core/message/campus.h"
+#include "core/message/clock.h"
 #include "core/message/command.h"
 #include "core/message/command_parts.h"
 #include "core/message/cover.h"
 #include "core/message/peer.h"
+#include "core/message/reread.h"
 #include "core/message/run.h"
 #include "core/message/seen.h"
 #include "core/message/split.h"
@@ -98,6 +100,10 @@ void fields(auto& a, flat::Is<StateLimits> auto& v) {
     a.since(14, [&] { a.varint("parked bytes max (1: nothing is parked)", v.parked_bytes_max); });
     a.since(17, [&] { a.varint("queues bytes max", v.queues_bytes_max); });
     a.since(18, [&] { a.varint("unfolded filters max", v.peer.unfolded_filters_max); });
+    a.since(22, [&] {
+        a.boolean("full inboxes may drop", v.inboxes_yield);
+        a.varint("session abandoned after in s", v.session_abandoned_after_s);
+    });
 }
 
 // --- sessions -----------------------------------------------------------------------------------
@@ -298,6 +304,16 @@ void fields(auto& a, flat::Is<QueueDeclare> auto& v) {
     a.varint("retention in s", v.retention_s);
     a.varint("receive count max", v.receive_count_max);
     a.string("dead letter queue", v.dead_letter);
+    const bool has_flags = v.unconfirmed || v.left_out != QueueDeclare::LeftOut{};
+    a.trailing("any of it is set; it counts from level 22", has_flags, [&] {
+        a.packed(flat::bits<0x01>("messages max is left out", v.left_out.messages_max),
+                 flat::bits<0x02>("bytes max is left out", v.left_out.bytes_max),
+                 flat::bits<0x04>("visibility timeout is left out", v.left_out.visibility_timeout),
+                 flat::bits<0x08>("retention is left out", v.left_out.retention),
+                 flat::bits<0x10>("receive count max is left out", v.left_out.receive_count_max),
+                 flat::bits<0x20>("dead letter queue is left out", v.left_out.dead_letter),
+                 flat::bits<0x40>("retention is unconfirmed", v.unconfirmed));
+    });
 }
 
 void fields(auto& a, flat::Is<QueueSend> auto& v) {
@@ -472,6 +488,20 @@ void fields(auto& a, flat::Is<DevicesSeen> auto& v) {
     });
 }
 
+void fields(auto& a, flat::Is<Reread> auto& v) {
+    a.varint("epoch", v.epoch);
+    a.varint("first n", v.first);
+    a.varint("last n", v.last);
+    a.varint("bytes at most", v.bytes_max);
+    a.string("topic of a retained message, or empty", v.topic);
+    a.fixed("hash of its body", v.hash);
+}
+
+void fields(auto& a, flat::Is<SetClock> auto& v) {
+    a.varint("set time at which the set stopped (0: it has run)", v.stopped_at);
+    a.varint("date minus set time (two's complement)", v.offset);
+}
+
 inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<Hello>(CommandKind::kHello, "hello"),
     flat::Kind<GatewayDown>(CommandKind::kGatewayDown, "gateway down"),
@@ -511,6 +541,8 @@ inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<SpreadOrder>(CommandKind::kSpread, "spread"),
     flat::Kind<SetQuota>(CommandKind::kQuota, "quota"),
     flat::Kind<DevicesSeen>(CommandKind::kSeen, "seen"),
+    flat::Kind<Reread>(CommandKind::kReread, "reread"),
+    flat::Kind<SetClock>(CommandKind::kClock, "clock"),
 };
 
 }  // namespace causeway

@@ -15,6 +15,11 @@ bool next_route_output(ByteReader& in, RouteOutput& out) {
     return flat::read<flat::Refuse::kOverflow>(in, out);
 }
 
+void encode(const RereadAnswer& answer, std::string& out) { flat::write(answer, out); }
+bool decode(std::string_view in, RereadAnswer& out) {
+    return flat::read<flat::Refuse::kOverflow>(in, out);
+}
+
 void encode(const OpenAnswer& answer, std::string& out) { flat::write(answer, out); }
 bool decode(std::string_view in, OpenAnswer& out) {
     return flat::read<flat::Refuse::kOverflow>(in, out);

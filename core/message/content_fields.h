@@ -7,6 +7,7 @@
 #include "core/message/fold.h"
 #include "core/message/output.h"
 #include "core/message/peer.h"
+#include "core/message/reread.h"
 #include "core/message/session_queues.h"
 #include "core/message/spread.h"
 #include "core/message/topic.h"
@@ -34,6 +35,18 @@ void fields(auto& a, flat::Is<OpenAnswer> auto& v) {
     a.varint("epoch", v.epoch);
     a.varint("granted session expiry in s", v.session_expiry_interval_s);
     a.boolean("session present", v.session_present);
+}
+
+void fields(auto& a, flat::Is<RereadAnswer> auto& v) {
+    a.varint("up to n", v.upto);
+    a.list("messages", v.messages, flat::kAnyCount, [&](auto& message) {
+        a.varint("n", message.n);
+        a.boolean("retain", message.retain);
+        a.list("subscription identifiers", message.subscription_ids, flat::kAnyCount);
+        a.varint("expires at", message.expires_at);
+        a.string("topic", message.topic);
+        a.string("body", message.body);
+    });
 }
 
 void fields(auto& a, flat::Is<SessionQueues::Queue> auto& v) {

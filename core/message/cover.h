@@ -33,7 +33,7 @@ struct CoverOrder {
 struct Covered {
     CoverNumber number = 0;
     GroupId set;   // the covered set; a split may have given the message to another one
-    SetMs at = 0;  // the partner's time
+    SetMs at = 0;  // the partner's date
     // A whole publish with the outputs that are left to do, or a whole queue command that sends one
     // message.
     std::string_view command;

@@ -50,6 +50,18 @@ constexpr std::array<LossWords, kLossCauses> kLossWords{{
     {"parking_full", "parked message", "of the queue", "the limit of parked messages was reached",
      "Fix the sink or rule, and redrive or purge its parking queue. Or raise "
      "limits.parked_bytes_max."},
+    {"session_abandoned", "session", "of the client",
+     "the client had long been absent and room ran short",
+     "If such clients do return, raise limits.session_abandoned_after_s, or give the hub more "
+     "sessions or a larger disk. Otherwise have them ask for a session expiry, or set "
+     "limits.session_expiry_max_s."},
+    {"inbox_abandoned", "message", "for the client", "its abandoned session was ended to make room",
+     "If such clients do return, raise limits.session_abandoned_after_s, or give the hub more "
+     "sessions or a larger disk."},
+    {"groups_full", "committed offset", "of the consumer group",
+     "the group had long been unused and a new one needed its room",
+     "Delete the groups that nobody needs, and give consumers a group id that stays the same. "
+     "`causeway group list` shows them."},
 }};
 
 const LossWords& loss_words(Loss cause) { return kLossWords.at(static_cast<std::size_t>(cause)); }

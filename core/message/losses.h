@@ -27,8 +27,11 @@ enum class Loss : std::uint8_t {
     kSinkGaveUp,    // the sink
     kUnreadable,    // the sending set
     kParkingFull,   // the parking queue
+    kSessionEnded,  // the client of an abandoned session
+    kInboxEnded,    // the same client, for the messages that waited for it
+    kGroupsFull,    // the abandoned consumer group
 };
-inline constexpr std::size_t kLossCauses = static_cast<std::size_t>(Loss::kParkingFull) + 1;
+inline constexpr std::size_t kLossCauses = static_cast<std::size_t>(Loss::kGroupsFull) + 1;
 
 struct LossRow {
     Loss cause{};

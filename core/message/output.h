@@ -78,6 +78,8 @@ struct StreamOutputs {
     // Behind all of the above the set has split, and this is its child (split.h); 0: it has not.
     GroupId child{};
     Brake brake = Brake::kUnchanged;
+    // With each word on the brake: the readers (readers.h) for which publishes have to wait.
+    std::string slow_readers{};
     // Behind all of the above the set has spread this prefix (spread.h); empty: it has not.
     std::string spread{};
 

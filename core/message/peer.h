@@ -90,7 +90,7 @@ struct PeerItem {
     std::string_view topic;
     std::string_view body;
     std::string_view client_id;
-    SetMs expires_at = 0;               // 0: never
+    SetMs expires_at = 0;               // as a date; 0: never
     std::uint64_t publisher_epoch = 0;  // in the set of `client_id`; 0: nobody's
     std::uint8_t qos = 0;
     bool retain = false;

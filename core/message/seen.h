@@ -15,11 +15,12 @@ namespace causeway {
 struct SeenDevice {
     std::string_view key;
     // How long before the command was made the device was connected. Apply subtracts this from the
-    // set's time, so a gateway's wall clock does not matter.
+    // set's date, so a gateway's wall clock does not matter.
     std::uint64_t age_ms = 0;
 };
 
-// A device's time never falls, so the command may be repeated. A key without a record is ignored.
+// A device's date falls only with the set's, so the command may be repeated. A key without a
+// record is ignored.
 // kMoved: some key belongs to another set, and only the others were noted. Below kLevelOfLastSeen
 // it is kInvalid.
 struct DevicesSeen {

@@ -128,6 +128,12 @@ public:
     // True: the set takes no publish, send or Produce until on_room(), because other sets must
     // first catch up with it. Acknowledgements and all other commands go on.
     [[nodiscard]] virtual bool is_braked(GroupId /*set*/) const { return false; }
+    // The readers (readers.h) of all sets for which publishes above QoS 0 have to wait.
+    struct SlowReaders {
+        std::string_view list;
+        std::uint8_t version = 0;  // It is never 0 with a list. on_room() follows each change.
+    };
+    [[nodiscard]] virtual SlowReaders slow_readers() const { return {}; }
     [[nodiscard]] bool takes_messages(GroupId set) const {
         return has_room(set) && !is_braked(set);
     }

@@ -37,10 +37,12 @@ void fields(auto& a, flat::Is<Settings> auto& v) {
     short_string(a, "document", v.document, kDocumentBytesMax);
     std::uint8_t spare = 0;
     bool has_holder = !v.holder.empty();
-    a.packed(flat::bits<0x01>("spread, from level 9", v.spread),
-             flat::bits<0x02>("standby, from level 10", v.standby),
-             flat::bits<0x04>("has owner, from level 17", has_holder),
-             flat::bits<0xF8>("spare", spare));
+    a.packed(
+        flat::bits<0x01>("spread, from level 9", v.spread),
+        flat::bits<0x02>("standby, from level 10", v.standby),
+        flat::bits<0x04>("has owner, from level 17", has_holder),
+        flat::bits<0x08>("a rule file wrote the retention, from level 22", v.retention_is_declared),
+        flat::bits<0xF0>("spare", spare));
     a.check("spare is 0", spare == 0);
     a.when("has owner", has_holder, [&] { a.string("owner", v.holder); });
 }
@@ -364,8 +366,12 @@ void fields(auto& a, flat::Is<View> auto& v) {
     a.list("topics", v.topics, flat::kAnyCount);
     a.list("transactions", v.transactions, flat::kAnyCount);
     a.string("messages", v.messages);
-    a.trailing("a split has moved the queue, from level 9", v.rank.value() != 0,
-               [&] { a.varint("rank", v.rank); });
+    const bool has_times = !v.set_times.empty();
+    a.trailing("a split has moved the queue, from level 9", v.rank.value() != 0 || has_times, [&] {
+        a.varint("rank", v.rank);
+        a.trailing("the set has a calendar, from level 22", has_times,
+                   [&] { a.list("set times of the messages", v.set_times, flat::kAnyCount); });
+    });
 }
 
 }  // namespace causeway::mq

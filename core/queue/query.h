@@ -33,6 +33,9 @@ struct Query {
         kTransactions,  // the undecided transactions of `name`, oldest first after `cursor`
         kTopic,
         kTopics,
+        // One QueueView, whose `messages` and `bytes` count a page of the messages of `name` after
+        // `cursor` that were sent before Filter::sent_before.
+        kOlderMessages,
     };
     Kind kind{};
     std::string name;
@@ -62,7 +65,7 @@ struct TopicView {
 
 struct View {
     Fault fault{};
-    SetMs now = 0;      // the time of the set's last entry
+    SetMs now = 0;      // the date of the set's last entry
     bool more = false;  // more may follow; after a long scan a page ends early, even empty
     Cursor cursor;
     std::vector<QueueView> queues;
@@ -71,6 +74,8 @@ struct View {
     std::string messages;  // messages_of()
     GroupId rank{};        // browsing orders the messages as if of this set; 0: of their own
     GroupId set{};         // the set that answered; the gateway fills it in
+    // When each of `messages` was sent, in the set time by which cursors go. Empty: at its date.
+    std::vector<SetMs> set_times{};
 };
 
 // Records::watch() reports a changed or deleted definition as one of these prefixes and its name.

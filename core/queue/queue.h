@@ -88,6 +88,8 @@ struct Settings {
     bool standby = false;
     // From kLevelOfOwners on: the owner (core/message/usage.h) that has made it. It never changes.
     std::string holder{};
+    // From kLevelOfWrittenAges on: a rule file has written `retention_s`. Only sets change this.
+    bool retention_is_declared = false;
 
     friend bool operator==(const Settings&, const Settings&) = default;
 };
@@ -260,6 +262,11 @@ void append(const Held& held, std::string& messages);
 // key `*` stands for one word, and `#` for any number of them, even none.
 [[nodiscard]] bool binds(std::string_view binding_key, std::string_view routing_key);
 [[nodiscard]] bool wants(const Subscription& subscription, const Message& message);
+// Whether an age of `wanted_s` ends something sooner than one of `held_s`. An age of 0 ends
+// nothing.
+[[nodiscard]] constexpr bool is_shorter(std::uint32_t wanted_s, std::uint32_t held_s) {
+    return wanted_s != 0 && (held_s == 0 || wanted_s < held_s);
+}
 // How long a message waits after its attempt number `receive_count` asked for a retry.
 [[nodiscard]] std::uint32_t retry_delay_s(const Settings& settings, std::uint32_t receive_count);
 

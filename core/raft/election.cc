@@ -18,7 +18,7 @@ NodeId Raft::leader() const {
 }
 
 bool Raft::leader_is_alive() const {
-    return leads() || (leader() && election_elapsed_ < options_.election_ticks_min);
+    return leads() || (leader() && election_timer_.elapsed_ticks() < options_.election_ticks_min);
 }
 
 // A removed voter may be needed once more: if it alone knows that its removal is committed, and its
@@ -31,8 +31,7 @@ bool Raft::may_stand() const {
 }
 
 void Raft::arm_election_timer(unsigned ticks_min, unsigned ticks_max) {
-    election_elapsed_ = 0;
-    election_timeout_ = static_cast<unsigned>(random_.between(ticks_min, ticks_max));
+    election_timer_.arm(static_cast<unsigned>(random_.between(ticks_min, ticks_max)));
 }
 
 void Raft::become_follower(Term term, NodeId leader) {
@@ -46,6 +45,9 @@ void Raft::become_follower(Term term, NodeId leader) {
         vote_ = NodeId(0);
     }
     role_ = Follower{leader};
+    if (leader) {
+        election_timer_.on_leader();
+    }
     // A higher term alone is no reason to wait longer: its sender may be unfit to lead.
     if (!waited || leader) {
         arm_election_timer(options_.election_ticks_min, options_.election_ticks_max);
@@ -60,7 +62,11 @@ void Raft::campaign() {
 
 void Raft::stand(bool pre, bool transfer) {
     CW_CHECK(!leads());
-    role_ = Candidate{.pre = pre, .transfer = transfer, .votes = {}};
+    if (!pre || !std::holds_alternative<Candidate>(role_)) {
+        role_ = Candidate{};
+    }
+    auto& candidate = std::get<Candidate>(role_);
+    (pre ? candidate.pre_votes : candidate.votes) = Candidate::Votes{};
     arm_election_timer(options_.election_ticks_min, options_.election_ticks_max);
     if (!pre) {
         term_ = term_.next();
@@ -79,24 +85,24 @@ void Raft::stand(bool pre, bool transfer) {
         }
     }
     if (pre) {
-        count_vote(id(), true);
+        count_vote(id(), VoteResponse{.pre = true, .granted = true});
     } else {
         send_after_append(id(), term_, VoteResponse{.pre = false, .granted = true});
     }
 }
 
-void Raft::count_vote(NodeId voter, bool granted) {
+void Raft::count_vote(NodeId voter, VoteResponse vote) {
     auto& candidate = std::get<Candidate>(role_);
-    const auto known = std::find_if(candidate.votes.begin(), candidate.votes.end(),
-                                    [&](const auto& vote) { return vote.first == voter; });
-    if (known != candidate.votes.end() || !configuration().has_voter(voter)) {
+    Candidate::Votes& votes = *(vote.pre ? candidate.pre_votes : candidate.votes);
+    const auto known = std::find_if(votes.begin(), votes.end(),
+                                    [&](const auto& one) { return one.first == voter; });
+    if (known != votes.end() || !configuration().has_voter(voter)) {
         return;
     }
-    candidate.votes.emplace_back(voter, granted);
-    const auto yes =
-        static_cast<std::size_t>(std::count_if(candidate.votes.begin(), candidate.votes.end(),
-                                               [](const auto& vote) { return vote.second; }));
-    const std::size_t no = candidate.votes.size() - yes;
+    votes.emplace_back(voter, vote.granted);
+    const auto yes = static_cast<std::size_t>(
+        std::count_if(votes.begin(), votes.end(), [](const auto& one) { return one.second; }));
+    const std::size_t no = votes.size() - yes;
     switch (count_votes(configuration().voters.size(), yes, no)) {
         case VoteResult::kPending:
             return;
@@ -104,7 +110,7 @@ void Raft::count_vote(NodeId voter, bool granted) {
             become_follower(term_, NodeId(0));
             return;
         case VoteResult::kWon:
-            if (candidate.pre) {
+            if (vote.pre) {
                 stand(false, false);
             } else {
                 become_leader();
@@ -122,6 +128,7 @@ void Raft::become_leader() {
     leader.configuration_gate =
         CAUSEWAY_BUG(kChangeBeforeOwnTerm) ? log_.commit() : leader.term_start;
     role_ = std::move(leader);
+    election_timer_.on_leader();
     std::get<Leader>(role_).configuration_changed(*this);
     append_own(Entry{});
     if (!configuration().has_voter(id())) {
@@ -131,7 +138,7 @@ void Raft::become_leader() {
 
 void Raft::tick_waiting() {
     const unsigned patience = configuration().has_voter(id()) ? 1 : 2;
-    if (++election_elapsed_ >= election_timeout_ * patience && may_stand()) {
+    if (election_timer_.tick(patience) && may_stand()) {
         stand(true, false);
     }
 }
@@ -153,8 +160,13 @@ void Raft::Leader::tick(Raft& raft) {
     for (Peer& peer : peers) {
         peer.progress.tick(raft.log_.commit());
     }
-    if (transferee && ++transfer_elapsed >= raft.options_.election_ticks_min) {
-        transferee = NodeId(0);
+    if (transferee) {
+        const Peer* heir = raft.find_peer(transferee);
+        const bool writes = heir != nullptr && heir->progress.state() == ProgressState::kReplicate;
+        if (++transfer_elapsed >=
+            raft.options_.election_ticks_min + (writes ? transfer_disk_ticks : 0)) {
+            transferee = NodeId(0);
+        }
     }
     if (++quorum_elapsed >= raft.options_.election_ticks_min) {
         quorum_elapsed = 0;
@@ -218,6 +230,9 @@ void Raft::on(const Message& message, const VoteRequest& request) {
     const bool free = vote_ == message.from || (!vote_ && !leader()) || ahead;
     const bool granted = free && log_.is_covered_by(request.last_index, request.last_term);
     if (request.pre) {
+        if (election_timer_.waits_for_disk()) {
+            return;  // Another election would undo the one that waits for the disks.
+        }
         messages_.push_back({.from = id(),
                              .to = message.from,
                              .term = granted ? message.term : term_,
@@ -240,11 +255,12 @@ void Raft::on(const Message& message, const VoteResponse& response) {
     const auto* candidate = std::get_if<Candidate>(&role_);
     const bool asked =
         response.pre && response.granted ? message.term == term_.next() : message.term == term_;
-    if (candidate == nullptr || candidate->pre != response.pre || !asked) {
+    if (candidate == nullptr || !(response.pre ? candidate->pre_votes : candidate->votes) ||
+        !asked) {
         ++counters_.unexpected;
         return;
     }
-    count_vote(message.from, response.granted);
+    count_vote(message.from, response);
 }
 
 void Raft::on(const Message& message, const TimeoutNow&) {

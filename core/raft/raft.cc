@@ -140,7 +140,10 @@ tl::expected<Index, ProposeError> Raft::propose(SharedBytes payload) {
     return propose(absl::MakeSpan(&payload, 1));
 }
 
-void Raft::on_append_done(std::uint64_t append_seq) { log_.on_append_done(append_seq); }
+void Raft::on_append_done(std::uint64_t append_seq) {
+    log_.on_append_done(append_seq);
+    election_timer_.on_append_done(append_seq);
+}
 
 // A follower that was too full to take entries says so as soon as it takes some again. To the
 // leader, that is the answer to a heartbeat.
@@ -167,7 +170,7 @@ bool Raft::takes_commands() const {
 bool Raft::has_hard_state() const {
     // A configuration that acts must not be forgotten: those it removed may be gone for good.
     const Index acting = configurations_.front().index;
-    return term_ != persisted_.term || vote_ != persisted_.vote ||
+    return term_ != persisted_.term || vote_ != persisted_.vote || election_timer_.wants_write() ||
            (persisted_.commit < acting && acting <= log_.durable());
 }
 
@@ -220,11 +223,17 @@ void Raft::fill_append(Ready& out) {
     if (out.must_append) {
         const HardState now{
             .term = term_, .vote = vote_, .commit = std::max(commit, persisted_.commit)};
-        if (now != persisted_) {
+        const bool votes =
+            vote_ && !leader() && (term_ != persisted_.term || vote_ != persisted_.vote);
+        const bool timed = votes || election_timer_.wants_write();
+        if (now != persisted_ || timed) {
             persisted_ = now;
             out.hard_state = now;
         }
         log_.fence();
+        if (timed) {
+            election_timer_.on_write(log_.last_fence(), votes);
+        }
     }
     if (new_entries && leads()) {
         const AppendResponse own{.index = log_.last()};
@@ -256,7 +265,8 @@ void Raft::commit_to(Index index) {
 
 SoftState Raft::soft_state() const {
     if (const auto* candidate = std::get_if<Candidate>(&role_)) {
-        return {.role = candidate->pre ? Role::kPreCandidate : Role::kCandidate, .leader = {}};
+        return {.role = candidate->pre_votes ? Role::kPreCandidate : Role::kCandidate,
+                .leader = {}};
     }
     return {.role = leads() ? Role::kLeader : Role::kFollower, .leader = leader()};
 }

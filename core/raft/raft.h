@@ -24,6 +24,7 @@
 #include <tl/expected.hpp>
 
 #include "core/base/random.h"
+#include "core/raft/election_timer.h"
 #include "core/raft/log.h"
 #include "core/raft/options.h"
 #include "core/raft/progress.h"
@@ -108,7 +109,9 @@ public:
 
     // Effect: asks voter `to` to take over as soon as it holds the whole log; until then, or for
     // one election timeout, proposals are refused. False if this node does not lead or `to` cannot.
-    bool transfer_leadership(NodeId to);
+    // While `to` takes entries, it gets `disk_ticks` more. Asking again does not prolong a
+    // transfer.
+    bool transfer_leadership(NodeId to, unsigned disk_ticks = 0);
 
     // The append of this sequence number, and so of all below, is fsynced.
     void on_append_done(std::uint64_t append_seq);
@@ -127,7 +130,7 @@ public:
     // has confirmed it again, and if it refuses it instead, it is refilled (INV-true-match).
     void report_restarted(NodeId peer);
 
-    // While held this node votes but does not stand: its disk stalls, or a snapshot is half here.
+    // While held this node votes but does not stand, as when a snapshot is half here.
     void hold_elections(bool held) { held_ = held; }
 
     // Effect: lowers Options::window to so many bytes, unless it is smaller.
@@ -169,9 +172,12 @@ private:
         NodeId leader;
     };
     struct Candidate {
-        bool pre = false;
-        bool transfer = false;
-        absl::InlinedVector<std::pair<NodeId, bool>, 8> votes;
+        using Votes = absl::InlinedVector<std::pair<NodeId, bool>, 8>;
+        // The node asks whether it could win the next term.
+        std::optional<Votes> pre_votes;
+        // The node stands in this term. It goes on counting while it asks about the next, because
+        // voters with slow disks answer late. One that has led or restarted since counts no more.
+        std::optional<Votes> votes;
     };
     struct Leader {
         void tick(Raft& raft);
@@ -192,6 +198,7 @@ private:
         unsigned heartbeat_elapsed = 0;
         unsigned quorum_elapsed = 0;
         unsigned transfer_elapsed = 0;
+        unsigned transfer_disk_ticks = 0;
         Index leave_at;  // Not 0: no longer a voter, steps down once this is committed.
     };
 
@@ -210,7 +217,7 @@ private:
     void become_follower(Term term, NodeId leader);
     void become_leader();
     void stand(bool pre, bool transfer);
-    void count_vote(NodeId voter, bool granted);
+    void count_vote(NodeId voter, VoteResponse vote);
     void tick_waiting();
     // False: the message ends here.
     bool meet_higher_term(const Message& message);
@@ -243,8 +250,8 @@ private:
     HardState persisted_;  // As last handed to the disk.
     SoftState shown_;      // As last handed out.
     std::variant<Follower, Candidate, Leader> role_;
-    unsigned election_elapsed_ = 0;
-    unsigned election_timeout_ = 0;
+    // Twice this write still fits into the shortest timeout, with time to spare.
+    ElectionTimer election_timer_{options_.election_ticks_min / 4};
     bool held_ = false;
     // The one in force, then at most one that is not committed yet (INV-one-change).
     std::vector<ConfigurationAt> configurations_;

@@ -149,14 +149,16 @@ void Raft::Leader::maybe_finish_transfer(Raft& raft, const Peer& peer) const {
     }
 }
 
-bool Raft::transfer_leadership(NodeId to) {
+bool Raft::transfer_leadership(NodeId to, unsigned disk_ticks) {
     auto* leader = std::get_if<Leader>(&role_);
     Peer* peer = find_peer(to);
     if (leader == nullptr || peer == nullptr || to == id() || !configuration().has_voter(to)) {
         return false;
     }
-    leader->transferee = to;
-    leader->transfer_elapsed = 0;
+    if (std::exchange(leader->transferee, to) != to) {
+        leader->transfer_elapsed = 0;
+        leader->transfer_disk_ticks = disk_ticks;
+    }
     replicate_due_ = true;
     leader->maybe_finish_transfer(*this, *peer);
     return true;

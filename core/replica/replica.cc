@@ -45,13 +45,14 @@ void Replica::campaign() {
 }
 
 void Replica::tick() {
-    const bool waits = appended_seq_ > durable_seq_ && durable_seq_ == ticked_seq_ && !installing_;
-    stalled_ticks_ = waits ? stalled_ticks_ + 1 : 0;
-    ticked_seq_ = durable_seq_;
+    if (log_watch_.tick(raft_.leads(),
+                        {appended_seq_, durable_seq_, raft_.log().last(), raft_.log().commit()})) {
+        hand_over();
+    }
     const bool has_work = leader() && raft_.log().applied() < raft_.log().last() && !installing_;
     apply_watch_.tick(raft_.log().commit(), applied_, has_work);
     const bool behind = raft_.log().commit().value() > applied_.value() + kStandBehindMax;
-    raft_.hold_elections(held_back_ || behind || log_stalls() || end_of(raft_) < owed_);
+    raft_.hold_elections(held_back_ || behind || end_of(raft_) < owed_);
     raft_.tick();
 }
 
@@ -283,7 +284,7 @@ bool Replica::hand_over() {
             match = peer.match;
         }
     }
-    return best && raft_.transfer_leadership(best);
+    return best && transfer_leadership(best);
 }
 
 std::optional<wal::Batch> Replica::compact(Index upto) {

@@ -24,6 +24,7 @@
 #include "core/raft/raft.h"
 #include "core/replica/apply_watch.h"
 #include "core/replica/entry_steps.h"
+#include "core/replica/log_watch.h"
 #include "core/replica/snapshot_transfer.h"
 #include "core/state/table/cost.h"
 #include "core/wal/types.h"
@@ -65,7 +66,6 @@ struct ReplicaOptions {
     std::size_t entry_commands_max = 1024;
     // Appends under way before further commands wait for the next entry.
     std::uint32_t appends_max = 1;
-    unsigned stalled_ticks = 100;
     SnapshotSenderOptions snapshots{};
     // Where the log ended that this node erased when the replica was moved away. What it
     // acknowledged then still binds it: it votes for no shorter log, not even for its own.
@@ -82,6 +82,7 @@ public:
 
     // Effect: stands for election at once (a group of one voter need not wait).
     void campaign();
+    // Effect: also hands over if this leader's disk holds the group back (log_watch.h).
     void tick();
     void step(raft::Message message);
 
@@ -140,17 +141,14 @@ public:
     void report_restarted(NodeId peer) { raft_.report_restarted(peer); }
     void narrow_window(std::size_t bytes_max) { raft_.narrow_window(bytes_max); }
     // While held this replica votes and does not stand for election. Nor does it while it has much
-    // to apply, as after a restart: it would be elected and serve nobody until that is done. Nor
-    // while its log stalls.
+    // to apply, as after a restart: it would be elected and serve nobody until that is done.
     void hold_elections(bool held) { held_back_ = held; }
     // Leads and does not serve, since it does not know the time. Who leads then had better hand
     // over: to a node with a better clock.
     [[nodiscard]] bool lacks_time() const {
         return raft_.takes_commands() && !serving_ && !time_known_;
     }
-    // The log has finished nothing for a second, with appends under way. Who leads then had better
-    // hand over: its followers' logs may be well.
-    [[nodiscard]] bool log_stalls() const { return stalled_ticks_ >= options_.stalled_ticks; }
+    [[nodiscard]] const LogWatch& log_watch() const { return log_watch_; }
     [[nodiscard]] const ReplicaOptions& options() const { return options_; }
     // For so long it has had a leader and entries to commit or apply, and has applied none.
     [[nodiscard]] unsigned stuck_ticks() const { return apply_watch_.stuck_ticks(); }
@@ -158,7 +156,9 @@ public:
     // Whether it lacks entries or applies them over a second late. As a leader it would serve
     // nobody for a while, and gateways close the clients of a silent set (INV-dead-gateway).
     [[nodiscard]] bool declines_transfer() const;
-    bool transfer_leadership(NodeId to) { return raft_.transfer_leadership(to); }
+    bool transfer_leadership(NodeId to) {
+        return raft_.transfer_leadership(to, log_watch_.transfer_ticks());
+    }
     // Effect: hands leadership to the voter that has most of the log; false: it does not lead, or
     // there is nobody to hand it to.
     bool hand_over();
@@ -244,8 +244,7 @@ private:
     Term serving_term_;
     bool held_back_ = false;
     bool time_known_ = true;
-    std::uint64_t ticked_seq_ = 0;  // durable_seq_ at the last tick
-    unsigned stalled_ticks_ = 0;
+    LogWatch log_watch_;
     ApplyWatch apply_watch_;
 };
 

@@ -162,6 +162,11 @@ void SetState::hand_out_outputs(Index index, std::string_view entry) {
         entry_bytes = 0;
     }
     outputs_.streams.clear();
+    if (outputs_.slow_readers != brake_.slow_readers) {
+        brake_.slow_readers = outputs_.slow_readers;
+        SetBrake same{brake_.shut};
+        perform(same);
+    }
 }
 
 void SetState::keep(Index index, std::size_t bytes,
@@ -335,7 +340,7 @@ void SetState::perform(ReadPeer& work) {
 }
 
 void SetState::perform(SetBrake& work) {
-    braked_ = work.shut;
+    brake_.shut = work.shut;
     for (const auto& [stream, route] : routes_) {
         tell_brake(stream, route);
     }
@@ -344,7 +349,8 @@ void SetState::perform(SetBrake& work) {
 void SetState::tell_brake(StreamId stream, const Route& route) {
     auto outputs = std::make_shared<StreamOutputs>();
     outputs->stream = stream;
-    outputs->brake = braked_ ? Brake::kShut : Brake::kOpen;
+    outputs->brake = brake_.shut ? Brake::kShut : Brake::kOpen;
+    outputs->slow_readers = brake_.slow_readers;
     sink_.on_news(group_, route, machine_->applied(), std::move(outputs));
 }
 
@@ -365,7 +371,7 @@ void SetState::perform(ReadRecords& work) {
 
 void SetState::perform(Serve& work) {
     serving_ = work.serving;
-    braked_ = false;
+    brake_.shut = false;
     reign_ = work.reign;
     routes_.clear();
     drop_unlogged();  // of those who were attached
@@ -405,7 +411,7 @@ void SetState::perform(OpenRoute& work) {
                opened.layout);
     }
     sink_.on_opened(group_, work.route, opened);
-    if (braked_) {
+    if (brake_.holds_any()) {
         tell_brake(work.stream, work.route);
     }
 }
@@ -434,7 +440,7 @@ void SetState::perform(AttachRoute& work) {
         }
     }
     sink_.on_news(group_, work.route, machine_->applied(), nullptr);
-    if (braked_) {
+    if (brake_.holds_any()) {
         tell_brake(work.stream, work.route);
     }
 }
@@ -512,9 +518,10 @@ void SetState::report() {
     news_.reign = reign_;
     news_.index = machine_->applied();
     news_.time = machine_->time();
+    news_.calendar = machine_->calendar();
     news_.next_timer = machine_->next_timer();
-    news_.has_work = machine_->has_work();
-    news_.has_quiet_work = machine_->has_quiet_work();
+    news_.work.any = machine_->has_work();
+    news_.work.quiet = machine_->has_quiet_work();
     news_.limits = machine_->limits();
     news_.disk_use = machine_->disk_use();
     news_.exchange.widths = machine_->take_width_changes(news_.exchange.accepted.has_value());
@@ -528,11 +535,11 @@ void SetState::report() {
     }
     outputs_.ready_peers.clear();
     news_.urgent =
-        serving_ && (braked_ || news_.has_work || !news_.leader.empty() || !news_.self_items.empty() ||
-                     !news_.ready.sinks.empty() || !news_.ready.peers.empty() ||
-                     !news_.exchange.unlogged_peers.empty() || !news_.exchange.peer_reads.empty() ||
-                     news_.exchange.accepted || !news_.changed_records.empty() ||
-                     !news_.exchange.widths.empty());
+        serving_ && (brake_.holds_any() || news_.work.any || !news_.leader.empty() ||
+                     !news_.self_items.empty() || !news_.ready.sinks.empty() ||
+                     !news_.ready.peers.empty() || !news_.exchange.unlogged_peers.empty() ||
+                     !news_.exchange.peer_reads.empty() || news_.exchange.accepted ||
+                     !news_.changed_records.empty() || !news_.exchange.widths.empty());
     news_.split = machine_->split();
     if (news_.split.stage != reported_split_.stage || news_.split.child != reported_split_.child) {
         store();  // who is told of a prepare may copy the table

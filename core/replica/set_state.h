@@ -61,9 +61,12 @@ struct Applied {
     std::uint64_t reign = 0;  // of the last Serve; self_items are of one reign
     Index index;
     SetMs time = 0;
+    Calendar calendar;
     SetMs next_timer = 0;  // 0: none
-    bool has_work = false;
-    bool has_quiet_work = false;  // Machine::has_quiet_work()
+    struct {
+        bool any = false;
+        bool quiet = false;  // Machine::has_quiet_work()
+    } work{};
     StateLimits limits;
     state::DiskBytes disk_use;
     struct {
@@ -339,7 +342,12 @@ private:
     bool touched_ = false;  // since the last report
     SetMs stored_at_ = 0;
     bool serving_ = false;
-    bool braked_ = false;
+    struct {
+        bool shut = false;
+        std::string slow_readers;
+
+        [[nodiscard]] bool holds_any() const { return shut || !slow_readers.empty(); }
+    } brake_;
     std::uint64_t reign_ = 0;
     std::map<StreamId, Route> routes_;  // in order: what is sent must not hang on chance
     std::deque<Kept> ring_;

@@ -45,12 +45,14 @@ std::string stamped(std::string out, const Stamp& stamp) {
     return out;
 }
 
-std::string begin_command(std::string_view id, const CommandRow& command) {
+std::string begin_command(std::string_view id, const CommandRow& command,
+                          const Calendar& calendar) {
     std::string out = concat(R"({"id":")", escaped(id), "\"");
     add_text("name", command.order.name, out);
     add_json("payload", command.order.payload, out);
     add_text("job", command.job, out);
-    append_all(out, R"(,"expires_ms":)", command.expires_at());
+    const SetMs expires_at = calendar.end_of(command.made_at, command.expires_at());
+    append_all(out, R"(,"expires_ms":)", calendar.date(expires_at));
     return out;
 }
 
@@ -120,18 +122,19 @@ Answer rejection(std::uint16_t status, std::string_view why, const Stamp& stamp,
     return {status, stamped(std::move(out), stamp)};
 }
 
-std::string request_json(std::string_view id, const CommandRow& command) {
-    return begin_command(id, command) + "}";
+std::string request_json(std::string_view id, const CommandRow& command, const Calendar& calendar) {
+    return begin_command(id, command, calendar) + "}";
 }
 
-std::string command_json(std::string_view device, std::string_view id, const CommandRow& command) {
-    std::string out = begin_command(id, command);
+std::string command_json(std::string_view device, std::string_view id, const CommandRow& command,
+                         const Calendar& calendar) {
+    std::string out = begin_command(id, command, calendar);
     add_text("device", device, out);
     add_text("state", name(command.state), out);
     add_json("result", command.result, out);
-    append_all(out, R"(,"created_ms":)", command.made_at);
+    append_all(out, R"(,"created_ms":)", calendar.date(command.made_at));
     if (is_outcome(command.state)) {
-        append_all(out, R"(,"ended_ms":)", command.ended_at);
+        append_all(out, R"(,"ended_ms":)", calendar.date(command.ended_at));
     }
     return out + "}";
 }

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/calendar.h"
 #include "core/shadow/model.h"
 
 namespace causeway::shadow {
@@ -34,9 +35,10 @@ struct Stamp {
                                const ShadowRow* shadow = nullptr);
 
 // The JSON of a command's request, as the device gets it.
-[[nodiscard]] std::string request_json(std::string_view id, const CommandRow& command);
+[[nodiscard]] std::string request_json(std::string_view id, const CommandRow& command,
+                                       const Calendar& calendar = {});
 [[nodiscard]] std::string command_json(std::string_view device, std::string_view id,
-                                       const CommandRow& command);
+                                       const CommandRow& command, const Calendar& calendar = {});
 // Whether a text that command_json() has made is that of a command with an outcome.
 [[nodiscard]] bool tells_outcome(std::string_view command);
 struct JobForm {

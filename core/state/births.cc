@@ -59,13 +59,13 @@ keyed::Change observe_birth(const Context& context, std::string_view row, keyed:
                             keyed::Totals& totals) {
     birth.budget.keys_max = birth.budget.bytes_max = kNoLimit;
     keyed::Totals after = totals;
-    keyed::Change change = keyed::observe(row, birth, context.now(), after);
+    keyed::Change change = keyed::observe(row, birth, context.now(), after, context.calendar());
     if (has_room_for_birth(context, birth.holder, totals, after)) {
         totals = after;
         return change;
     }
     birth.budget.keys_max = birth.budget.bytes_max = 0;
-    return keyed::observe(row, birth, context.now(), totals);
+    return keyed::observe(row, birth, context.now(), totals, context.calendar());
 }
 
 void enter_birth(Context& context, std::string_view row_key, Change bytes,

@@ -93,12 +93,13 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
         context_.lose(Loss::kUnreadable, std::to_string(from.value()));
         return;
     }
-    if (item.expires_at != 0 && item.expires_at <= context_.now()) {
+    if (context_.has_expired(context_.calendar().time_of(item.expires_at))) {
         ++counters.peer.expired;
+        context_.note_expiry(Expiry::kMessage, item.topic, item.qos == 0 ? 0 : 1);
         steps::note(context_, item.body, steps::Kind::kExpired, {}, "on the way between two sets");
         // Even one that is over replaces the retained message before it.
         if (item.served.groups && item.retain && context_.layout.owns(item.topic)) {
-            publisher_.peer_publish(outgoing_of(item), true);
+            publisher_.peer_publish(outgoing_of(item, context_.calendar(), context_.now()), true);
         }
         return;
     }
@@ -126,7 +127,7 @@ bool Exchange::is_for_other_half(const PeerItem& item) const {
 }
 
 void Exchange::perform(GroupId from, const PeerItem& item) {
-    Outgoing message = outgoing_of(item);
+    Outgoing message = outgoing_of(item, context_.calendar(), context_.now());
     message.will = item.will && context_.since(kLevelOfOneBroker);
     switch (item.kind) {
         case PeerItemKind::kMessage:

@@ -42,7 +42,7 @@ void HandBack::take(GroupId partner, std::string_view bytes) {
     ByteReader in(covered.command);
     CommandHeader header;
     decode_header(in, header);
-    context_.held_since = covered.at;
+    context_.held_since = context_.calendar().past_time_of(covered.at, context_.now());
     if (Publish publish; header.kind == CommandKind::kPublish && decode(in, publish)) {
         take_publish(partner, publish, late);
     } else if (header.kind == CommandKind::kQueue) {
@@ -127,7 +127,8 @@ void HandBack::judge(bool late) {
 std::string HandBack::marked(std::string_view body) const {
     const BodyView parts = parse_body(body);
     std::string properties(parts.properties);
-    append_user_property(kLateProperty, std::to_string(context_.held_since), properties);
+    const DateMs held_on = context_.calendar().date(context_.held_since);
+    append_user_property(kLateProperty, std::to_string(held_on), properties);
     std::string out(body.substr(0, body.size() - unmarked(body).size()));
     append_body(properties, parts.payload, out);
     return out;

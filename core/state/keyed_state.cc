@@ -13,6 +13,7 @@
 namespace causeway::state {
 namespace {
 
+constexpr SetMs kDatesDifferMs = 30'000;  // The dates of two sets differ by less.
 constexpr std::uint32_t kKeyedStep = 256;
 // Of what waits for the rules. Timers stop far below the bound of events, so they crowd none out.
 // Publishes are refused at the second bound. Older levels drop the rest at twice that.
@@ -102,6 +103,10 @@ void KeyedState::take_from_peer(std::string_view observation, bool from_event) {
         return;
     }
     observation_.from_event = from_event;
+    // It was made before the clock was put back, or in a set that was put forward first.
+    if (context_.since(kLevelOfTwoTimes) && observation_.at > context_.date() + kDatesDifferMs) {
+        observation_.at = context_.date();
+    }
     const KeptKeyRow before = find(*rule, observation_.key);
     if (is_birth(observation_) && context_.since(kLevelOfOwners)) {
         keep(*rule, observation_.key, before,
@@ -109,7 +114,8 @@ void KeyedState::take_from_peer(std::string_view observation, bool from_event) {
         return;
     }
     keep(*rule, observation_.key, before,
-         keyed::observe(before.row, observation_, context_.now(), rule->totals));
+         keyed::observe(before.row, observation_, context_.now(), rule->totals,
+                        context_.calendar()));
 }
 
 KeptRuleRow* KeyedState::open(const keyed::Name& name) {
@@ -262,7 +268,8 @@ void KeyedState::fire(const DueRows::Row& timer) {
     }
     KeptKeyRow before = find(kept, key);
     before.timer_at = 0;
-    keyed::Change change = keyed::advance(before.row, kept.name, key, context_.now(), kept.totals);
+    keyed::Change change = keyed::advance(before.row, kept.name, key, context_.now(), kept.totals,
+                                          context_.calendar());
     if (CAUSEWAY_BUG(kTimerNotSetAgain) && !change.row.empty()) {
         change.due += 3'600'000;
     }
@@ -362,7 +369,8 @@ keyed::View KeyedState::read(const keyed::Query& query) const {
             view.keys.size() >= std::min(query.max, kRecordScanMax) || bytes >= kRecordScanBytes;
         if (KeptKeyRow row;
             !view.more && !context_.is_ghost(key.substr(all.size())) && decode(value, row)) {
-            view.keys.push_back({std::string(key.substr(all.size())), std::string(row.row)});
+            view.keys.push_back({std::string(key.substr(all.size())),
+                                 keyed::with_dates(row.row, context_.calendar())});
             bytes += key.size() + value.size();
         }
         return !view.more;

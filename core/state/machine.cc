@@ -7,6 +7,7 @@
 #include "core/message/command_parts.h"
 #include "core/state/campus_follower.h"
 #include "core/state/machine_parts.h"
+#include "core/state/set_clock.h"
 #include "core/state/table/item.h"
 #include "core/state/table/outboxes.h"
 #include "core/state/table/tables.h"
@@ -99,6 +100,7 @@ void Machine::Parts::apply(const SharedBytes& entry, Outputs& out) {
             shadows.end_entry();
             stream_service.end_entry();
             sessions.sharing.end_entry();
+            sessions.overflow.end_entry();
             shortages.end_entry();
         } while (splitting.end_entry(applied));
         spreading.end_entry();
@@ -208,6 +210,9 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
             result.code = with<StateLimits>(
                 in, [&](const StateLimits& limits) { return set_limits(limits); });
             break;
+        case CommandKind::kClock:
+            result.code = set_clock(context, sessions.life, stream_service, header, in);
+            break;
         case CommandKind::kRecordPut:
         case CommandKind::kRecordDelete:
         case CommandKind::kForget:
@@ -252,7 +257,8 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
 ResultCode Machine::Parts::set_limits(const StateLimits& limits) {
     const bool risen = context.since(kLevelOfQueues);
     const bool one_broker = context.since(kLevelOfOneBroker);
-    context.meta.limits = limits;
+    const std::uint32_t level_before = std::exchange(context.meta.limits, limits).level;
+    stream_service.follow_limits(level_before);
     if (!context.since(kLevelOfOwners) || context.meta.first_owned_epoch == 0) {
         context.meta.first_owned_epoch = context.since(kLevelOfOwners) ? context.meta.next_epoch : 0;
     }
@@ -265,6 +271,7 @@ ResultCode Machine::Parts::set_limits(const StateLimits& limits) {
     if (risen || context.since(kLevelOfQueues)) {
         queue_service.rise();
     }
+    sessions.absences.follow_level();
     return ResultCode::kOk;
 }
 
@@ -290,7 +297,8 @@ ResultCode Machine::Parts::perform_session(const CommandHeader& header, ByteRead
             return with<Subscribe>(
                 in, [&](const Subscribe& c) { return subscribe(c, header, detail); });
         case CommandKind::kNextPage:
-            return with<NextPage>(in, [&](const NextPage& c) { return next_page(c, stream); });
+        case CommandKind::kReread:
+            return perform_pacing(header, in, detail);
         case CommandKind::kBarrier:
             return with<Barrier>(
                 in, [&](const Barrier& c) { return sessions.late_answers.barrier(c, header); });
@@ -344,19 +352,6 @@ ResultCode Machine::Parts::subscribe(const Subscribe& command, const CommandHead
         left -= std::min(left, work_slice(work.front(), left));
     }
     return code;
-}
-
-ResultCode Machine::Parts::next_page(const NextPage& command, StreamId stream) {
-    if (!context.since(kLevelOfOneBroker)) {
-        return ResultCode::kInvalid;
-    }
-    Session* session = sessions.table.owner(command.epoch, stream);
-    if (session == nullptr) {
-        return ResultCode::kStale;
-    }
-    replays.turn_page(*session);
-    sessions.sharing.attached(*session);
-    return ResultCode::kOk;
 }
 
 ResultCode Machine::Parts::perform_queue(const CommandHeader& header, ByteReader& in,
@@ -441,33 +436,6 @@ ResultCode Machine::Parts::perform_peer(const CommandHeader& header, ByteReader&
                 in, [&](const PeerAcked& c) { return exchange.acknowledged(c, detail); });
         default:
             return ResultCode::kInvalid;
-    }
-}
-
-ResultCode Machine::Parts::hello(const Hello& command, std::string& detail) {
-    std::vector<StreamId> died;
-    const StreamId next = context.meta.next_stream;
-    const Stream& stream = streams.hello(command, died);
-    ByteWriter(detail).varint(stream.id);
-    if (stream.id == next) {
-        context.out->opened.push_back(LiveStream{stream.id, stream.node, stream.boot, stream.loop});
-    }
-    for (const StreamId id : died) {
-        gateway_down(id);
-    }
-    return ResultCode::kOk;
-}
-
-// INV-dead-gateway: from now on the stream's sessions count as detached; the work list gets them
-// one by one.
-void Machine::Parts::gateway_down(StreamId stream) {
-    context.out->stream(stream).dead = true;
-    context.out->closed.push_back(stream);
-    WorkItem detach;
-    detach.kind = WorkItem::Kind::kDetach;
-    detach.id = context.since(kLevelOfStorms) ? 0 : stream;
-    if (detach.id != 0 || !work.detaches_all()) {
-        work.add(std::move(detach));
     }
 }
 

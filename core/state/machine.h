@@ -127,6 +127,7 @@ public:
 
     [[nodiscard]] Index applied() const;
     [[nodiscard]] SetMs time() const;
+    [[nodiscard]] const Calendar& calendar() const;
     [[nodiscard]] const StateLimits& limits() const;
     [[nodiscard]] SplitStatus split() const;
     [[nodiscard]] CoverStatus covers() const;

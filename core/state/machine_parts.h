@@ -72,9 +72,10 @@ struct Machine::Parts {
     StreamService stream_service{context, peers};
     Covering covering{context, peers};
     ShadowService shadows{context, {items, queues, peers, retained, sessions}};
-    Shortages shortages{context,
-                        {peers, queues, stream_service, sessions.table, sessions.store,
-                         sessions.users, sessions.groups, sessions.fanout, retained}};
+    Shortages shortages{
+        context,
+        {peers, queues, stream_service, sessions.table, sessions.store, sessions.overflow,
+         sessions.users, sessions.groups, sessions.fanout, retained}};
     Publisher publisher;
     Spreading spreading{context, {streams, peers, queues, sessions, refusals, stream_service}};
     HandBack hand_back{context,
@@ -109,7 +110,6 @@ struct Machine::Parts {
     ResultCode open(const Open& command, const CommandHeader& header, std::string& detail);
     ResultCode subscribe(const Subscribe& command, const CommandHeader& header,
                          std::string& detail);
-    ResultCode next_page(const NextPage& command, StreamId stream);
     ResultCode perform_queue(const CommandHeader& header, ByteReader& in, std::string& detail);
     ResultCode perform_by_key(const CommandHeader& header, ByteReader& in, std::string& detail);
     ResultCode perform_peer(const CommandHeader& header, ByteReader& in, std::string& detail);
@@ -123,6 +123,8 @@ struct Machine::Parts {
     std::uint32_t work_slice(WorkItem item, std::uint32_t budget);
     void expire(const Timer& timer, std::uint32_t budget);
     void step(bool quiet);
+    // machine_pacing.cc
+    ResultCode perform_pacing(const CommandHeader& header, ByteReader& in, std::string& detail);
     // machine_campus.cc
     void take_over(const CampusOrder& promotion);
     bool load_grace();

@@ -31,6 +31,7 @@ SetFigures set_figures(const Context& context, const Peers& peers) {
 Kv::Batch Machine::batch() const { return parts_->context.kv.batch(); }
 Index Machine::applied() const { return parts_->applied; }
 SetMs Machine::time() const { return parts_->context.now(); }
+const Calendar& Machine::calendar() const { return parts_->context.calendar(); }
 const StateLimits& Machine::limits() const { return parts_->context.meta.limits; }
 SplitStatus Machine::split() const { return parts_->splitting.status(); }
 CoverStatus Machine::covers() const { return parts_->covering.status(); }
@@ -41,9 +42,9 @@ const SetLayout* Machine::layout() const { return parts_->context.layout.held();
 SetMs Machine::next_timer() const {
     const Parts& p = *parts_;
     SetMs first = p.context.timers.empty() ? 0 : p.context.timers.begin()->at;
-    for (const SetMs at :
-         {p.stream_service.next_timer(), p.queue_service.next_timer(), p.keys.next_timer(),
-          p.shadows.next_timer(), p.splitting.next_timer(), p.context.grace.until}) {
+    for (const SetMs at : {p.stream_service.next_timer(), p.queue_service.next_timer(),
+                           p.keys.next_timer(), p.shadows.next_timer(), p.splitting.next_timer(),
+                           p.context.grace.until, p.sessions.overflow.next_timer()}) {
         first = earlier(first, at);
     }
     return p.splitting.mirrors() ? 0 : first;
@@ -61,7 +62,8 @@ bool Machine::has_quiet_work() const {
     return !p.splitting.mirrors() &&
            (p.work.has_quiet() || p.queue_service.has_work() || p.keys.has_work() ||
             (of_streams != 0 && of_streams <= time()) || p.splitting.has_work() ||
-            p.split_observer.has_work() || p.spreading.has_work());
+            p.split_observer.has_work() || p.spreading.has_work() ||
+            p.sessions.overflow.has_work());
 }
 
 std::optional<std::uint64_t> Machine::stream_position(StreamId id) const {
@@ -198,11 +200,15 @@ Memory& Memory::operator+=(const Memory& other) {
 
 void Machine::survey_queues(QueueSurvey& survey) const {
     if (survey.after.empty()) {
-        survey_inboxes(parts_->context, parts_->sessions.table, parts_->sessions.store, survey);
+        const SessionParts& sessions = parts_->sessions;
+        survey_inboxes(parts_->context, sessions.table, sessions.store, sessions.overflow, survey);
         if (!survey.after_client.empty()) {
             return;
         }
-        survey.sets[survey.set] = set_figures(parts_->context, parts_->peers);
+        SetFigures& figures = survey.sets[survey.set] = set_figures(parts_->context, parts_->peers);
+        figures.now = std::max(survey.now, time());
+        figures.expiries = parts_->context.meta.expiries;
+        figures.abandoned = parts_->sessions.absences.survey(figures.now);
         parts_->shadows.survey(survey.stopped_jobs);
         for (const QueueStatus& outbox : parts_->queues.status(QueueKind::kOutbox)) {
             std::uint64_t& full = survey.outboxes_full_percent[outbox.name];
@@ -222,6 +228,7 @@ DiskBytes Machine::disk_use() const {
     used.queues = parts_->context.ledger.entered(Budget::kQueueBytes);
     used.parked = parts_->queue_service.parked_bytes();
     used.streams = parts_->stream_service.totals().records.bytes;
+    used.spare = parts_->stream_service.spare_bytes();
     for (const auto& [set, peer] : parts_->peers.all()) {
         used.covers += peer.cover.bytes;
         used.ways += peer.own_bytes();

@@ -47,7 +47,7 @@ Item Publisher::item_of(const RouteOutput& output, const Origin& origin) {
 
 streaming::MqttRecord Publisher::record_of(const RouteOutput& output, const Origin& origin) const {
     return {output.key, origin.topic, origin.client_id,
-            output.kind == RouteKind::kCapture ? origin.body : output.body, context_.now()};
+            output.kind == RouteKind::kCapture ? origin.body : output.body, context_.date()};
 }
 
 std::string Publisher::shortage_for(const Publish& command) const {
@@ -311,7 +311,9 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     }
     const SetMs expires_at =
         command.expiry_s == 0 ? 0 : context_.now() + std::uint64_t{command.expiry_s} * 1000;
-    const SetMs first_at = context_.since(kLevelOfReplays) ? command.first_at : 0;
+    const SetMs first_at = context_.since(kLevelOfReplays)
+                               ? context_.calendar().past_time_of(command.first_at, context_.now())
+                               : 0;
     const Origin origin{command.topic, command.client_id, expires_at, true, command.body, first_at, command.holder};
     const bool ours = known.owns_topic ? *known.owns_topic : context_.layout.owns(command.topic);
     known.owns_topic = ours;
@@ -413,7 +415,7 @@ ResultCode Publisher::publish_covered(const Publish& command, const Origin& orig
 void Publisher::publish_held(const Publish& command) {
     Outgoing message = qos0_message_of(command, context_.held_since);
     message.qos = command.qos;
-    const bool expired = message.expires_at != 0 && message.expires_at <= context_.now();
+    const bool expired = context_.has_expired(message.expires_at);
     const bool ours = !command.at_home || context_.layout.owns(command.topic);
     // Other homes have gone on publishing, and what they have retained since then stays.
     message.replayed = command.at_home && message.retain;
@@ -429,6 +431,7 @@ void Publisher::publish_held(const Publish& command) {
     if (expired) {
         --context_.counters().peer.done;
         ++context_.counters().peer.expired;
+        context_.note_expiry(Expiry::kMessage, command.topic);
         steps::note(context_, command.body, steps::Kind::kExpired, {}, "while its set was away");
     } else if (!deliver(message, !ours) && command.outputs.empty()) {
         steps::unwanted(context_, message.body);

@@ -137,7 +137,8 @@ private:
             set.parts.applied = set.machine.applied().next();
             set.parts.skip_numbers(count);
             if (leaps_until) {
-                set.parts.stream_service.plan_leaps({set.found_meta.time, *leaps_until});
+                set.parts.stream_service.plan_leaps(
+                    {set.found_meta.time, *leaps_until - set.found_meta.calendar.offset()});
             } else {
                 set.parts.stream_service.skip_offsets(count);
             }
@@ -224,6 +225,11 @@ private:
         }
         for (Set& set : sets_) {
             set.parts.stream_service.catch_up(first);
+            for (const Set& other : sets_) {
+                if (other.id != set.id) {
+                    set.parts.stream_service.learn_readers(other.id, other.parts.stream_service);
+                }
+            }
         }
     }
 

@@ -148,12 +148,15 @@ ResultCode Records::note_seen(const DevicesSeen& command) {
             continue;
         }
         const std::uint64_t at_s =
-            (context_.now() - std::min(context_.now(), device.age_ms)) / 1000;
+            (context_.date() - std::min(context_.date(), device.age_ms)) / 1000;
         const std::string key = key_of(Table::kLastSeen, device.key);
         // A row proves that the record is there, which then need not be read.
         LastSeenRow seen;
         const bool exists = get_row(context_.kv, key, seen) || find(device.key).revision != 0;
-        if (exists && at_s > seen.at_s) {
+        // A date that lies ahead is that of a clock which was put back since.
+        const bool lies_ahead =
+            context_.since(kLevelOfTwoTimes) && seen.at_s > context_.date() / 1000;
+        if (exists && (at_s > seen.at_s || lies_ahead)) {
             put_row(context_.kv, key, LastSeenRow{at_s});
         }
     }

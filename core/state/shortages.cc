@@ -8,6 +8,7 @@
 #include "core/base/flat_writer.h"
 #include "core/keyed/model.h"
 #include "core/message/body.h"
+#include "core/message/readers.h"
 #include "core/queue/parking.h"
 #include "core/state/needs.h"
 #include "core/state/table/tables.h"
@@ -19,17 +20,10 @@ namespace {
 constexpr std::size_t kFullTargetsMax = 256;
 constexpr std::size_t kFullInboxesMax = 64;
 constexpr std::size_t kFullInboxFilterBytesMax = 16U << 10;
+// Gateways are told of no further slow reader once their list has so many bytes.
+constexpr std::size_t kSlowReadersBytesMax = 32U << 10;
 // After so many of its members, a whole owner is named if it is beyond its share or quota too.
 constexpr std::ptrdiff_t kFullMembersMax = 16;
-
-bool would_receive(const FullInbox& inbox, std::string_view topic) {
-    for (ByteReader in(inbox.filters); !in.at_end() && !in.failed();) {
-        if (topic_matches(in.string(), topic)) {
-            return read_filter_passes(inbox.readable, topic, 1);
-        }
-    }
-    return false;
-}
 
 // Another member is connected, and so takes what would go to this one.
 bool has_stand_in(const Group* group, const Session& session) {
@@ -169,8 +163,28 @@ void Shortages::review_inboxes() {
             inboxes.push_back(describe(*session));
         }
     }
+    if (uses_.overflow.exceeds(row_.own.inboxes.empty() ? 16 : 32)) {
+        for (const Session* session : uses_.overflow.beyond_share()) {
+            if (inboxes.size() < kFullInboxesMax && !session->connection.refuses_when_full &&
+                !context_.is_ghost(session->client_id)) {
+                inboxes.push_back(describe(*session));
+            }
+        }
+        std::ranges::sort(inboxes, {}, &FullInbox::session);
+    }
     changed_ = changed_ || inboxes != row_.own.inboxes;
     row_.own.inboxes = std::move(inboxes);
+}
+
+void Shortages::name_slow_readers() {
+    std::string& list = context_.out->slow_readers;
+    list.clear();
+    for (const Session* session : uses_.overflow.slow_readers()) {
+        if (list.size() < kSlowReadersBytesMax && !context_.is_ghost(session->client_id)) {
+            const FullInbox inbox = describe(*session);
+            append_reader(inbox.filters, inbox.readable, list);
+        }
+    }
 }
 
 // Only other sets need to be told, since this one asks the ledger.
@@ -235,9 +249,12 @@ void Shortages::end_entry() {
     if (!own.shares.empty() || !context_.pushes.filled_shares.empty()) {
         review_shares();
     }
-    if (!own.inboxes.empty() || !context_.pushes.filled_inboxes.empty()) {
+    if (!own.inboxes.empty() || !context_.pushes.filled_inboxes.empty() ||
+        uses_.overflow.exceeds(16)) {
         review_inboxes();
     }
+    set_flag(own.backlogs, uses_.overflow.exceeds(own.backlogs ? 10 : 8));
+    name_slow_readers();
     const auto is_over = [this](const FullTarget& one) { return has_room(one.kind, one.name); };
     changed_ = std::erase_if(own.targets, is_over) != 0 || changed_;
     const std::vector<GroupId>& others = context_.layout.others();
@@ -276,10 +293,11 @@ std::string Shortages::lack(const Outgoing& message, bool at_home) const {
     }
     const auto refuses = [&](const Shortage& shortage) {
         return std::ranges::any_of(shortage.inboxes, [&](const FullInbox& inbox) {
-            return message.qos != 0 && would_receive(inbox, message.topic);
+            return message.qos != 0 && would_receive(inbox.filters, inbox.readable, message.topic);
         });
     };
     const bool full = refuses(row_.own) ||
+                      (message.qos != 0 && uses_.fanout.meets_full_inboxes(message.topic)) ||
                       std::ranges::any_of(row_.heard, refuses, &ShortageRow::Heard::shortage);
     return full ? "the inbox of a subscriber" : "";
 }

@@ -10,6 +10,7 @@
 #include "core/state/partition/service.h"
 #include "core/state/session/fanout.h"
 #include "core/state/session/inbox_store.h"
+#include "core/state/session/overflow.h"
 #include "core/state/session/retained.h"
 #include "core/state/session/session_table.h"
 #include "core/state/session/users.h"
@@ -28,6 +29,7 @@ public:
         const StreamService& streams;
         SessionTable& table;
         const InboxStore& inboxes;
+        const Overflow& overflow;
         const Users& users;
         Groups& groups;
         Fanout& fanout;
@@ -63,6 +65,7 @@ private:
     [[nodiscard]] bool has_room(RouteKind kind, std::string_view name) const;
     [[nodiscard]] FullInbox describe(const Session& session) const;
     void review_inboxes();
+    void name_slow_readers();
     void review_shares();
     void review_reserves();
     void store();

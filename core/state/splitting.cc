@@ -180,6 +180,7 @@ void Splitting::count_anew() {
     }
     context_.counters() = counters;
     context_.meta.losses = {};
+    context_.meta.expiries = {};
 }
 
 // A message for a shared subscription goes to one set only, so no ghost can stand in here. Each

@@ -6,6 +6,7 @@
 #include "core/message/body.h"
 #include "core/message/records.h"
 #include "core/message/topic.h"
+#include "core/state/session/users.h"
 #include "core/state/steering.h"
 #include "core/state/table/rows.h"
 
@@ -40,14 +41,15 @@ private:
     std::size_t looked_at_bytes_ = 0;
 };
 
-steer::MessageView shown_message(const ItemMessage& message, std::uint8_t qos, bool retain,
+steer::MessageView shown_message(const Calendar& calendar, const ItemMessage& message,
+                                 std::uint8_t qos, bool retain,
                                  std::size_t payload_max = steer::kPreviewBytes) {
     const std::string_view payload = parse_body(message.body).payload;
     return {.topic = std::string(message.topic),
             .publisher = std::string(message.client_id),
             .payload = std::string(payload.substr(0, payload_max)),
             .payload_bytes = payload.size(),
-            .expires_at = message.expires_at,
+            .expires_at = calendar.date(calendar.end_of(message.expires_at)),
             .qos = qos,
             .retain = retain};
 }
@@ -114,8 +116,8 @@ steer::SessionView Steering::summary(const Session& session) const {
         .client_id = session.client_id,
         .id = session.id,
         .connected = session.connection.attached && streams_.alive(session.stream),
-        .expiry_s = session.expiry_s,
-        .expires_at = session.expires_at,
+        .expiry_s = expiry_of(context_, session),
+        .expires_at = context_.calendar().date(end_of(context_, session)),
         .receive_maximum = session.connection.receive_maximum,
         .subscription_count = session.subscriptions.size(),
         .incoming = session.incoming.size()};
@@ -133,9 +135,10 @@ steer::SessionView Steering::whole(const Session& session, std::uint32_t message
     steer::SessionView view = summary(session);
     show_subscriptions(session, {}, view);
     if (const Will* will = session.will.get()) {
-        view.will = shown_message({will->topic, {}, will->body, 0}, will->qos, will->retain);
+        view.will = shown_message(context_.calendar(), {will->topic, {}, will->body, 0}, will->qos,
+                                  will->retain);
         view.will_delay_s = will->delay_s;
-        view.will_at = session.will_at;
+        view.will_at = context_.calendar().date(session.will_at);
     }
     if (view.inbox_messages == 0) {
         return view;
@@ -148,7 +151,8 @@ steer::SessionView Steering::whole(const Session& session, std::uint32_t message
         if (decode(record, item) && !item.received) {
             items_.message_of(item, body, message);
         }
-        auto& shown = view.inbox.emplace_back(shown_message(message, item.qos, item.retain));
+        auto& shown = view.inbox.emplace_back(
+            shown_message(context_.calendar(), message, item.qos, item.retain));
         shown.n = n;
         shown.in_flight =
             item.received || (n <= session.inbox->cursor && view.inbox.size() <= view.in_flight);
@@ -236,8 +240,9 @@ steer::View Steering::list_retained(const steer::Query& query) const {
         budget.look(topic.size() + record.size());
         RetainedRow row;
         if ((query.text.empty() || topic_matches(query.text, topic)) && !context_.is_ghost(topic) &&
-            decode(record, row) && (row.expires_at == 0 || row.expires_at > context_.now())) {
-            view.retained.push_back(shown_message({topic, row.client_id, row.body, row.expires_at},
+            decode(record, row) && !context_.has_expired(row.expires_at)) {
+            view.retained.push_back(shown_message(context_.calendar(),
+                                                  {topic, row.client_id, row.body, row.expires_at},
                                                   row.qos, true, payload_max));
             budget.show(topic.size() + row.client_id.size());
         }

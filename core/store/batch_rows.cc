@@ -105,7 +105,8 @@ bool Store::read_rows(GroupId group, std::span<const std::string> keys, std::str
         return true;
     }
     const SegmentFiles::Pin pin(impl_->segments);
-    const std::string prefix = table_prefix(group, impl_->number({}, generation_key(group)));
+    const Generations::Use table(*impl_, group, Generations::Use::Of::kTable);
+    const std::string& prefix = table.prefix();
     const std::string last = prefix + keys.back() + '\0';
     const rocksdb::Slice upper(last);
     rocksdb::ReadOptions how;

@@ -28,7 +28,7 @@ bool grows_with_a_backlog(Table table) {
     return table == Table::kBlock || table == Table::kDueList || table == Table::kMarks ||
            table == Table::kAttempts || table == Table::kKey || table == Table::kSharedBody ||
            table == Table::kBodyUsers || table == Table::kPrepared || table == Table::kBatch ||
-           table == Table::kBatchIndex || table == Table::kItem;
+           table == Table::kBatchIndex || table == Table::kItem || table == Table::kBody;
 }
 
 // The start of a key that the rows of its list share. Empty: no list that grows only at its end.
@@ -39,7 +39,7 @@ std::string_view list_of(std::string_view key) {
         return {};
     }
     if (table == Table::kBlock || table == Table::kSharedBody || table == Table::kBatch ||
-        table == Table::kBatchIndex || table == Table::kItem) {
+        table == Table::kBatchIndex || table == Table::kItem || table == Table::kBody) {
         return key.substr(0, key.size() - kNumberBytes);
     }
     return table == Table::kDueList ? key.substr(0, key.size() - row.size() + 1 + 2 * kNumberBytes)

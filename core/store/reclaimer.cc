@@ -25,11 +25,34 @@ Reclaimer::~Reclaimer() {
 
 void Reclaimer::note_erased() { erased_ = true; }
 
-// What a snapshot still sees would only be copied.
-bool Reclaimer::must_wait() const {
-    std::uint64_t snapshots = 0;
-    impl_.db->GetIntProperty(rocksdb::DB::Properties::kNumSnapshots, &snapshots);
-    return snapshots != 0 || closing_ || impl_.stopping || impl_.space.lacking;
+void Reclaimer::note_unused_generation() {
+    {
+        const std::lock_guard lock(mutex_);
+        erased_ = true;
+        unused_ = true;
+    }
+    wake_.notify_one();
+}
+
+// After a compaction that found no space, RocksDB waits for as much as that one wanted. That may
+// never come unless this thread goes on.
+bool Reclaimer::must_wait() const { return closing_ || impl_.stopping || impl_.space.commits_wait; }
+
+void Reclaimer::free_generations() {
+    using Steady = std::chrono::steady_clock;
+    constexpr int kPausePerTry = 20;  // A try that fails may have filled the disk for a moment.
+    const bool unused = unused_.exchange(false);
+    const auto began = Steady::now();
+    if (unused || (free_at_ && *free_at_ <= began)) {
+        const bool freed = impl_.generations.free_unused();
+        const auto now = Steady::now();
+        free_at_ = freed ? std::nullopt : std::optional(now + (now - began) * kPausePerTry);
+    }
+    // The batches of one set may be less than half of each segment.
+    if (unused && !must_wait() && impl_.segments.free_disk_bytes() < impl_.segments.total_bytes()) {
+        const std::lock_guard lock(impl_.sweep_mutex);
+        empty_segments(impl_, find_wasted_segments(impl_, Sweep::kThorough));
+    }
 }
 
 void Reclaimer::run() {
@@ -44,10 +67,11 @@ void Reclaimer::run() {
     bool unfinished = true;
     while (true) {
         if (std::unique_lock lock(mutex_);
-            wake_.wait_for(lock, pause, [this] { return closing_.load(); })) {
+            wake_.wait_for(lock, pause, [this] { return closing_ || unused_; }) && closing_) {
             return;
         }
         pause = interval;
+        free_generations();
         sweep_segments();
         if (erased_.exchange(false)) {
             erased_seq = impl_.db->GetLatestSequenceNumber();
@@ -58,9 +82,10 @@ void Reclaimer::run() {
         }
         seen_seq = flushed_seq;
         const auto began = Steady::now();
+        const bool pinned = impl_.has_snapshots();
         const auto keys = find_waste();
         pause = std::max(interval, (Steady::now() - began) * kPausePerLook);
-        unfinished = !keys || !keys->empty();
+        unfinished = !keys || !keys->empty() || pinned || impl_.has_snapshots();
         for (std::size_t i = 0; keys && i < keys->size() && !must_wait(); ++i) {
             if (!compact((*keys)[i])) {
                 pause = interval * kIntervalsAfterFailure;
@@ -102,7 +127,8 @@ std::optional<std::vector<std::string>> Reclaimer::find_waste() {
     for (const auto& [name, file] : files) {
         RowSample erased = sample_of(*file);
         std::erase_if(erased.keys, [&](const std::string& key) {
-            return closing_ || !impl_.db->Get(flushed, key, &value).IsNotFound();
+            return closing_ || !impl_.db->Get(flushed, key, &value).IsNotFound() ||
+                   impl_.generations.is_in_a_snapshot(key);
         });
         // RocksDB counts 8 bytes of its own with each key.
         const std::uint64_t all = file->raw_key_size + file->raw_value_size - 8 * file->num_entries;

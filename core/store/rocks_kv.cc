@@ -20,6 +20,12 @@ bool holds_batches(std::string_view from, std::string_view to) {
     return from.substr(0, 1) <= table && table < to;
 }
 
+// Each may be small, but together they may have filled the disk.
+bool is_of_an_inbox(std::string_view key) {
+    return key.starts_with(static_cast<char>(state::Table::kItem)) ||
+           key.starts_with(static_cast<char>(state::Table::kBody));
+}
+
 class RocksKv final : public state::Kv {
 public:
     RocksKv(Store::Impl& impl, GroupId group)
@@ -72,6 +78,7 @@ public:
 
     void erase(std::string_view key) override {
         ++erases_;
+        erased_large_ = erased_large_ || is_of_an_inbox(key);
         note(key, std::nullopt);
     }
 

@@ -1,4 +1,6 @@
 // Reading and installing the table of one set as chunks.
+#include <optional>
+
 #include "core/base/encoding.h"
 #include "core/store/batch_rows.h"
 
@@ -8,12 +10,12 @@ namespace {
 class RocksSnapshotReader final : public state::SnapshotReader {
 public:
     RocksSnapshotReader(Store::Impl& impl, GroupId group)
-        : impl_(impl), pin_(impl.segments), snapshot_(impl.db.get()) {
+        : impl_(impl),
+          pin_(impl.segments),
+          snapshot_(impl, group, Generations::Use::Of::kSnapshot) {
         pin_.exclude_later_segments();
         rocksdb::ReadOptions how;
         how.snapshot = snapshot_.snapshot();
-        prefix_ = table_prefix(group, impl_.number(how, generation_key(group)));
-        end_ = end_of(prefix_);
         applied_ = Index(impl_.number(how, applied_key(group)));
     }
 
@@ -78,9 +80,9 @@ private:
 
     Store::Impl& impl_;
     SegmentFiles::Pin pin_;
-    rocksdb::ManagedSnapshot snapshot_;
-    std::string prefix_;
-    std::string end_;
+    Generations::Use snapshot_;
+    const std::string prefix_ = snapshot_.prefix();
+    const std::string end_ = end_of(prefix_);
     Index applied_;
     state::SnapshotPosition position_;
     std::string batch_key_;
@@ -92,13 +94,18 @@ public:
     RocksSnapshotInstaller(Store::Impl& impl, GroupId group)
         : impl_(impl),
           group_(group),
-          generation_(impl.next_generation(group)),
-          prefix_(table_prefix(group, generation_)) {}
+          use_(std::in_place, impl, group, Generations::Use::Of::kNext),
+          generation_(use_->generation()),
+          prefix_(use_->prefix()) {}
     ~RocksSnapshotInstaller() override { remove(); }
 
     Result<> add(std::string_view chunk) override {
         impl_.yield_to_commits();
         RowWriter rows(impl_);
+        if (sequence_.taken() == 0) {
+            // An earlier process may have begun the same generation.
+            rows.erase_range(prefix_, end_of(prefix_));
+        }
         const auto taken = sequence_.take(chunk, [&](std::string_view key, std::string_view value) {
             key_.assign(prefix_).append(key);
             rows.put(key_, value);
@@ -115,7 +122,7 @@ public:
                 return switched;
             }
         }
-        return impl_.flush();
+        return impl_.flush().map([this] { impl_.reclaimer->note_unused_generation(); });
     }
 
     void abandon() override { remove(); }
@@ -136,7 +143,6 @@ private:
         impl_.erase_range(batch, old, end_of(old));
         auto written = outcome(impl_.write(batch));
         live_ = written.has_value();
-        impl_.reclaimer->note_erased();
         return written;
     }
 
@@ -147,17 +153,20 @@ private:
     }
 
     void remove() {
+        use_.reset();
         if (!live_ && sequence_.taken() > 0) {
+            impl_.reclaimer->note_unused_generation();  // first, since the write may wait for space
             rocksdb::WriteBatch batch;
             impl_.erase_range(batch, prefix_, end_of(prefix_));
             (void)impl_.write(batch);  // What is left when leaving is removed at the next start.
-            impl_.reclaimer->note_erased();
+            impl_.reclaimer->note_unused_generation();
         }
         sequence_ = {};
     }
 
     Store::Impl& impl_;
     const GroupId group_;
+    std::optional<Generations::Use> use_;
     const std::uint64_t generation_;
     const std::string prefix_;
     std::string key_;

@@ -119,6 +119,7 @@ Result<> Store::salvage(const std::string& directory, std::span<const GroupId> s
     }
     (*copy)->stop_waiting();
     Impl& impl = *(*copy)->impl_;
+    impl.reclaimer.reset();  // It would free the rows, whose generation is named only after them.
     rocksdb::Status status;
     for (const GroupId set : sets) {
         status = status.ok() ? copy_sound_set(old, set, impl) : status;

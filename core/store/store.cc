@@ -113,18 +113,6 @@ std::uint64_t property(rocksdb::DB& db, const rocksdb::Slice& name) {
     return db.GetIntProperty(name, &value) ? value : 0;
 }
 
-// Null: from the first key, or to the last.
-Result<> compact_range(Store::Impl& impl, const rocksdb::Slice* from, const rocksdb::Slice* to) {
-    rocksdb::CompactRangeOptions how;
-    how.exclusive_manual_compaction = false;
-    how.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
-    how.canceled = &impl.stopping;
-    if (const auto status = impl.db->CompactRange(how, from, to); !status.ok()) {
-        return fail("the store cannot rewrite its files: " + status.ToString());
-    }
-    return {};
-}
-
 Result<> compact_group(Store::Impl& impl, GroupId group) {
     const std::string first = group_prefix(group, Part::kMeta);
     const std::string end = group_prefix(group, Part::kEnd);
@@ -145,6 +133,17 @@ std::set<std::string> live_table_files(rocksdb::DB& db) {
 
 }  // namespace
 
+Result<> compact_range(Store::Impl& impl, const rocksdb::Slice* from, const rocksdb::Slice* to) {
+    rocksdb::CompactRangeOptions how;
+    how.exclusive_manual_compaction = false;
+    how.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+    how.canceled = &impl.stopping;
+    if (const auto status = impl.db->CompactRange(how, from, to); !status.ok()) {
+        return fail("the store cannot rewrite its files: " + status.ToString());
+    }
+    return {};
+}
+
 rocksdb::Options rocks_options(Store::Impl& impl) {
     rocksdb::Options options;
     options.create_if_missing = true;
@@ -156,6 +155,8 @@ rocksdb::Options rocks_options(Store::Impl& impl) {
     options.max_background_jobs = 2;  // One flush at a time, and one compaction.
     options.target_file_size_base = impl.options.file_bytes;
     options.max_bytes_for_level_base = 4 * impl.options.file_bytes;
+    // A compaction needs room for its output before its input goes.
+    options.max_compaction_bytes = 4 * impl.options.file_bytes;
     options.level_compaction_dynamic_level_bytes = false;  // RocksDB 8.4 has changed the default.
     options.bytes_per_sync = 1U << 20;  // A whole file at once would hold up the syncs of the log.
     arrange_queue_files(options);
@@ -263,6 +264,10 @@ void Store::Impl::yield_to_commits() {
     }
 }
 
+bool Store::Impl::has_snapshots() const {
+    return property(*db, rocksdb::DB::Properties::kNumSnapshots) != 0;
+}
+
 // The flag is set first: RocksDB's own recovery may end at any moment, and clears it.
 bool Store::Impl::resume() {
     space.lacking = true;
@@ -334,9 +339,11 @@ void Store::erase_group(GroupId group) {
     impl_->erase_range(batch, group_prefix(group, Part::kMeta), group_prefix(group, Part::kEnd));
     // When leaving, what is not erased now is erased by whoever asks for it again.
     (void)impl_->write(batch);
+    impl_->generations.await_freeing();  // Generation 0 is the set's table again.
 }
 
 Result<> Store::free_group(GroupId group) {
+    impl_->generations.remove_files_of(group);
     erase_group(group);
     if (impl_->stopping) {
         return fail("the store is being closed");
@@ -344,12 +351,15 @@ Result<> Store::free_group(GroupId group) {
     if (auto flushed = flush(); !flushed) {
         return flushed;
     }
+    // What has to wait is left to the reclaimer.
     {
-        // What has to wait is left to the reclaimer.
         const std::lock_guard lock(impl_->sweep_mutex);
         empty_segments(*impl_, find_wasted_segments(*impl_, Sweep::kThorough));
     }
-    return compact_group(*impl_, group);
+    if (impl_->has_snapshots() || !compact_group(*impl_, group)) {
+        impl_->reclaimer->note_unused_generation();
+    }
+    return {};
 }
 
 Result<> Store::shrink_group(GroupId group, std::uint32_t slots) {
@@ -400,7 +410,7 @@ std::map<GroupId, std::uint64_t> Store::group_bytes() const {
 
 Result<> Store::rewrite_files() {
     const auto kept = [] { return fail("a snapshot or a backup still reads the store's files"); };
-    if (impl_->stopping || property(*impl_->db, rocksdb::DB::Properties::kNumSnapshots) != 0) {
+    if (impl_->stopping || impl_->has_snapshots()) {
         return kept();
     }
     auto done = flush();

@@ -14,6 +14,7 @@
 #include <shared_mutex>
 #include <string>
 
+#include "core/store/generations.h"
 #include "core/store/patient_file_system.h"
 #include "core/store/reclaimer.h"
 #include "core/store/segment_files.h"
@@ -63,6 +64,7 @@ struct Store::Impl {
     void yield_to_commits();
     // As Store::flush().
     Result<> flush();
+    [[nodiscard]] bool has_snapshots() const;
     // The value of a u64 of the store's own; 0 if it is absent.
     std::uint64_t number(const rocksdb::ReadOptions& how, const std::string& key);
     void erase_range(rocksdb::WriteBatch& batch, const std::string& from, const std::string& to);
@@ -93,12 +95,15 @@ struct Store::Impl {
     FileActivity files;                 // Outlives env.
     std::unique_ptr<rocksdb::Env> env;  // Outlives db.
     SegmentFiles segments;              // Outlives db, whose last flush syncs it.
+    Generations generations{*this};
     std::unique_ptr<rocksdb::DB> db;
     std::unique_ptr<Reclaimer> reclaimer;  // Ends before db.
 };
 
 // In store.cc. Effect: `impl` has its Env.
 rocksdb::Options rocks_options(Store::Impl& impl);
+// Effect: rewrites the files of a range. Null: from the first key, or to the last.
+Result<> compact_range(Store::Impl& impl, const rocksdb::Slice* from, const rocksdb::Slice* to);
 // In keys.cc. As Store::Impl::number(), but it returns an error.
 rocksdb::Status read_number(rocksdb::DB& db, const rocksdb::ReadOptions& how,
                             const std::string& key, std::uint64_t& value);

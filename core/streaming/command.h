@@ -37,8 +37,13 @@ struct Delete {
 struct Declare {
     std::string_view name;
     Settings settings;
+    // From level 22 on, a stream that exists keeps these settings: see declared_over().
+    std::uint32_t left_out = 0;
+    // Nobody has looked at what the settings would delete. From level 22 on, a stream that exists
+    // then takes none by which it keeps less.
+    bool unconfirmed = false;
 };
-// Answers a producer id that no set has given before.
+// Answers a producer id that no set has given before, also in a hub that a restore has replaced.
 struct NewProducer {};
 
 // --- for the set of the partition ---
@@ -118,7 +123,12 @@ struct Forwarded {
 struct Crowded {
     bool full = false;
 };
-using Notice = std::variant<Definition, Erased, Declare, Wanted, Forwarded, Crowded>;
+// What the readers in the sending set have not read. It replaces that set's earlier notice.
+struct Awaited {
+    Id stream = 0;
+    Unread unread;
+};
+using Notice = std::variant<Definition, Erased, Declare, Wanted, Forwarded, Crowded, Awaited>;
 
 // Whether a leader that is low on disk space refuses the command.
 [[nodiscard]] inline bool takes_space(const Command& command) {

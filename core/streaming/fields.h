@@ -30,7 +30,9 @@ void fields(auto& a, flat::Is<Settings> auto& v) {
     a.packed(flat::bits<0x01>("deletes", v.deletes), flat::bits<0x02>("compacts", v.compacts),
              flat::bits<0x0C>("partition by (1 publisher, 2 topic, 3 prefix), from level 15",
                               v.partition_by),
-             flat::bits<0x10>("has owner, from level 17", has_holder));
+             flat::bits<0x10>("has owner, from level 17", has_holder),
+             flat::bits<0x60>("retention kind (1 default, 2 written, 3 inherited), from level 22",
+                              v.retention_kind));
     a.when("has owner", has_holder, [&] { a.string("owner", v.holder); });
     number_if(a, "has a retention in ms", v.retention_ms);
     number_if(a, "has a retention in bytes", v.retention_bytes);
@@ -82,6 +84,12 @@ void fields(auto& a, flat::Is<PartitionStatus> auto& v) {
     fields(a, v.counts);
 }
 
+void fields(auto& a, flat::Is<Unread> auto& v) {
+    a.list("partitions", v.from, kPartitionsMax,
+           [&](auto& offset) { a.varint("first unread offset (2⁶⁴ − 1: none)", offset); });
+    a.boolean("all further partitions are unread", v.rest);
+}
+
 // --- commands ---
 
 void fields(auto& a, flat::Is<Define> auto& v) {
@@ -93,6 +101,10 @@ void fields(auto& a, flat::Is<Delete> auto& v) { a.string("name", v.name); }
 void fields(auto& a, flat::Is<Declare> auto& v) {
     a.string("name", v.name);
     fields(a, v.settings);
+    a.trailing("either is set; ignored below level 22", v.left_out != 0 || v.unconfirmed, [&] {
+        a.varint("settings that are left out", v.left_out);
+        a.boolean("unconfirmed", v.unconfirmed);
+    });
 }
 void fields(auto& /*a*/, flat::Is<NewProducer> auto& /*v*/) {}
 void fields(auto& a, flat::Is<Append> auto& v) {
@@ -155,11 +167,16 @@ void fields(auto& a, flat::Is<Forwarded::Batch> auto& v) {
 }
 void fields(auto& a, flat::Is<Forwarded> auto& v) { a.list("batches", v.batches, flat::kAnyCount); }
 void fields(auto& a, flat::Is<Crowded> auto& v) { a.boolean("full", v.full); }
+void fields(auto& a, flat::Is<Awaited> auto& v) {
+    a.varint("stream id", v.stream);
+    fields(a, v.unread);
+}
 
 inline constexpr flat::Kinds kNoticeKinds{
     flat::Kind<Definition>(1, "defined"),  flat::Kind<Erased>(2, "erased"),
     flat::Kind<Declare>(3, "declare"),     flat::Kind<Wanted>(4, "wanted"),
     flat::Kind<Forwarded>(5, "forwarded"), flat::Kind<Crowded>(6, "crowded"),
+    flat::Kind<Awaited>(7, "awaited"),
 };
 void fields(auto& a, flat::Is<Notice> auto& v) { a.choice("notice", v, kNoticeKinds); }
 
@@ -179,12 +196,15 @@ void fields(auto& a, flat::Is<Fetch> auto& v) {
     a.packed(flat::bits<0x01>("produced only", v.produced_only),
              flat::bits<0x02>("with times", v.with_times));
 }
+void fields(auto& a, flat::Is<TrySettings> auto& v) {
+    a.varint("stream id", v.stream);
+    fields(a, v.settings);
+}
 
 inline constexpr flat::Kinds kQueryKinds{
-    flat::Kind<FindStream>(1, "find stream"),
-    flat::Kind<ListStreams>(2, "list streams"),
-    flat::Kind<ListPartitions>(3, "list partitions"),
-    flat::Kind<Fetch>(4, "fetch"),
+    flat::Kind<FindStream>(1, "find stream"),         flat::Kind<ListStreams>(2, "list streams"),
+    flat::Kind<ListPartitions>(3, "list partitions"), flat::Kind<Fetch>(4, "fetch"),
+    flat::Kind<TrySettings>(5, "try settings"),
 };
 void fields(auto& a, flat::Is<Query> auto& v) { a.choice("query", v, kQueryKinds); }
 

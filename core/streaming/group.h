@@ -26,6 +26,8 @@ inline constexpr std::size_t kGroupBytesMax = 4U << 20;
 inline constexpr std::size_t kSetBytesMax = 64U << 20;
 inline constexpr std::uint32_t kSessionMsMin = 6'000;
 inline constexpr std::uint32_t kSessionMsMax = 1'800'000;
+// Below level 22, the offsets of a group that was unused so long end. From then on, such a group
+// only ends to make room for a new one.
 inline constexpr SetMs kOffsetRetentionMs = SetMs{7} * 86'400'000;
 
 // The numbers are Kafka's error codes, and are part of the format.
@@ -78,6 +80,11 @@ struct Position {
     std::string note{};      // Kafka's metadata
     SetMs committed_at = 0;  // ignored in a Commit
 };
+
+// Kafka's clients commit a negative offset to say that they have none.
+[[nodiscard]] inline Offset first_unread(const Position& position) {
+    return static_cast<std::int64_t>(position.offset) < 0 ? 0 : position.offset;
+}
 
 struct Join {
     Identity who{};

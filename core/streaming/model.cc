@@ -9,6 +9,7 @@
 #include "core/base/hash.h"
 #include "core/message/topic.h"
 #include "core/streaming/command.h"
+#include "core/streaming/cursor.h"
 #include "core/streaming/publish_topic.h"
 
 namespace causeway::streaming {
@@ -57,6 +58,14 @@ Totals& Totals::operator+=(const Totals& other) {
     return *this;
 }
 
+void Unread::add(const Unread& other) {
+    from.resize(std::max(from.size(), other.from.size()), rest ? 0 : kNothing);
+    for (std::size_t i = 0; i < from.size(); ++i) {
+        from[i] = std::min(from[i], other.in(i));
+    }
+    rest = rest || other.rest;
+}
+
 bool is_stream_name(std::string_view name) {
     return !name.empty() && name.size() <= kNameBytesMax && name != "." && name != ".." &&
            std::ranges::all_of(name, [](unsigned char c) {
@@ -89,6 +98,28 @@ std::string problem_of(const Settings& settings) {
                             " bytes; shorten the filters or leave some settings out");
     }
     return problem_of_publish_topic(settings.publish_topic);
+}
+
+bool keeps_less(const Settings& before, const Settings& after) {
+    const auto falls = [&](auto limit) {
+        return (after.*limit).value_or(UINT64_MAX) < (before.*limit).value_or(UINT64_MAX);
+    };
+    const bool has_limit = after.deletes && (after.retention_ms || after.retention_bytes);
+    return (after.compacts && !before.compacts) || (gives_way(after) && !gives_way(before)) ||
+           (has_limit && (!before.deletes || before.compacts != after.compacts ||
+                          falls(&Settings::retention_ms) || falls(&Settings::retention_bytes) ||
+                          (has_written_age(after) && !has_written_age(before))));
+}
+
+std::uint64_t lag_of(const PartitionStatus& partition, Offset offset) {
+    const Offset from = std::clamp(offset, partition.start, partition.end);
+    std::uint64_t left_out = 0;
+    for (const Leap& leap : partition.leaps) {
+        left_out +=
+            std::clamp(leap.to, from, partition.end) - std::clamp(leap.from, from, partition.end);
+    }
+    return std::min(cursor::offsets_between(from + left_out, partition.end),
+                    partition.counts.retained);
 }
 
 std::optional<std::uint64_t> compaction_lag_max_ms(const Settings& settings) {

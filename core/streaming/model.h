@@ -75,6 +75,18 @@ enum class PartitionBy : std::uint8_t {
 inline constexpr std::array<std::string_view, 4> kPartitionByNames = {"prefix", "publisher",
                                                                       "topic", "prefix"};
 
+// Says who chose a retention of kDefaultRetentionMs. Any other was written. The numbers are part of
+// the format.
+enum class RetentionKind : std::uint8_t {
+    kUnset,      // A stream from below level 22 is kInherited. A command leaves it to the home.
+    kDefault,    // The week spares unread records, and read ones give way when room is needed.
+    kWritten,    // Records stay exactly so long, whoever has read them.
+    kInherited,  // It may be either, so the week spares unread records and nothing gives way.
+};
+inline constexpr std::array<std::string_view, 4> kRetentionKindNames = {"inherited", "default",
+                                                                        "written", "inherited"};
+inline constexpr std::uint64_t kDefaultRetentionMs = std::uint64_t{7} * 86'400'000;
+
 // A setting of Kafka's that apply does not look at. It is kept for whoever describes the stream.
 struct ForeignSetting {
     std::string name;
@@ -88,9 +100,9 @@ struct Settings {
     std::uint32_t partitions = 4;  // it can grow, but not shrink
     bool deletes = true;           // the two limits of retention apply
     bool compacts = false;
-    std::optional<std::uint64_t> retention_ms = 7 * 86'400'000;  // by set time
-    std::optional<std::uint64_t> retention_bytes{};              // of each partition
-    std::uint64_t compaction_lag_ms = 0;                         // younger records are left alone
+    std::optional<std::uint64_t> retention_ms = kDefaultRetentionMs;  // by set time
+    std::optional<std::uint64_t> retention_bytes{};                   // of each partition
+    std::uint64_t compaction_lag_ms = 0;  // younger records are left alone
     std::uint64_t tombstone_retention_ms = 86'400'000;
     std::uint32_t batch_bytes_max = 1'048'588;  // of a producer
     std::vector<std::string> captures{};        // topic filters
@@ -101,6 +113,7 @@ struct Settings {
     PartitionBy partition_by{};
     // From kLevelOfOwners on: the owner (core/message/usage.h) that has made it. It never changes.
     std::string holder{};
+    RetentionKind retention_kind{};
 
     friend bool operator==(const Settings&, const Settings&) = default;
 };
@@ -118,7 +131,7 @@ struct Definition {
 struct RecordCounts {
     std::uint64_t appended = 0;
     std::uint64_t retained = 0;
-    std::uint64_t expired = 0;  // by age or size
+    std::uint64_t expired = 0;  // by age or size, or to make room
     std::uint64_t compacted = 0;
     std::uint64_t deleted = 0;  // on request, or with their stream
     std::uint64_t bytes = 0;    // of what is retained
@@ -152,6 +165,23 @@ struct PartitionStatus {
     }
 };
 
+// What some readers of a stream have not read: consumer groups, publishing and backfills.
+struct Unread {
+    static constexpr Offset kNothing = ~Offset{0};
+
+    std::vector<Offset> from{};  // by partition: the first unread offset, or kNothing
+    bool rest = false;           // the partitions beyond that list are wholly unread
+
+    [[nodiscard]] bool empty() const { return from.empty() && !rest; }
+    [[nodiscard]] Offset in(std::size_t partition) const {
+        return partition < from.size() ? from[partition] : rest ? 0 : kNothing;
+    }
+    // Effect: what `other` has not read is unread here too.
+    void add(const Unread& other);
+
+    friend bool operator==(const Unread&, const Unread&) = default;
+};
+
 // Record counts of one set or of several. made + arrived = routed + forwarded + waiting + dropped.
 struct Totals {
     RecordCounts records;         // with those of deleted streams
@@ -177,6 +207,20 @@ struct Totals {
 [[nodiscard]] inline bool is_linked(const Settings& settings) {
     return !settings.captures.empty() || !settings.publish_topic.empty();
 }
+// Whether somebody chose `retention_ms`.
+[[nodiscard]] inline bool has_written_age(const Settings& settings) {
+    return settings.retention_kind == RetentionKind::kWritten ||
+           settings.retention_ms != kDefaultRetentionMs;
+}
+// Whether records that all readers have read are deleted when room is needed.
+[[nodiscard]] inline bool gives_way(const Settings& settings) {
+    return settings.retention_kind == RetentionKind::kDefault && !has_written_age(settings) &&
+           !settings.retention_bytes && settings.deletes && !settings.compacts;
+}
+// Whether the settings `after` can delete a record that `before` keeps.
+[[nodiscard]] bool keeps_less(const Settings& before, const Settings& after);
+// The number of records from `offset` on. Those that compaction has removed may still count.
+[[nodiscard]] std::uint64_t lag_of(const PartitionStatus& partition, Offset offset);
 // Kafka's max.compaction.lag.ms. Nothing: there is no bound.
 [[nodiscard]] std::optional<std::uint64_t> compaction_lag_max_ms(const Settings& settings);
 

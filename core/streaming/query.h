@@ -41,7 +41,14 @@ struct Fetch {
     bool produced_only = false;  // skips the records that rules made
     bool with_times = false;
 };
-using Query = std::variant<FindStream, ListStreams, ListPartitions, Fetch>;
+// Asks what other settings would delete at the set's time. The answer has the set's partitions of
+// the stream, whose counts are only of that: `expired` records, the most that would be `compacted`,
+// and the `bytes` of both.
+struct TrySettings {
+    Id stream = 0;
+    Settings settings;
+};
+using Query = std::variant<FindStream, ListStreams, ListPartitions, Fetch, TrySettings>;
 
 struct Fetched {
     Fault fault{};  // kNone, kNotFound or kOutOfRange; a gateway adds its own faults

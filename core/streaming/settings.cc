@@ -1,5 +1,9 @@
 #include "core/streaming/settings.h"
 
+#include <algorithm>
+#include <type_traits>
+
+#include "core/base/check.h"
 #include "core/message/level.h"
 
 namespace causeway::streaming {
@@ -7,6 +11,8 @@ namespace causeway::streaming {
 std::vector<Setting> table_of(Settings& settings) {
     Settings& s = settings;
     const Setting::Choice by{reinterpret_cast<std::uint8_t*>(&s.partition_by), kPartitionByNames};
+    const Setting::Choice kind{reinterpret_cast<std::uint8_t*>(&s.retention_kind),
+                               kRetentionKindNames};
     // clang-format off
     return {
         {"partitions", &s.partitions, "Partitions",
@@ -17,10 +23,15 @@ std::vector<Setting> table_of(Settings& settings) {
          .unset = "publisher, or topic if it compacts", .level = kLevelOfLeaps},
         {"delete", &s.deletes, "Delete by age and size", "The two limits of retention apply."},
         {"compact", &s.compacts, "Compact by key",
-         "Older records of a key are removed. Its newest one still expires, unless `delete` is off."},
+         "Older records of a key are removed. Its newest one expires only by a written retention."},
         {.key = "retention_ms", .member = &s.retention_ms, .label = "Retention",
          .meaning = "How long a record stays after it was appended.", .unset = "no limit",
          .applies = "delete"},
+        {.key = "retention_kind", .member = kind, .label = "Kind of retention",
+         .meaning = "A written retention is exact. [The default](../apps/streams.md#retention) spares "
+                    "unread records, and lets read ones give way when room is needed.",
+         .unset = "default, until a retention is written", .applies = "delete",
+         .level = kLevelOfWrittenAges},
         {.key = "retention_bytes", .member = &s.retention_bytes, .label = "Size of a partition",
          .meaning = "How much each partition keeps.", .unset = "no limit", .applies = "delete"},
         {.key = "compaction_lag_ms", .member = &s.compaction_lag_ms, .label = "Compact after",
@@ -40,6 +51,36 @@ std::vector<Setting> table_of(Settings& settings) {
          .meaning = "The QoS of those publishes.", .range = {0, 2}, .applies = "publish_topic"},
     };
     // clang-format on
+}
+
+Settings declared_over(Settings known, Settings declared, std::uint32_t left_out) {
+    declared.partitions = std::max(declared.partitions, known.partitions);
+    const std::vector<Setting> from = table_of(declared);
+    const std::vector<Setting> to = table_of(known);
+    for (std::size_t row = 0; row < from.size(); ++row) {
+        const auto* const key = std::ranges::find(kDeclaredKeys, from[row].key);
+        CW_CHECK(key != kDeclaredKeys.end(), from[row].key);
+        const auto copy = [&]<typename Held>(const Held& held) {
+            if constexpr (std::is_same_v<Held, Setting::Choice>) {
+                *std::get<Held>(to[row].member).index = *held.index;
+            } else if constexpr (std::is_pointer_v<Held>) {
+                *std::get<Held>(to[row].member) = *held;
+            }
+        };
+        if ((left_out & 1U << (key - kDeclaredKeys.begin())) == 0) {
+            std::visit(copy, from[row].member);
+        }
+    }
+    return known;
+}
+
+Settings with_retention_of(const Settings& from, Settings settings) {
+    settings.deletes = from.deletes;
+    settings.compacts = from.compacts;
+    settings.retention_ms = from.retention_ms;
+    settings.retention_kind = from.retention_kind;
+    settings.retention_bytes = from.retention_bytes;
+    return settings;
 }
 
 }  // namespace causeway::streaming

@@ -27,6 +27,12 @@ Error Error::conflict(std::string_view name) {
     return {409, "conflict", sentence({name, " has another revision by now: read it again"})};
 }
 
+// The command line and the console show the text before the last semicolon.
+Error Error::would_delete(std::string_view what) {
+    return {409, "would_delete",
+            sentence({"this would delete ", what, " at once; add ?confirm=true to do it"})};
+}
+
 Error Error::invalid(std::string why) { return {400, "invalid", std::move(why)}; }
 
 void Error::put(std::string_view before, std::string& out) const {

@@ -20,6 +20,8 @@ struct Error {
     [[nodiscard]] static Error of(CallError error, std::uint32_t level);
     // `name` has another revision than the request expects.
     [[nodiscard]] static Error conflict(std::string_view name);
+    // The request would delete `what` at once, and lacks ?confirm=true.
+    [[nodiscard]] static Error would_delete(std::string_view what);
     // The caller is above a rate of its quota.
     [[nodiscard]] static Error too_fast();
 

@@ -109,7 +109,7 @@ struct BreakerConfig {
 struct FileConfig {
     std::string path;
     std::uint64_t rotate_bytes = 67'108'864;
-    std::uint32_t keep = 8;  // rotated files
+    std::uint32_t keep = 0;  // rotated files; 0: all
 };
 
 struct SinkConfig {
@@ -145,19 +145,22 @@ struct SinkConfig {
 [[nodiscard]] const SinkKind* kind_of(ActionKind type);
 [[nodiscard]] ActionKind type_of(const SinkKind& kind);
 
+// A setting without a value is left out. One that is written as null has its default, which is 0 or
+// empty for all but the visibility timeout.
 struct QueueConfig {
     std::string name;
-    std::uint32_t visibility_timeout_s = 30;
-    std::uint32_t retention_s = 345'600;
-    std::uint64_t max_messages = 1'000'000;
-    std::uint64_t max_bytes = 1'073'741'824;
-    std::string dead_letter;              // a queue; empty: none
-    std::uint32_t max_receive_count = 0;  // then to dead_letter; 0: no limit
+    std::optional<std::uint32_t> visibility_timeout_s;
+    std::optional<std::uint32_t> retention_s;
+    std::optional<std::uint64_t> max_messages;
+    std::optional<std::uint64_t> max_bytes;
+    std::optional<std::string> dead_letter;          // a queue
+    std::optional<std::uint32_t> max_receive_count;  // then to dead_letter
 };
 
 struct StreamConfig {
     std::string name;
     streaming::Settings settings;
+    std::uint32_t left_out = 0;  // as in streaming::Declare
 };
 
 // What can be told of a rule without running it.

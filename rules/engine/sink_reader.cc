@@ -310,22 +310,34 @@ QueueConfig read_queue(const FileReader& file, const JsonNode& object) {
     QueueConfig queue;
     queue.name = file.identifier(object, "queue");
     file.string(object, "description", "");
-    queue.visibility_timeout_s = static_cast<std::uint32_t>(
-        file.integer(object, "visibility_timeout_s", {1, 43'200, queue.visibility_timeout_s}));
-    queue.retention_s = static_cast<std::uint32_t>(
-        file.integer(object, "retention_s", {60, kYearS, queue.retention_s}));
-    queue.max_messages = static_cast<std::uint64_t>(file.integer(
-        object, "max_messages", {1, 1'000'000'000, static_cast<std::int64_t>(queue.max_messages)}));
-    queue.max_bytes = static_cast<std::uint64_t>(
-        file.integer(object, "max_bytes",
-                     {1024, 1'099'511'627'776, static_cast<std::int64_t>(queue.max_bytes)}));
-    queue.dead_letter = file.optional_identifier(object, "dead_letter");
-    queue.max_receive_count =
-        static_cast<std::uint32_t>(file.integer(object, "max_receive_count", {0, 1'000'000, 0}));
-    if (!queue.dead_letter.empty() && queue.dead_letter == queue.name) {
+    const auto is_null = [&](std::string_view key) {
+        const JsonNode* node = object.find(key);
+        const bool null = node != nullptr && node->is(JsonNode::Kind::kNull);
+        if (null) {
+            file.novel(node->offset, "null in the declaration of a queue", kLevelOfWrittenAges);
+        }
+        return null;
+    };
+    const auto read = [&]<typename T>(std::string_view key, std::optional<T>& value,
+                                      FileReader::Range range) {
+        if (object.find(key) != nullptr) {
+            value =
+                static_cast<T>(is_null(key) ? range.fallback : file.integer(object, key, range));
+        }
+    };
+    read("visibility_timeout_s", queue.visibility_timeout_s, {1, 43'200, 30});
+    read("retention_s", queue.retention_s, {60, kYearS, 0});
+    read("max_messages", queue.max_messages, {1, 1'000'000'000, 0});
+    read("max_bytes", queue.max_bytes, {1024, 1'099'511'627'776, 0});
+    read("max_receive_count", queue.max_receive_count, {0, 1'000'000, 0});
+    if (object.find("dead_letter") != nullptr) {
+        queue.dead_letter =
+            is_null("dead_letter") ? "" : file.optional_identifier(object, "dead_letter");
+    }
+    if (!queue.name.empty() && queue.dead_letter == queue.name) {
         file.report(object.find("dead_letter")->offset, "a queue cannot be its own dead letter");
     }
-    if (queue.max_receive_count > 0 && queue.dead_letter.empty()) {
+    if (queue.max_receive_count.value_or(0) > 0 && queue.dead_letter.value_or("").empty()) {
         file.report(object.find("max_receive_count")->offset,
                     "'max_receive_count' needs a 'dead_letter'");
     }

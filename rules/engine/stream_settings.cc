@@ -70,9 +70,25 @@ void read_setting(const FileReader& file, const JsonNode& object, const Setting&
     }
 }
 
-// `keys` are those that the object may have beside the settings.
-void read_settings(const FileReader& file, const JsonNode& object,
-                   std::vector<std::string_view> keys, streaming::Settings& out) {
+// An age that is named is written, unless it is the default week and its kind is named too. So what
+// a GET gave can be sent back, with or without another age. True: the object decides on both.
+bool settle_retention(const JsonNode& object, streaming::Settings& out) {
+    using streaming::RetentionKind;
+    const bool has_age = object.find("retention_ms") != nullptr;
+    const bool has_kind = object.find("retention_kind") != nullptr;
+    if (has_age && (!has_kind || out.retention_ms != streaming::kDefaultRetentionMs)) {
+        out.retention_kind = RetentionKind::kWritten;
+    } else if (has_kind && out.retention_kind == RetentionKind::kDefault) {
+        out.retention_ms = streaming::kDefaultRetentionMs;
+        return true;
+    }
+    return has_age;
+}
+
+// `keys` are those that the object may have beside the settings. Returns the bits of the settings
+// that it leaves out.
+std::uint32_t read_settings(const FileReader& file, const JsonNode& object,
+                            std::vector<std::string_view> keys, streaming::Settings& out) {
     const std::vector<Setting> table = table_of(out);
     std::ranges::transform(table, std::back_inserter(keys), &Setting::key);
     file.check_keys(object, keys);
@@ -81,9 +97,17 @@ void read_settings(const FileReader& file, const JsonNode& object,
             read_setting(file, object, setting);
         }
     }
+    const bool has_retention = settle_retention(object, out);
     if (std::string problem = streaming::problem_of(out); !problem.empty()) {
         file.report(object.offset, std::move(problem));
     }
+    std::uint32_t left_out = 0;
+    for (std::size_t bit = 0; bit < streaming::kDeclaredKeys.size(); ++bit) {
+        const std::string_view key = streaming::kDeclaredKeys.at(bit);
+        const bool settled = has_retention && (key == "retention_ms" || key == "retention_kind");
+        left_out |= settled || object.find(key) != nullptr ? 0 : 1U << bit;
+    }
+    return left_out;
 }
 
 }  // namespace
@@ -107,7 +131,7 @@ StreamConfig read_stream(const FileReader& file, const JsonNode& object) {
     StreamConfig stream;
     stream.name = read_stream_name(file, object, "stream");
     file.string(object, "description", "");
-    read_settings(file, object, {"stream", "description"}, stream.settings);
+    stream.left_out = read_settings(file, object, {"stream", "description"}, stream.settings);
     return stream;
 }
 

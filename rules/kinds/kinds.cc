@@ -154,7 +154,7 @@ constexpr std::array kMqttSettings{
     SettingKey{"in", kTopicMaps, "The topics that come from the other broker."},
     SettingKey{"in_client_id", kText, "The client id that receives, if not client_id and -in."},
     SettingKey{"session_expiry_s", kNumber, "How long the broker keeps what is to come in, in 5.0.",
-               false, "604800", "", 1, UINT32_MAX},
+               false, "4294967295", "", 1, UINT32_MAX},
     SettingKey{"bridge_flag", kFlag, "In 3.1.1, ask as mosquitto does that RETAIN comes in too.",
                false, "true"},
     since_1_13({"one_connection", kFlag, "Send and receive by one connection, as client_id.", false,

@@ -159,7 +159,7 @@ private:
     // free, and would otherwise drop the oldest file again at each try.
     Result<> rotate() {
         std::uint32_t last = 1;
-        while (last < options_.keep && ::access(numbered(last).c_str(), F_OK) == 0) {
+        while (last != options_.keep && ::access(numbered(last).c_str(), F_OK) == 0) {
             ++last;
         }
         for (std::uint32_t n = last; n > 0; --n) {

@@ -20,9 +20,9 @@ namespace causeway::rules {
 struct FileSinkOptions {
     std::string path;
     // A file that would become larger is renamed to path.1, that one to path.2, … and `keep` of
-    // them are kept. One write is never split. `keep` is at least 1.
+    // them are kept, or with 0 all. One write is never split.
     std::uint64_t rotate_bytes = 67'108'864;
-    std::uint32_t keep = 8;
+    std::uint32_t keep = 0;
 };
 
 class FileSink final : public Sink {

@@ -50,9 +50,10 @@ def check(hub: Deployment, contents: Json, report: Report) -> None:
 
     for name in contents:
         run(name, CHECKS[name])
-    hub.stop()
-    hub.set_clock(hub.now_s() + 16 * DAY_S)
-    hub.start()
+    for later_s in (16 * DAY_S, 660):  # For ten minutes after a gap, nothing expires.
+        hub.stop()
+        hub.set_clock(hub.now_s() + later_s)
+        hub.start()
     for name, later in LATER_CHECKS.items():
         if name in contents:
             run(name, later)

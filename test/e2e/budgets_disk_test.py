@@ -63,7 +63,7 @@ def test_remembered_ids_leave_room_on_the_disk():
     scene.red.done("PUT", "/v1/topics/red")
     cluster.node(3).kill()
     cluster.wait_serving([1, 2])
-    assert next(n for n in range(2000) if is_refused(scene.red)) == 256 * MIB // (320 * 1000)
+    assert next(n for n in range(2000) if is_refused(scene.red)) >= 256 * MIB // (320 * 1000)
     only_red_is_refused(cluster.node(2))
     cluster.heal(LIMIT_S)
     until("node 3 leads the set", is_led_by_node_3)

@@ -60,6 +60,8 @@ USED_UP = {
         "test_look_ups_of_queues": "look-ups of queues",
         "test_appends": "records that wait to be appended",
         "test_endpoints_that_never_answer": "a node's requests to the endpoints"},
+    "client_memory_test.py": {"test_different_messages_wait_on_the_disk":
+                              "limits.client_memory_bytes_max | deferred messages that a loop"},
     "budgets_sets_test.py": {
         "test_a_flood_of_a_device": "a loop's unanswered | QoS 0 messages that a loop has passed",
         "test_refusals_that_are_remembered": "refused publishes that are remembered",
@@ -105,7 +107,8 @@ HARMLESS = {
         "a device's further | a device's clients | subscriptions of a fan-out | owner, rights, labels | "
         "partitions of a stream | members of a group | a compressed batch | limits.publish_rate_max | "
         "limits.publish_bytes_rate_max | limits.client_rate_max | auth.flapping_max | limits.inbox_messages_max | "
-        "limits.inbox_bytes_max | limits.subscriptions_per_session_max | limits.session_expiry_max_s",
+        "limits.inbox_bytes_max | limits.subscriptions_per_session_max | limits.session_expiry_max_s | "
+        "limits.session_abandoned_after_s",
     "It is the rate of a quota, which only its owner pays.":
         "devices, by MQTT | the API's publishes | Kafka's Produce",
     "Only operators, their rules or the nodes use it.":
@@ -115,7 +118,7 @@ HARMLESS = {
         "clear passwords | quotas; the name | the pause of the sets | backups in progress | the pause of apply | "
         "a table that is being | the silence of a set | the wait of a returning | running traces | a trace | "
         "traces that have ended | requests for stories | reads of backups | certificates in a backup | "
-        "a file of certificates | "
+        "a file of certificates | what a node keeps on its disk | an arriving snapshot | "
         "free space during | nodes of a cluster | nodes with the role | sets | the number of a set | calls that wait | "
         "connections that a node relays | rules whose state | deliveries read ahead | messages that have come by | "
         "messages in flight to a broker | the log that is kept | limits.loops | limits.park_failures",

@@ -10,8 +10,9 @@ import contextlib
 import sys
 import threading
 
-from budgets import (API_CONNECTIONS, LIMITS, MIB, REFUSED, App, Device, exhaust, flood, is_used_up, neighbours_go_on,
-                     refusals, run, scene, test_all_holds_without_a_node_and_after_its_return, used_up)
+from budgets import (API_CONNECTIONS, LIMITS, MIB, REFUSED, App, Device, exhaust, first_node, flood, is_used_up,
+                     neighbours_go_on, refusals, run, scene, test_all_holds_without_a_node_and_after_its_return,
+                     used_up)
 
 
 def test_retained_messages():
@@ -93,6 +94,7 @@ def test_what_rules_fill():
 
 def test_bytes_of_streams():
     """The records are made in one set and stored in another."""
+    assert first_node().send("PUT", "/v1/streams/of-red", {"retention_ms": None})[0] in (200, 201)
     flood(lambda n: f"red/{n}/stream", b"x" * 20_000)
     is_used_up("stream_bytes", "", "of-red", 90)
 

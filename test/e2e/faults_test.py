@@ -335,7 +335,8 @@ def test_a_stream_has_a_share_of_the_disk_and_gives_it_back_when_that_is_full():
     def held():
         return bytes_in(hub.data / "store")
     with small_disk("700m") as disk, hub_on(disk) as hub:
-        wait_until("the stream", lambda: hub.send("PUT", "/v1/streams/films", {"captures": ["camera/#"]})[0] < 300)
+        films = {"captures": ["camera/#"], "retention_ms": None}
+        wait_until("the stream", lambda: hub.send("PUT", "/v1/streams/films", films)[0] < 300)
         camera = Wire(hub.tcp).connect(5, "camera")
         for _ in range(1_600):
             if camera.publish(5, "camera/1/up", os.urandom(250_000).hex(), 1).read()[1][2:3] == b"\x97":

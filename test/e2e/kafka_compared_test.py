@@ -247,6 +247,8 @@ def configs(_, wire):
             (step, 0, ("cleanup.policy", 2, "delete")), (step, 0, ("cleanup.policy", 3, "delete")),
             (step, 0, ("retention.ms", 2, "1")), (step, 0, ("retention.ms", 0, "1"), ("nonsense", 0, "1")),
             (step, 0, ("retention.ms", 0, "1"), ("retention.ms", 0, "2")), (step, 0, ("retention.ms", 1, None)),
+            # The hub's AlterConfigs keeps these when they are left out.
+            (step, 0, ("cleanup.policy", 1, None), ("retention.bytes", 1, None)),
             (whole, 0, ("segment.ms", 0, "800000")), (whole, 0, ("delete.retention.ms", 0, "7")))):
         named = [dict(zip(("name", "operation", "value"), change)) for change in changes]
         yield f"alter {number}", wire.ask(api, number % 2 if api == whole else 0, validate=validate,

@@ -121,7 +121,8 @@ def test_settings():
     api.refused("conflict", "read it again", "PUT", "Orders", read)
     api.refused("invalid", "check.secret", "PATCH", "Orders",
                 {"check": {**read["check"], "url": "http://127.0.0.1:1/b"}})
-    assert api("PUT", "Orders")["check"] is None
+    assert api("PUT", "Orders")["check"] == read["check"]
+    assert api("PUT", "Orders", check=None)["check"] is None
     api.refused("similar_name", "Orders", "PUT", "orders")
     for method in ("GET", "PATCH", "DELETE"):
         api.refused("not_found", "did you mean Orders?", method, "orders")

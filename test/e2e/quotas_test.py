@@ -340,7 +340,7 @@ def reach_and_lift(budget, kind, path, body):
     node = cluster.node(1)
     apps = [App(node, queues=["*"], write_streams=["*"]) for _ in range(2)]
     for number, app in enumerate(apps):
-        done(app, "PUT", f"/v1/{kind}s/{kind}{number}")
+        done(app, "PUT", f"/v1/{kind}s/{kind}{number}", {"retention_ms": None} if kind == "stream" else {})
 
     def write(number):
         status = apps[number].post(f"/v1/{kind}s/{kind}{number}/{path}", body)[0]

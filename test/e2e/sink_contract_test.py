@@ -71,9 +71,11 @@ def go_on_until_all_are_judged(hub, first, bad):
 
 
 def a_month_later(hub):
-    assert hub.stop()[0] == 0
-    hub.environment["FAKETIME"] = "+0d"
-    hub.start()
+    """The second start is beyond the ten minutes for which nothing ends after a gap."""
+    for clock in ("-11m", "+0d"):
+        assert hub.stop()[0] == 0
+        hub.environment["FAKETIME"] = clock
+        hub.start()
 
 
 def test_all_refused_and_then_mended():

@@ -134,7 +134,7 @@ def test_queues(sqs, name):
     refused("InvalidAttributeName", queue.set_queue_attributes, Attributes={"DeduplicationScope": "queue"})
     refused("InvalidAttributeName", queue.get_queue_attributes, AttributeNames=["Colour"])
     assert queue.attributes().items() >= {"DelaySeconds": "900", "MaximumMessageSize": "1024", "QueueArn": queue.arn,
-                                          "MessageRetentionPeriod": "345600"}.items()
+                                          "MessageRetentionPeriod": "0"}.items()
     queue.send_message(MessageBody="a" * 1024)
     queue.send_message(MessageBody="now", DelaySeconds=0)
     refused(INVALID, queue.send_message, MessageBody="a" * 1024, MessageAttributes={"a": string("b")})

@@ -141,7 +141,7 @@ def test_settings():
     refused(second.post(f"{path}/records", {"records": [{"value": "x"}]}), 400, "invalid", "records[0].key")
     assert done(third.send("PUT", path, third.read(path)))["captures"] == ["t/#"]
     replaced = create(first, "tuned")
-    assert (replaced["partitions"], replaced["captures"], replaced["retention_ms"]) == (6, [], 604_800_000)
+    assert (replaced["partitions"], replaced["captures"], replaced["retention_ms"]) == (6, ["t/#"], None)
     for body, words in (({"partitions": 5}, "lowered"), ({"partitions": 1025}, "partitions"), ({"keep": 1}, "keep"),
                         ({"captures": ["a/#/b"]}, "capture"), (b"[]", "object"),
                         (b'{"compact":true,"compact":false}', "twice")):
@@ -268,7 +268,7 @@ def test_a_full_set_raises_an_alarm_and_a_stop_ends_polls():
     config = {"alarms": ALARMS, "limits": {"streams_bytes_max": 100_000, "loops": 1}, "cluster": {"sets": 2}}
     with Hub(PROGRAM, config=config) as hub:
         await_level(hub)
-        create(hub, "s", partitions=2)
+        create(hub, "s", partitions=2, retention_ms=None)
         alarm = f"streams_full/{hub.read('/v1/streams/s')['offsets'][0]['set']}"
         for size, severity in (85_000, "warning"), (14_000, "critical"):
             append(hub, "s", [{"value": "x" * size, "partition": 0}])
@@ -295,7 +295,7 @@ def test_a_set_gets_what_another_leaves_of_the_share_of_streams():
         hub.config["node"]["data_dir"] = str(hub.data)
         with hub:
             await_level(hub)
-            create(hub, "s", partitions=2)
+            create(hub, "s", partitions=2, retention_ms=None)
             late = hub.read("/v1/streams/s")["offsets"][1]["set"]
             # The share is 12.4 MB. The first set takes most of it, so the second is nearly full with a sixth.
             for partition, count in (0, 40), (1, 8):
@@ -314,7 +314,7 @@ def test_the_command_line():
         return " ".join(says(line, **more).decode().split())
     says("stream create cli --partitions 2 --retention 1h30m --capture x/# --capture y/+")
     says("stream create cli", code=2, says="causeway stream set")
-    assert "retention 1h30m max batch bytes 1048588 captures x/#,y/+" in words("stream show cli")
+    assert "retention 1h30m retention kind written max batch bytes 1048588 captures x/#,y/+" in words("stream show cli")
     says("stream set cli --retention unlimited --no-capture --retention-bytes 99999999")
     says("stream set cli --retention soon", code=2, says="or unlimited")
     says("stream set cli --retention 30", code=2, says="such as 7d")

@@ -65,6 +65,21 @@ def test_a_leap_comes_with_the_next_record_and_is_never_the_same():
             assert append(hub, "plant", ["new"])[0]["offset"] == 110
 
 
+def test_no_two_restores_give_a_producer_the_same_id():
+    def new_ids():
+        return [wire.ask("InitProducerId", 1)["producer"] for _ in range(20)]
+    with tempfile.TemporaryDirectory() as folder:
+        backup = pathlib.Path(folder) / "backup"
+        with serving() as (hub, wire):
+            given = new_ids()
+            backups.create(hub, backup)
+            given += new_ids()
+        for _ in range(2):
+            with restored(backup) as (hub, wire):
+                given += new_ids()
+        assert len(set(given)) == len(given) and min(given) >= 0, given
+
+
 def test_nodes_that_are_restored_one_after_the_other_give_the_same_offsets():
     with LocalCluster.fresh(PROGRAM, 3, 1) as cluster:
         first = cluster.node(1)

@@ -18,3 +18,8 @@ else()
   target_link_libraries(causeway_with_faults PRIVATE $<TARGET_PROPERTY:causeway,LINK_LIBRARIES> power_cut)
   causeway_needed_by(released causeway_with_faults)
 endif()
+
+add_library(slow_sync MODULE slow_sync.cc)
+target_compile_options(slow_sync PRIVATE -fno-sanitize=all)
+target_link_options(slow_sync PRIVATE -fno-sanitize=all)
+causeway_built_for(cluster slow_sync)

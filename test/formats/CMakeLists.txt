@@ -1,7 +1,7 @@
 # What holds for the records of all modules: their bytes, and their tables in docs/formats.
 add_library(format_samples STATIC samples.cc backpressure_samples.cc campus_samples.cc cover_samples.cc
   keyed_samples.cc one_broker_samples.cc owner_samples.cc
-  parking_samples.cc run_samples.cc seen_samples.cc shadow_samples.cc
+  clock_samples.cc parking_samples.cc run_samples.cc seen_samples.cc shadow_samples.cc
   spread_samples.cc stream_samples.cc cursor_samples.cc trace_samples.cc user_samples.cc)
 set_target_properties(format_samples PROPERTIES UNITY_BUILD ${CAUSEWAY_UNITY})
 causeway_compile_as(format_samples cold_test)

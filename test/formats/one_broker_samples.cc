@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "core/message/peer.h"
+#include "core/message/reread.h"
 #include "core/state/table/rows.h"
 #include "test/formats/samples.h"
 
@@ -10,6 +11,8 @@ namespace causeway::formats {
 
 void add_one_broker_samples(std::vector<Sample>& all) {
     all.push_back(command_sample("broker/next_page", NextPage{300}));
+    all.push_back(
+        command_sample("broker/reread", Reread{300, 2, 3, 1'000, "t", 0x0102030405060708}));
     all.push_back(command_sample("broker/barrier", Barrier{"c", {GroupId(2), GroupId(300)}}));
     Publish live;
     live.topic = "t";

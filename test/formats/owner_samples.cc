@@ -58,6 +58,11 @@ void add_owner_samples(std::vector<Sample>& all) {
     all.push_back(command_sample("owners/quota", SetQuota{"red", allowances}));
     all.push_back(
         command_sample("owners/limits", StateLimits{.level = 17, .queues_bytes_max = 300}));
+    all.push_back(command_sample("ages/queue_declare",
+                                 QueueDeclare{.queue = "q",
+                                              .retention_s = 60,
+                                              .left_out = {.bytes_max = true, .dead_letter = true},
+                                              .unconfirmed = true}));
     Publish publish;
     publish.topic = "a/b";
     publish.holder = "red/d1";

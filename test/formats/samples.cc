@@ -7,6 +7,7 @@
 #include "cluster/control/machine.h"
 #include "cluster/wire/codec.h"
 #include "core/message/command_parts.h"
+#include "core/message/reread.h"
 #include "core/message/session_queues.h"
 #include "core/message/steer.h"
 #include "core/replica/replica.h"
@@ -152,8 +153,23 @@ void add_commands(Samples& all) {
             Publish{300, "c", "t", "b", 0, 513, 1, false, false, "", 0, "u", "h", true});
     command(all, "command/limits_level_0", StateLimits{});
     command(all, "command/limits_level_1",
-            StateLimits{
-                2, 3, 4, {5, 6}, {7, 8}, {9, 10}, {11, 12}, {13, 14}, 15, 16, {17, 18}, 19, 1, 20});
+            StateLimits{2,
+                        3,
+                        4,
+                        StateLimits{}.session_abandoned_after_s,
+                        {5, 6},
+                        {7, 8},
+                        {9, 10},
+                        {11, 12},
+                        {13, 14},
+                        15,
+                        16,
+                        {17, 18},
+                        19,
+                        1,
+                        20});
+    command(all, "command/limits_level_22",
+            StateLimits{.session_abandoned_after_s = 300, .level = 22, .inboxes_yield = false});
     command(all, "command/limits_level_7", StateLimits{.level = 7, .wills_skip_rules = true});
     SetLayout layout{GroupId(2), SlotMap::even(GroupId(1), 1)};
     layout.slots.assign(Slot(500), GroupId(2));
@@ -180,6 +196,7 @@ void add_contents(Samples& all) {
         QueueMessage{1, 2, kTime, 4, 5, 6, "key", "t", "c", "why", "tags", kBody},
         append_queue_message, from_front(next_queue_message));
     plain(all, "content/open_answer", OpenAnswer{300, 3600, true});
+    plain(all, "content/reread_answer", RereadAnswer{3, {{2, true, {7}, 300, "t", "body"}}});
     plain(all, "content/event",
           Event{EventKind::kRuleFailed, 0, "", 300, "u", "why", true, false, 60, "", "", "from", 2,
                 true, "q", false, "dead", "key"});
@@ -251,10 +268,10 @@ void add_sessions(Samples& all) {
     };
     plain(all, "row/session", session(false, false));
     state::Session full = session(true, false);
-    full.inbox = std::make_unique<state::Inbox>(state::Inbox{300, 200, 250, 0, {}});
+    full.inbox = std::make_unique<state::Inbox>(state::Inbox{300, 200, 250, 0, 0, {}});
     plain(all, "row/session_inbox", std::exchange(full, session(true, true)));
-    full.inbox =
-        std::make_unique<state::Inbox>(state::Inbox{9, 7, 8, 0, {}, 0, 0, 0, 6, 5, 4, 0, true});
+    full.inbox = std::make_unique<state::Inbox>(
+        state::Inbox{9, 7, 8, 0, 0, {}, 0, 0, 0, 6, 5, 4, 0, 0, 0, true});
     full.will = std::make_unique<state::Will>(state::Will{"t", "b", 10, 11, 2, true});
     full.incoming = {1, 513};
     plain(all, "row/session_all", std::move(full));
@@ -283,11 +300,18 @@ void add_items(Samples& all) {
     item.qos = 1;
     plain(all, "row/item", item);
     plain(all, "row/body", item.message);
-    plain(all, "row/item_shared",
-          state::Item{
-              {}, 300, 400, 2, false, true, {1, 500}, "$share/g/t", false, "", false, "", "", ""});
+    plain(
+        all, "row/item_shared",
+        state::Item{
+            {}, 300, 400, 0, 2, false, true, {1, 500}, "$share/g/t", false, "", false, "", "", ""});
+    state::Item share;
+    share.body_id = 300;
+    share.body_bytes = 400;
+    share.body_share = 4;
+    plain(all, "row/item_with_share", share);
     plain(all, "row/item_queued",
           state::Item{{"t", "c", "b", 0},
+                      0,
                       0,
                       0,
                       0,
@@ -308,6 +332,7 @@ void add_items(Samples& all) {
                       5});
     plain(all, "row/item_self",
           state::Item{{"t", "c", "b", 0},
+                      0,
                       0,
                       0,
                       0,
@@ -526,6 +551,7 @@ void add_frames(Samples& all) {
     frame(all, "frame/stream_opened_layout", wire::StreamOpened{set, 2, 3, 4, Index(300), 6, "l"});
     frame(all, "frame/fetch_entries", wire::FetchEntries{set, told.child, Index(300), Index(7)});
     frame(all, "frame/parent_entries", wire::ParentEntries{set, Index(300), {}, {body, {}}});
+    frame(all, "frame/slow_entries", wire::SlowEntries{set, 700});
     StreamOutputs leapt;
     leapt.level = 16;
     leapt.spread = "a/b";
@@ -733,6 +759,7 @@ std::vector<Sample> samples() {
     add_spread_samples(all);
     add_owner_samples(all);
     add_seen_samples(all);
+    add_clock_samples(all);
     return all;
 }
 

@@ -77,6 +77,8 @@ void add_cover_samples(std::vector<Sample>& all);
 void add_shadow_samples(std::vector<Sample>& all);
 // And in owner_samples.cc.
 void add_owner_samples(std::vector<Sample>& all);
+// And in clock_samples.cc.
+void add_clock_samples(std::vector<Sample>& all);
 // And in seen_samples.cc.
 void add_seen_samples(std::vector<Sample>& all);
 // And in spread_samples.cc.

@@ -123,6 +123,17 @@ void add_stream_samples(std::vector<Sample>& all) {
     state::Partition leapt{status, 14, 15, 16, 17, 18, false, false, 300};
     leapt.leaps = {{2, 300}};
     all.push_back(stream_row_sample("partition.leapt", leapt));
+
+    // From level 22 on.
+    command("declare.left-out",
+            s::Declare{"s", {.retention_kind = s::RetentionKind::kWritten}, 300, true});
+    notice("awaited", s::Awaited{300, {{1, 2}, true}});
+    all.push_back(stream_row_sample("unread", state::UnreadRow{{{1, 2}, true}, 300}));
+    all.push_back(
+        stream_row_sample("batch-row.so-far", state::BatchRow{300, 1, 2, true, 3, 4, 5, 6}));
+    all.push_back(stream_row_sample(
+        "partition.so-far", state::Partition{status, 14, 15, 16, 17, 18, false, false, 0, 300}));
+    all.push_back(stream_row_sample("totals.producer", state::StreamTotalsRow{{}, {}, 300, 1}));
 }
 
 }  // namespace causeway::formats

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/state/partition/group_fields.h"
+#include "core/state/partition/readers.h"
 #include "core/state/table/budgets.h"
 #include "core/state/table/row_codec.h"
 #include "core/state/table/tables.h"
@@ -122,6 +123,7 @@ bool ConsumerGroups::load() {
             const bool sound = read_row(row, position);
             group.position_bytes += weight_of(position);
             group.positions[position.partition] = position;
+            by_stream_.emplace(position.partition.stream, named.first);
             return sound;
         };
         ok = ok && load_group_rows(kv, key_of(Table::kGroupMember, group.id), member) &&
@@ -155,6 +157,7 @@ void ConsumerGroups::divide() {
     const auto of_ghost = [this](const auto& timer) { return context_.is_ghost(timer.second); };
     std::erase_if(deadlines_, of_ghost);
     std::erase_if(reviews_, of_ghost);
+    std::erase_if(by_stream_, of_ghost);
 }
 
 bool ConsumerGroups::erase_ghosts(std::string& cursor) {
@@ -211,6 +214,9 @@ cg::Answer ConsumerGroups::perform(const cg::Command& command) {
         return perform(command, found->second);
     }
     const std::string_view holder = context_.holder_of(command.holder);
+    if (!answer_without_group(command, true)) {
+        make_room(holder);
+    }
     const bool has_room = admits(context_, claim_of(context_, Budget::kGroups, holder), 1);
     if (auto answer = answer_without_group(command, has_room)) {
         return std::move(*answer);
@@ -290,6 +296,12 @@ cg::Refusal ConsumerGroups::commit(const cg::Commit& command, Group& group) {
     enter(group, Budget::kOffsetBytes, {before, after});
     for (const auto& [partition, position] : newest) {
         cg::Position& kept = group.positions[partition];
+        if (by_stream_.emplace(partition.stream, group.name).second ||
+            first_unread(*position) < first_unread(kept)) {
+            readers_.note_change(partition.stream);
+        } else if (position->offset != kept.offset) {
+            readers_.note_progress(partition.stream);
+        }
         kept = *position;
         kept.note.shrink_to_fit();
         kept.committed_at = context_.now();
@@ -341,7 +353,13 @@ void ConsumerGroups::drop_positions(Group& group,
         group.position_bytes -= weight_of(one->second);
         enter(group, Budget::kOffsetBytes, {weight_of(one->second), 0});
         context_.kv.erase(position_key(group.id, one->first));
+        const streaming::Id stream = one->first.stream;
         one = group.positions.erase(one);
+        const auto other = group.positions.lower_bound({stream, 0});
+        if (other == group.positions.end() || other->first.stream != stream) {
+            by_stream_.erase({stream, group.name});
+        }
+        readers_.note_change(stream);
     }
 }
 
@@ -362,9 +380,10 @@ void ConsumerGroups::erase(Group& group) {
 void ConsumerGroups::review(Group& group) {
     const SetMs now = context_.now();
     const bool unused = group.membership.members.empty();
+    const bool expires = unused && !context_.since(kLevelOfWrittenAges);
     drop_positions(group, [&](const cg::Position& position) {
         const SetMs at = position.committed_at;
-        return (unused && now >= std::max(at, group.used_at) + cg::kOffsetRetentionMs) ||
+        return (expires && now >= std::max(at, group.used_at) + cg::kOffsetRetentionMs) ||
                (now >= at + kUnknownStreamMs && !has_stream_(position.partition.stream));
     });
     if (unused && group.positions.empty()) {
@@ -375,6 +394,53 @@ void ConsumerGroups::review(Group& group) {
     group.review_at = now + kGroupReviewMs;
     reviews_.emplace(group.review_at, group.name);
     store(group);
+}
+
+void ConsumerGroups::make_room(std::string_view holder) {
+    constexpr std::size_t kOffsetBytesOfGroup = 128U << 10;  // enough for the largest stream
+    if (!context_.since(kLevelOfWrittenAges) ||
+        (admits(context_, claim_of(context_, Budget::kGroups, holder), 1) &&
+         admits(context_, claim_of(context_, Budget::kOffsetBytes, holder), kOffsetBytesOfGroup))) {
+        return;
+    }
+    Group* longest = nullptr;
+    SetMs since = context_.now();
+    for (auto& [name, group] : groups_) {
+        if (group.holder != holder || !group.membership.members.empty() || group.used_at >= since ||
+            context_.is_ghost(name)) {
+            continue;
+        }
+        SetMs used_at = group.used_at;
+        for (auto at = group.positions.begin(); at != group.positions.end() && used_at < since;
+             ++at) {
+            used_at = std::max(used_at, at->second.committed_at);
+        }
+        if (used_at < since) {
+            since = used_at;
+            longest = &group;
+        }
+    }
+    if (longest != nullptr &&
+        context_.now() >= since + context_.downtime_since(since) + cg::kOffsetRetentionMs) {
+        context_.lose(Loss::kGroupsFull, longest->name, longest->positions.size());
+        erase(*longest);
+    }
+}
+
+streaming::Unread ConsumerGroups::unread(streaming::Id stream) const {
+    streaming::Unread all;
+    for (auto named = by_stream_.lower_bound({stream, ""});
+         named != by_stream_.end() && named->first == stream; ++named) {
+        const auto& positions = groups_.at(named->second).positions;
+        const auto end = positions.lower_bound({stream, streaming::kPartitionsMax});
+        streaming::Unread one{.rest = true};
+        for (auto at = positions.lower_bound({stream, 0}); at != end; ++at) {
+            one.from.resize(at->first.index);
+            one.from.push_back(first_unread(at->second));
+        }
+        all.add(one);
+    }
+    return all;
 }
 
 void ConsumerGroups::step() {
@@ -430,6 +496,9 @@ std::optional<std::string> ConsumerGroups::read(std::string_view record_key) con
         view.name = group.name;
         if (query->with_positions) {
             view.positions = positions_in(group.positions, {});
+            for (cg::Position& position : view.positions) {
+                position.committed_at = context_.calendar().date(position.committed_at);
+            }
         }
         bytes += sizeof(view) + flat::size_of(view);
     }

@@ -16,6 +16,8 @@
 
 namespace causeway::state {
 
+class Readers;
+
 struct ConsumerGroupRow {
     std::uint64_t id = 0;  // part of the keys of the group's other rows
     Membership membership{};
@@ -35,8 +37,8 @@ class ConsumerGroups {
 public:
     using HasStream = std::function<bool(streaming::Id stream)>;
 
-    ConsumerGroups(Context& context, HasStream has_stream)
-        : context_(context), has_stream_(std::move(has_stream)) {}
+    ConsumerGroups(Context& context, Readers& readers, HasStream has_stream)
+        : context_(context), readers_(readers), has_stream_(std::move(has_stream)) {}
 
     // False: a row is damaged.
     bool load();
@@ -47,6 +49,9 @@ public:
     [[nodiscard]] SetMs next_timer() const;
     // Returns the encoded page; nullopt if the key is not a query of groups.
     [[nodiscard]] std::optional<std::string> read(std::string_view record_key) const;
+    // What the groups that have an offset in the stream have not read. In a partition for which
+    // such a group has none, that is everything.
+    [[nodiscard]] streaming::Unread unread(streaming::Id stream) const;
 
     // Effect: at a split, drops the timers of the groups that go to the other half.
     void divide();
@@ -67,6 +72,9 @@ private:
     cg::Refusal commit(const cg::Commit& command, Group& group);
     void drop_positions(Group& group, absl::FunctionRef<bool(const cg::Position&)> goes);
     void review(Group& group);
+    // Effect: if the holder is short of room for a new group, the one of its groups ends that was
+    // unused longest, and for at least kOffsetRetentionMs of running time.
+    void make_room(std::string_view holder);
     void erase(Group& group);
     void read_clock();
     // How much more the group may have of a budget of which it has `held`.
@@ -77,8 +85,11 @@ private:
     void store(Group& group);
 
     Context& context_;
+    Readers& readers_;
     HasStream has_stream_;
     std::map<std::string, Group> groups_;
+    // Each stream with the names of the groups that have an offset in it. Ghosts are left out.
+    std::set<std::pair<streaming::Id, std::string>> by_stream_;
     ServedClockRow clock_;
     Timers deadlines_;  // of the groups with members, in served time
     Timers reviews_;    // of all groups, in set time

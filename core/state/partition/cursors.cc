@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/state/partition/definitions.h"
+#include "core/state/partition/readers.h"
 #include "core/state/table/peers.h"
 #include "core/state/table/tables.h"
 
@@ -71,7 +72,7 @@ void Cursors::follow(const streaming::Definition& stream, const std::vector<curs
         Job job;
         job.id = {stream.id, kind, 0};
         job.stream = stream.name;
-        job.started_at = context_.now();
+        job.started_at = context_.date();
         const bool exists = get_job_row(context_.kv, job_key(job.id), job);
         if (wanted && !ends.empty()) {
             job.version = stream.revision;
@@ -89,6 +90,7 @@ void Cursors::follow(const streaming::Definition& stream, const std::vector<curs
 }
 
 void Cursors::drop(streaming::Id stream) {
+    readers_.note_change(stream);
     for (Job& job : job_rows<Job>(context_.kv, job_prefix("j", stream))) {
         if (job.state == cursor::State::kRunning) {
             end(job, cursor::State::kStreamDeleted);
@@ -129,6 +131,7 @@ void Cursors::divide(Job& job) {
 }
 
 void Cursors::announce(const Job& job) {
+    readers_.note_change(job.id.stream);
     put_job_row(context_.kv, job_key(job.id), job);
     context_.out->changed_records.push_back(std::string(streaming::kStreamChanged) + job.stream);
 }
@@ -139,7 +142,7 @@ void Cursors::end(Job& job, cursor::State state) {
     }
     job.state = state;
     job.waits = false;
-    job.ended_at = context_.now();
+    job.ended_at = context_.date();
     announce(job);
     if (job.id.kind != cursor::Kind::kBackfill) {
         context_.kv.erase(job_key(job.id));
@@ -188,6 +191,7 @@ cursor::Answer Cursors::advance(const cursor::Advance& command, PublishEffect pu
     job.counts.missed += command.missed ? passed : 0;
     job.waits = at.next != command.to;
     put_job_row(context_.kv, key, at);
+    readers_.note_progress(job.id.stream);
     if (job.id.kind == cursor::Kind::kBackfill && job.counts.passed >= job.backfill.offsets &&
         is_through(context_.kv, job.id)) {
         end(job, cursor::State::kDone);
@@ -240,7 +244,7 @@ cursor::Answer Cursors::start(Job job) {
         context_.kv.erase(job_key(std::min_element(ended.begin(), ended.end())->second));
     }
     job.id = {job.id.stream, cursor::Kind::kBackfill, context_.meta.next_id++};
-    job.started_at = context_.now();
+    job.started_at = context_.date();
     for (const cursor::Cursor& range : std::exchange(job.cursors, {})) {
         job.backfill.offsets += cursor::offsets_between(range.next, range.end);
         put_job_row(context_.kv, cursor_key(job.id, range.partition), range);
@@ -279,6 +283,24 @@ cursor::Answer Cursors::mark(const cursor::Mark& command) {
     put_job_row(context_.kv, cursor_key(id, command.partition.index),
                 cursor::Cursor{command.partition.index, command.next, context_.now()});
     return {};
+}
+
+streaming::Unread Cursors::unread(streaming::Id stream) const {
+    streaming::Unread all;
+    for (const Job& job : job_rows<Job>(context_.kv, job_prefix("j", stream))) {
+        if (job.id.kind == cursor::Kind::kCompaction) {
+            continue;
+        }
+        for (const auto& at : job_rows<cursor::Cursor>(context_.kv, job_key(job.id, "c"))) {
+            if (at.partition < streaming::kPartitionsMax &&
+                (job.id.kind == cursor::Kind::kPublishing || at.next < at.end)) {
+                all.from.resize(std::max<std::size_t>(all.from.size(), at.partition + 1),
+                                streaming::Unread::kNothing);
+                all.from[at.partition] = std::min(all.from[at.partition], at.next);
+            }
+        }
+    }
+    return all;
 }
 
 std::optional<std::string> Cursors::read(std::string_view record_key) const {

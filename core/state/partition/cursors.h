@@ -15,6 +15,7 @@
 namespace causeway::state {
 
 class Peers;
+class Readers;
 class StreamDefinitions;
 
 // Applies a publish that a record of a stream leads to.
@@ -22,8 +23,9 @@ using PublishEffect = absl::FunctionRef<ResultCode(const Publish& command)>;
 
 class Cursors {
 public:
-    Cursors(Context& context, const Peers& peers, const StreamDefinitions& definitions)
-        : context_(context), peers_(peers), definitions_(definitions) {}
+    Cursors(Context& context, const Peers& peers, const StreamDefinitions& definitions,
+            Readers& readers)
+        : context_(context), peers_(peers), definitions_(definitions), readers_(readers) {}
 
     // Effect: the set has the jobs that the definition asks for. `ends` has each partition of this
     // set with its end, which is where publishing begins.
@@ -39,6 +41,8 @@ public:
     ResultCode perform(ByteReader& in, PublishEffect publish, std::string& detail);
     // Answers a query for jobs; nullopt if the key is no such query.
     [[nodiscard]] std::optional<std::string> read(std::string_view record_key) const;
+    // What the stream's publishing and backfills in this set have still to read.
+    [[nodiscard]] streaming::Unread unread(streaming::Id stream) const;
 
 private:
     using Answer = streaming::cursor::Answer;
@@ -60,6 +64,7 @@ private:
     Context& context_;
     const Peers& peers_;
     const StreamDefinitions& definitions_;
+    Readers& readers_;
 };
 
 }  // namespace causeway::state

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/streaming/settings.h"
+
 namespace causeway::state {
 namespace {
 
@@ -20,6 +22,21 @@ streaming::Settings with_partitioning(const Context& context, streaming::Setting
     return wanted;
 }
 
+// Returns the settings with what a command has left to the home.
+streaming::Settings completed(const Context& context, streaming::Settings wanted,
+                              const streaming::Definition* known) {
+    using streaming::RetentionKind;
+    RetentionKind& kind = wanted.retention_kind;
+    if (!context.since(kLevelOfWrittenAges)) {
+        kind = RetentionKind::kUnset;
+    } else if (kind == RetentionKind::kUnset && known != nullptr) {
+        kind = known->settings.retention_kind;
+    } else if (kind == RetentionKind::kUnset) {
+        kind = has_written_age(wanted) ? RetentionKind::kWritten : RetentionKind::kDefault;
+    }
+    return with_partitioning(context, std::move(wanted), known);
+}
+
 }  // namespace
 
 bool StreamDecisions::can_tell_others() const {
@@ -30,7 +47,7 @@ bool StreamDecisions::can_tell_others() const {
 streaming::Answer StreamDecisions::define(const streaming::Define& command, bool declared) {
     using streaming::Fault;
     const streaming::Definition* known = definitions_.find(command.name);
-    streaming::Settings settings = with_partitioning(context_, command.settings, known);
+    streaming::Settings settings = completed(context_, command.settings, known);
     settings.holder =
         known == nullptr ? context_.holder_of(command.settings.holder) : known->settings.holder;
     if (!context_.layout.owns(command.name) || !streaming::is_stream_name(command.name) ||
@@ -78,13 +95,24 @@ streaming::Answer StreamDecisions::declare(const streaming::Declare& command) {
     const streaming::Definition* known = definitions_.find(command.name);
     if (!context_.layout.owns(command.name)) {
         if (known == nullptr) {
-            intake_.tell(context_.layout.owner(command.name), command);
+            // An older program would not pass on what it does not know.
+            streaming::Declare passed{command.name, command.settings};
+            if (!context_.since(kLevelOfWrittenAges)) {
+                passed.settings.retention_kind = {};
+            }
+            intake_.tell(context_.layout.owner(command.name), passed);
         }
         return {};
     }
     streaming::Define wanted{command.name, 0, command.settings};
     if (known != nullptr) {
         wanted.expected = known->revision;
+        if (context_.since(kLevelOfWrittenAges)) {
+            wanted.settings = declared_over(known->settings, command.settings, command.left_out);
+            if (command.unconfirmed && keeps_less(known->settings, wanted.settings)) {
+                wanted.settings = with_retention_of(known->settings, wanted.settings);
+            }
+        }
         wanted.settings.partitions =
             std::max(wanted.settings.partitions, known->settings.partitions);
     }
@@ -101,7 +129,7 @@ void StreamDecisions::want(std::string_view name) {
     if (!context_.layout.owns(name)) {
         intake_.tell(context_.layout.owner(name), streaming::Wanted{name});
     } else if (definitions_.find(name) == nullptr) {
-        decide(name, with_partitioning(context_, {}, nullptr));
+        decide(name, completed(context_, {}, nullptr));
     }
 }
 

@@ -16,6 +16,8 @@ void fields(auto& a, flat::Is<BatchRow> auto& v) {
     a.varint("appended at", v.at);
     a.varint("highest timestamp", v.timestamp);
     a.varint("highest timestamp so far", v.timestamp_so_far);
+    a.trailing("it was appended at level 22 or later", v.bytes_so_far != 0,
+               [&] { a.varint("bytes so far", v.bytes_so_far); });
 }
 
 template <flat::Is<Partition> Row>
@@ -28,7 +30,7 @@ void fields(auto& a, Row& v) {
     a.varint("its bytes", v.oldest_bytes);
     a.varint("swept at", v.swept_at);
     a.boolean("its stream was deleted", v.doomed);
-    const bool more = v.paid != 0 || !v.leaps.empty();
+    const bool more = v.paid != 0 || !v.leaps.empty() || v.bytes_so_far != 0;
     a.trailing("it has moved, or more follows", v.moved || more, [&] {
         a.boolean("a split gave it to another set", v.moved);
         a.trailing("either is set, from level 15", more, [&] {
@@ -37,6 +39,8 @@ void fields(auto& a, Row& v) {
                 "which it owes a leap",
                 v.paid);
             a.list("leaps", v.leaps, streaming::kLeapsMax);
+            a.trailing("it has grown at level 22 or later", v.bytes_so_far != 0,
+                       [&] { a.varint("bytes so far", v.bytes_so_far); });
         });
     });
 }
@@ -76,7 +80,19 @@ void fields(auto& a, flat::Is<StreamTotalsRow> auto& v) {
     a.varint("waiting", v.waiting);
     a.varint("dropped", v.dropped);
     a.list("sets that are full", v.full_sets, flat::kAnyCount);
-    a.trailing("some have moved", v.moved != 0, [&] { a.varint("moved", v.moved); });
+    const bool more = v.last_producer != 0 || v.gave_way_at != 0;
+    a.trailing("some have moved, or more follows", v.moved != 0 || more, [&] {
+        a.varint("moved", v.moved);
+        a.trailing("either is set, from level 22", more, [&] {
+            a.varint("newest producer id ÷ 4,096", v.last_producer);
+            a.varint("records last gave way on a low disk at", v.gave_way_at);
+        });
+    });
+}
+
+void fields(auto& a, flat::Is<UnreadRow> auto& v) {
+    fields(a, v.unread);
+    a.varint("due (0: never)", v.due);
 }
 
 }  // namespace causeway::state

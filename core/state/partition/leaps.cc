@@ -59,4 +59,11 @@ void plan_leap(Partition& partition, const LostTime& lost) {
 
 bool owes_leap(const Partition& partition) { return partition.paid >= kOwesLeap; }
 
+// The leaps in `id` keep a campus that was promoted by force apart from one that still serves. The
+// 51 bits that the number has last until the year 2248.
+std::uint64_t next_producer(std::uint64_t last, std::uint64_t id, SetMs now) {
+    constexpr std::uint64_t kProducersPerMs = 256;
+    return std::max({last + 1, id, id - id % kFixedLeap + now * kProducersPerMs});
+}
+
 }  // namespace causeway::state

@@ -32,4 +32,9 @@ void pay_offsets(Partition& partition, std::uint64_t count, SetMs now);
 void plan_leap(Partition& partition, const LostTime& lost);
 [[nodiscard]] bool owes_leap(const Partition& partition);
 
+// Returns the number in a set's next producer id, from level 22 on. `last` is the one before, and
+// `id` a new id of the set. The number keeps up with the time, so a restored hub begins above all
+// that the lost one, or an earlier restore, has given.
+[[nodiscard]] std::uint64_t next_producer(std::uint64_t last, std::uint64_t id, SetMs now);
+
 }  // namespace causeway::state

@@ -9,5 +9,6 @@ template struct RowCodec<Partition>;
 template struct RowCodec<ProducerRow>;
 template struct RowCodec<UnplacedRow>;
 template struct RowCodec<StreamTotalsRow>;
+template struct RowCodec<UnreadRow>;
 
 }  // namespace causeway::state

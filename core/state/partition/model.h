@@ -24,6 +24,7 @@ struct BatchRow {
     SetMs at = 0;
     std::uint64_t timestamp = 0;         // the highest of its records
     std::uint64_t timestamp_so_far = 0;  // the highest of this and all earlier batches
+    std::uint64_t bytes_so_far = 0;      // of this and all earlier batches; 0: from below level 22
 };
 
 struct Partition : streaming::PartitionStatus {
@@ -36,7 +37,12 @@ struct Partition : streaming::PartitionStatus {
     bool doomed = false;     // its stream was deleted, and steps erase its rows
     bool moved = false;      // doomed because another set has it; counts in no totals here
     std::uint64_t paid = 0;  // set time that its offsets have used up (leaps.h); from level 15 on
+    std::uint64_t bytes_so_far = 0;  // that of its last batch
     // In memory only.
+    streaming::Offset unread_from = streaming::Unread::kNothing;
+    std::uint64_t unread_bytes = 0;  // It may be an estimate, so apply decides nothing by it.
+    std::uint64_t spare_bytes = 0;   // as entered in StreamBytes; apply only asks whether it is 0
+    SetMs spare_since = 0;           // its place there
     SetMs due = 0;
     std::uint64_t entered = 0;  // its bytes in the ledger
     bool changed = false;
@@ -65,6 +71,14 @@ struct UnplacedRow {
 
 struct StreamTotalsRow : streaming::Totals {
     std::vector<std::uint32_t> full_sets;  // ascending; may include this set
+    // From level 22 on.
+    std::uint64_t last_producer = 0;  // the newest producer id, without the set's number
+    SetMs gave_way_at = 0;            // when records last gave way on a low disk
+};
+
+struct UnreadRow {
+    streaming::Unread unread;
+    SetMs due = 0;  // of the set's own row: when its readers are next looked at; 0: no need
 };
 
 // Effect: calls take(key, row) for each row of the table. `key` reads the bytes after the table's

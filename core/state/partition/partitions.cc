@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/seeded_bug.h"
+#include "core/state/partition/retention.h"
 
 namespace causeway::state {
 namespace {
@@ -11,10 +12,7 @@ constexpr std::uint32_t kSweptInStep = 1'024;  // batches
 constexpr std::uint32_t kSweepCost = 8;        // looking at a partition counts for so many
 // Each dropped range slows the store's reads for a while, so fewer are erased one by one.
 constexpr std::uint64_t kDroppedRecordsMin = 32;
-constexpr SetMs kSweepEveryMs = 1'000;
-constexpr SetMs kDueNow = 1;
-// Kafka's clients say "for ever" with the largest number, which no timer could hold.
-constexpr SetMs kRetentionMsMax = 1ULL << 42;
+constexpr std::uint32_t kNoBudget = ~std::uint32_t{0};
 
 void set_oldest(Partition& partition, streaming::Offset last, const BatchRow& row) {
     partition.oldest_last = last;
@@ -22,16 +20,33 @@ void set_oldest(Partition& partition, streaming::Offset last, const BatchRow& ro
     partition.oldest_at = row.at;
 }
 
+void erase_batch(Kv& kv, const Partition& partition, streaming::Offset last, std::uint32_t bytes) {
+    kv.erase(key_of(Table::kBatchIndex, partition.storage, last));
+    kv.erase_large(key_of(Table::kBatch, partition.storage, last), bytes);
+}
+
 }  // namespace
 
 bool Partitions::load() {
     may_owe_leaps_ = true;
-    return load_table<Partition>(context_.kv, Table::kPartition,
-                                 [this](ByteReader, const Partition& row) {
-                                     Partition& partition = all_[row.id] = row;
-                                     schedule(partition);
-                                     bytes_.enter(partition);
-                                 });
+    const bool sound =
+        load_table<Partition>(context_.kv, Table::kPartition,
+                              [this](ByteReader, const Partition& row) { all_[row.id] = row; });
+    review(0);
+    return sound;
+}
+
+void Partitions::review(streaming::Id stream) {
+    for (auto at = all_.lower_bound({stream, 0});
+         at != all_.end() && (stream == 0 || at->first.stream == stream); ++at) {
+        Partition& partition = at->second;
+        const streaming::Offset from = readers_.unread_from(partition.id);
+        if (std::exchange(partition.unread_from, from) != from) {
+            partition.unread_bytes = bytes_from(*this, partition, from);
+        }
+        schedule(partition);
+        bytes_.enter(partition);
+    }
 }
 
 void Partitions::flush() {
@@ -60,6 +75,7 @@ Partition& Partitions::open(streaming::PartitionId id) {
     Partition& partition = all_[id];
     if (partition.storage == 0) {
         partition.id = id;
+        partition.unread_from = readers_.unread_from(id);
         partition.storage = context_.meta.next_id++;
         // If the stream is older than a restore, the lost hub may have had this partition.
         const std::uint64_t leaps = partition.storage / kFixedLeap;
@@ -115,7 +131,7 @@ void Partitions::divide() {
     }
     if (child) {
         const streaming::RecordCounts held = totals_.records;
-        totals_ = {
+        static_cast<streaming::Totals&>(totals_) = {
             .records = {.appended = held.retained, .retained = held.retained, .bytes = held.bytes}};
     }
 }
@@ -138,6 +154,9 @@ streaming::Offset Partitions::append(Partition& partition, const streaming::Batc
                  context_.now()};
     row.timestamp = static_cast<std::uint64_t>(std::max<std::int64_t>(head.max_timestamp, 0));
     row.timestamp_so_far = std::max(partition.timestamp_so_far, row.timestamp);
+    if (context_.since(kLevelOfOnePool)) {
+        row.bytes_so_far = partition.bytes_so_far += row.bytes;
+    }
     scratch_.assign(batch);
     streaming::place_batch(base, scratch_);
     context_.kv.put(key_of(Table::kBatch, partition.storage, last), scratch_);
@@ -154,7 +173,17 @@ streaming::Offset Partitions::append(Partition& partition, const streaming::Batc
     partition.newest_at = row.at;
     partition.dirty_bytes += row.bytes;
     partition.timestamp_so_far = row.timestamp_so_far;
+    partition.unread_bytes += last < partition.unread_from ? 0 : row.bytes;
     mark(partition);
+    // Steps mostly make room in time. Where they have not, the batch takes the place of spare ones.
+    if (bytes_.spare_bytes() != 0) {
+        if (bytes_.is_at_quota(partition.id.stream)) {
+            give_way(partition.id.stream, row.bytes, kNoBudget);
+        }
+        if (totals_.records.bytes >= context_.meta.limits.streams_bytes_max) {
+            give_way(0, row.bytes, kNoBudget);
+        }
+    }
     bytes_.note_if_full(partition.id.stream);
     context_.out->ready_queues.push_back(streaming::news_of(partition.id));
     return base;
@@ -207,7 +236,7 @@ streaming::Fault Partitions::swap(Partition& partition, const streaming::Compact
         return Fault::kConflict;
     }
     if (with.batch.empty()) {
-        erase_rows(partition, with.last, row.bytes);
+        erase_batch(context_.kv, partition, with.last, row.bytes);
         count_gone(partition, &streaming::RecordCounts::compacted, row.count, row.bytes);
         return Fault::kNone;
     }
@@ -219,7 +248,7 @@ streaming::Fault Partitions::swap(Partition& partition, const streaming::Compact
     partition.counts.bytes += head->size;
     totals_.records.bytes += head->size;
     count_gone(partition, &streaming::RecordCounts::compacted, row.count - head->count, row.bytes);
-    erase_rows(partition, with.last, row.bytes);
+    erase_batch(context_.kv, partition, with.last, row.bytes);
     row.count = head->count;
     row.bytes = static_cast<std::uint32_t>(head->size);
     context_.kv.put(key_of(Table::kBatch, partition.storage, with.last), with.batch);
@@ -283,30 +312,8 @@ void Partitions::scan(const Partition& partition, streaming::Offset from, Visito
         });
 }
 
-// As in Kafka, retention by size leaves at least that size.
-SetMs Partitions::expiry_of(const Partition& partition) const {
-    const streaming::Definition* stream = definitions_.find(partition.id.stream);
-    if (partition.counts.bytes == 0 || stream == nullptr || !stream->settings.deletes) {
-        return 0;
-    }
-    const streaming::Settings& settings = stream->settings;
-    if (settings.retention_bytes &&
-        partition.counts.bytes - partition.oldest_bytes >= *settings.retention_bytes) {
-        return kDueNow;
-    }
-    const SetMs retention_ms = settings.retention_ms.value_or(kRetentionMsMax);
-    return retention_ms < kRetentionMsMax ? partition.oldest_at + retention_ms : 0;
-}
-
 void Partitions::schedule(Partition& partition) {
-    SetMs due = expiry_of(partition);
-    if (partition.doomed ||
-        (partition.counts.bytes != 0 && partition.oldest_last < partition.start)) {
-        due = kDueNow;
-    } else if (due != 0) {
-        // On whole seconds, so that one step serves many batches and partitions.
-        due = (std::max(due, partition.swept_at) / kSweepEveryMs + 1) * kSweepEveryMs;
-    }
+    const SetMs due = next_sweep(context_, definitions_.find(partition.id.stream), partition);
     if (due != partition.due) {
         due_.erase({partition.due, partition.id});
         partition.due = due;
@@ -317,15 +324,21 @@ void Partitions::schedule(Partition& partition) {
 }
 
 void Partitions::mark(Partition& partition) {
-    bytes_.enter(partition);
     partition.dirty_bytes = std::min(partition.dirty_bytes, partition.counts.bytes);
+    partition.unread_bytes = std::min(partition.unread_bytes, partition.counts.bytes);
     if (partition.counts.bytes == 0) {
         set_oldest(partition, 0, {});
     }
+    bytes_.enter(partition);
     schedule(partition);
     if (!std::exchange(partition.changed, true)) {
         changed_.push_back(partition.id);
     }
+}
+
+SetMs Partitions::next_timer() const {
+    return earlier(due_.empty() ? 0 : due_.begin()->first,
+                   bytes_.spare_bytes() == 0 ? 0 : when_room_is_needed(context_, totals_));
 }
 
 void Partitions::step() {
@@ -336,7 +349,12 @@ void Partitions::step() {
         if (partition.moved && partition.counts.retained >= kDroppedRecordsMin) {
             drop_rows(partition);
         }
-        sweep(partition, budget);
+        const streaming::Definition* stream = definitions_.find(id.stream);
+        sweep(partition, budget, [&] { return has_expired(context_, stream, partition); });
+        if (budget != 0) {
+            partition.swept_at = context_.now();
+        }
+        mark(partition);
         if (partition.doomed) {
             producers_.forget(partition, budget);
             if (budget != 0) {
@@ -346,37 +364,58 @@ void Partitions::step() {
         }
         budget -= std::min(budget, kSweepCost);
     }
+    const SetMs needed_at = when_room_is_needed(context_, totals_);
+    if (bytes_.spare_bytes() == 0 || needed_at == 0 || needed_at > context_.now()) {
+        return;
+    }
+    totals_.gave_way_at = context_.meta.limits.disk_low ? context_.now() : 0;
+    give_way(0, room_needed(context_, totals_), kSweptInStep);
 }
 
-void Partitions::sweep(Partition& partition, std::uint32_t& budget) {
+// Batches of the same second count as equally old, so that one scan erases many.
+void Partitions::give_way(streaming::Id stream, std::uint64_t bytes, std::uint32_t budget) {
+    const std::uint64_t aim = totals_.records.bytes - std::min(totals_.records.bytes, bytes);
+    while (budget != 0 && totals_.records.bytes > aim) {
+        Partition* partition = find(bytes_.oldest_spare(stream));
+        if (partition == nullptr) {
+            return;
+        }
+        const SetMs until = partition->oldest_at + kSweepEveryMs;
+        sweep(*partition, budget, [&] {
+            return totals_.records.bytes > aim && partition->oldest_at <= until &&
+                   bytes_.spare_of(*partition) != 0;
+        });
+        mark(*partition);
+        budget -= std::min(budget, kSweepCost);
+    }
+}
+
+void Partitions::sweep(Partition& partition, std::uint32_t& budget,
+                       absl::FunctionRef<bool()> expires) {
     using Counts = streaming::RecordCounts;
+    std::uint64_t unread = 0;
     std::vector<std::pair<streaming::Offset, std::uint32_t>> gone;
     scan(partition, 0, [&](streaming::Offset last, const BatchRow& row) {
         set_oldest(partition, last, row);
         const bool deleted = last < partition.start;
-        const SetMs expiry = deleted ? kDueNow : expiry_of(partition);
-        if (budget == 0 || expiry == 0 || expiry > context_.now()) {
+        if (budget == 0 || !(deleted || expires())) {
             return false;
         }
         --budget;
+        if (const auto from = std::max(partition.unread_from, partition.start); last >= from) {
+            unread += std::min<std::uint64_t>(row.count, last + 1 - from);
+        }
         count_gone(partition, deleted ? &Counts::deleted : &Counts::expired, row.count, row.bytes);
         partition.start = std::max(partition.start, last + 1);
         gone.emplace_back(last, row.bytes);
         return true;
     });
     for (const auto& [last, bytes] : gone) {
-        erase_rows(partition, last, bytes);
+        erase_batch(context_.kv, partition, last, bytes);
     }
-    if (budget != 0) {
-        partition.swept_at = context_.now();
+    if (unread != 0) {
+        context_.note_expiry(Expiry::kStream, definitions_.find(partition.id.stream)->name, unread);
     }
-    mark(partition);
-}
-
-void Partitions::erase_rows(const Partition& partition, streaming::Offset last,
-                            std::uint32_t bytes) {
-    context_.kv.erase(key_of(Table::kBatchIndex, partition.storage, last));
-    context_.kv.erase_large(key_of(Table::kBatch, partition.storage, last), bytes);
 }
 
 // Its records were counted as moved, so no batch needs to be looked at.

@@ -16,6 +16,7 @@
 #include "core/state/partition/definitions.h"
 #include "core/state/partition/leaps.h"
 #include "core/state/partition/producers.h"
+#include "core/state/partition/readers.h"
 #include "core/state/partition/stream_bytes.h"
 #include "core/streaming/command.h"
 
@@ -23,14 +24,15 @@ namespace causeway::state {
 
 class Partitions {
 public:
-    Partitions(Context& context, const StreamDefinitions& definitions, Producers& producers,
-               StreamBytes& bytes, streaming::Totals& totals)
+    Partitions(Context& context, const StreamDefinitions& definitions, const Readers& readers,
+               Producers& producers, StreamBytes& bytes, StreamTotalsRow& totals)
         : context_(context),
           definitions_(definitions),
+          readers_(readers),
           producers_(producers),
           bytes_(bytes),
           totals_(totals) {}
-    // Call after the stream definitions are loaded.
+    // Call after the stream definitions and the readers are loaded.
     bool load();
     void flush();
 
@@ -41,6 +43,8 @@ public:
     [[nodiscard]] const std::map<streaming::PartitionId, Partition>& all() const { return all_; }
     // Effect: creates the partition if it is new. Its retention follows its stream's definition.
     Partition& open(streaming::PartitionId id);
+    // Call when the stream's readers have moved, or with 0 when the set's limits have changed.
+    void review(streaming::Id stream);
     void doom(streaming::Id stream);
     // Effect: the stream's partitions that are another set's count as moved, and steps erase them.
     void give_away(streaming::Id stream);
@@ -68,29 +72,31 @@ public:
     using Visitor = absl::FunctionRef<bool(streaming::Offset last, const BatchRow& row)>;
     void scan(const Partition& partition, streaming::Offset from, Visitor visit) const;
 
-    // Effect: erases a slice of the batches that are due for removal.
+    // Effect: erases a slice of the batches that are due for removal, or that must give way.
     void step();
-    [[nodiscard]] SetMs next_timer() const { return due_.empty() ? 0 : due_.begin()->first; }
+    [[nodiscard]] SetMs next_timer() const;
 
 private:
     using Fate = std::uint64_t streaming::RecordCounts::*;
 
-    // When the oldest batch may be erased; 0: never, unless something changes.
-    [[nodiscard]] SetMs expiry_of(const Partition& partition) const;
     void give_away(Partition& partition);
     void schedule(Partition& partition);
     void mark(Partition& partition);
-    void sweep(Partition& partition, std::uint32_t& budget);
+    // Effect: erases the oldest batches while they are truncated or `expires` says so of them.
+    void sweep(Partition& partition, std::uint32_t& budget, absl::FunctionRef<bool()> expires);
+    // Effect: erases the oldest spare batches of the stream, or of all if it is 0, until so many
+    // bytes are free or `budget` is spent.
+    void give_way(streaming::Id stream, std::uint64_t bytes, std::uint32_t budget);
     streaming::Fault swap(Partition& partition, const streaming::Compact::Swap& with);
-    void erase_rows(const Partition& partition, streaming::Offset last, std::uint32_t bytes);
     void drop_rows(Partition& partition);
     void count_gone(Partition& partition, Fate fate, std::uint64_t records, std::uint64_t bytes);
 
     Context& context_;
     const StreamDefinitions& definitions_;
+    const Readers& readers_;
     Producers& producers_;
     StreamBytes& bytes_;
-    streaming::Totals& totals_;
+    StreamTotalsRow& totals_;
     std::map<streaming::PartitionId, Partition> all_;
     absl::btree_set<std::pair<SetMs, streaming::PartitionId>> due_;
     std::vector<streaming::PartitionId> changed_;

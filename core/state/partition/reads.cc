@@ -2,15 +2,19 @@
 
 #include <algorithm>
 
+#include "core/state/partition/retention.h"
+
 namespace causeway::state {
 namespace {
 
 constexpr std::size_t kStreamsInPage = 128;
+constexpr std::uint32_t kBatchesCountedMax = 32'768;
 
 class StreamRead {
 public:
-    StreamRead(const StreamDefinitions& definitions, const Partitions& partitions)
-        : definitions_(definitions), partitions_(partitions) {
+    StreamRead(const Context& context, const StreamDefinitions& definitions,
+               const Partitions& partitions)
+        : context_(context), definitions_(definitions), partitions_(partitions) {
         plan_.found.records.emplace_back();
     }
 
@@ -68,8 +72,28 @@ public:
         }
     }
 
-    ReadPlan finish(SetMs now) {
-        view_.now = now;
+    void operator()(const streaming::TrySettings& query) {
+        const streaming::Definition* stream = definitions_.find(query.stream);
+        std::uint32_t budget = kBatchesCountedMax;
+        for (std::uint32_t index = 0; stream != nullptr && index < stream->slots.size(); ++index) {
+            if (const Partition* partition = partitions_.find({stream->id, index})) {
+                streaming::PartitionStatus& status = view_.partitions.emplace_back();
+                status.id = partition->id;
+                status.counts = deleted_by(context_, partitions_, *partition,
+                                           {stream->settings, query.settings}, budget);
+            }
+        }
+    }
+
+    ReadPlan finish() {
+        view_.now = context_.date();
+        for (streaming::Definition& stream : view_.definitions) {
+            stream.created_at = context_.calendar().date(stream.created_at);
+        }
+        for (streaming::PartitionStatus& partition : view_.partitions) {
+            partition.oldest_at = context_.calendar().date(partition.oldest_at);
+            partition.newest_at = context_.calendar().date(partition.newest_at);
+        }
         encode(view_, plan_.found.records.front().value);
         return std::move(plan_);
     }
@@ -108,6 +132,7 @@ private:
         }
     }
 
+    const Context& context_;
     const StreamDefinitions& definitions_;
     const Partitions& partitions_;
     streaming::View view_;
@@ -120,10 +145,10 @@ private:
 }  // namespace
 
 ReadPlan plan_stream_read(const streaming::Query& query, const StreamDefinitions& definitions,
-                          const Partitions& partitions, SetMs now) {
-    StreamRead read(definitions, partitions);
+                          const Partitions& partitions, const Context& context) {
+    StreamRead read(context, definitions, partitions);
     std::visit(read, query);
-    return read.finish(now);
+    return read.finish();
 }
 
 streaming::Offset offset_by_time(const Partitions& partitions, const Partition& partition,

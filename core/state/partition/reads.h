@@ -11,7 +11,7 @@ namespace causeway::state {
 
 [[nodiscard]] ReadPlan plan_stream_read(const streaming::Query& query,
                                         const StreamDefinitions& definitions,
-                                        const Partitions& partitions, SetMs now);
+                                        const Partitions& partitions, const Context& context);
 
 // No record before the returned offset has this timestamp or a later one.
 [[nodiscard]] streaming::Offset offset_by_time(const Partitions& partitions,

@@ -22,11 +22,23 @@ struct StreamService::Parts {
     StreamDefinitions definitions{context};
     Producers producers{context};
     StreamBytes stream_bytes{context, definitions, totals};
-    Partitions partitions{context, definitions, producers, stream_bytes, totals};
+    Readers readers{
+        context,
+        peers,
+        definitions,
+        {.collect =
+             [this](streaming::Id id) {
+                 streaming::Unread unread = groups.unread(id);
+                 unread.add(cursors.unread(id));
+                 return unread;
+             },
+         .tell = [this](GroupId set, const streaming::Awaited& told) { intake.tell(set, told); },
+         .changed = [this](streaming::Id id) { partitions.review(id); }}};
+    Partitions partitions{context, definitions, readers, producers, stream_bytes, totals};
     Intake intake{context, peers, definitions, partitions, stream_bytes, totals};
-    Cursors cursors{context, peers, definitions};
+    Cursors cursors{context, peers, definitions, readers};
     StreamDecisions decisions{context, peers, definitions, partitions, intake, cursors};
-    ConsumerGroups groups{context,
+    ConsumerGroups groups{context, readers,
                           [this](streaming::Id id) { return definitions.find(id) != nullptr; }};
 
     template <typename Action>
@@ -49,7 +61,12 @@ struct StreamService::Parts {
     Answer perform(const streaming::Declare& command) { return decisions.declare(command); }
     Answer perform(const streaming::NewProducer& /*command*/) {
         constexpr unsigned kSetBits = 12;
-        return {Fault::kNone, context.meta.next_id++ << kSetBits | context.layout.self().value()};
+        std::uint64_t number = context.meta.next_id++;
+        if (context.since(kLevelOfTwoTimes)) {
+            number = totals.last_producer =
+                next_producer(totals.last_producer, number, context.now());
+        }
+        return {Fault::kNone, number << kSetBits | context.layout.self().value()};
     }
     Answer perform(const auto& command) {
         intake.seal();
@@ -130,6 +147,7 @@ struct StreamService::Parts {
     void take(GroupId from, const streaming::Crowded& crowded) {
         intake.set_full(from, crowded.full);
     }
+    void take(GroupId from, const streaming::Awaited& awaited) { readers.hear(from, awaited); }
 
     // A leader may capture for a stream that an earlier entry deletes. `retain` says that the
     // stream is declared, so that its definition is still to come.
@@ -151,7 +169,7 @@ bool StreamService::load() {
         p.stored_totals = row;
     }
     return read_row(p.stored_totals, p.totals) && p.definitions.load() && p.producers.load() &&
-           p.partitions.load() && p.intake.load() && p.groups.load();
+           p.readers.load() && p.partitions.load() && p.intake.load() && p.groups.load();
 }
 
 void StreamService::flush() {
@@ -175,15 +193,33 @@ void StreamService::flush() {
 
 void StreamService::begin_entry() { parts_->partitions.plan_owed_leaps(); }
 
-void StreamService::end_entry() { parts_->intake.end_entry(); }
+void StreamService::follow_calendar() { parts_->partitions.review(0); }
+
+void StreamService::end_entry() {
+    parts_->readers.end_entry();
+    parts_->intake.end_entry();
+}
+
+void StreamService::follow_limits(std::uint32_t level_before) {
+    Parts& p = *parts_;
+    if (level_before < kLevelOfWrittenAges) {
+        for (const auto& [name, stream] : p.definitions.all()) {
+            p.readers.note_change(stream.id);
+        }
+        p.readers.end_entry();
+    }
+    p.partitions.review(0);
+}
 
 void StreamService::step() {
+    parts_->readers.step();
     parts_->partitions.step();
     parts_->groups.step();
 }
 
 SetMs StreamService::next_timer() const {
-    return earlier(parts_->partitions.next_timer(), parts_->groups.next_timer());
+    return earlier(earlier(parts_->partitions.next_timer(), parts_->groups.next_timer()),
+                   parts_->readers.next_timer());
 }
 
 ResultCode StreamService::perform(CommandKind kind, ByteReader& in, PublishEffect publish,
@@ -262,12 +298,14 @@ std::optional<ReadPlan> StreamService::read(std::string_view record_key) const {
         return plan;
     }
     if (const auto query = streaming::query_of(record_key)) {
-        return plan_stream_read(*query, p.definitions, p.partitions, p.context.now());
+        return plan_stream_read(*query, p.definitions, p.partitions, p.context);
     }
     return std::nullopt;
 }
 
 const streaming::Totals& StreamService::totals() const { return parts_->totals; }
+
+std::uint64_t StreamService::spare_bytes() const { return parts_->stream_bytes.spare_bytes(); }
 
 const streaming::Captures& StreamService::captures() const {
     return parts_->definitions.captures();
@@ -279,6 +317,7 @@ void StreamService::divide() {
     p.intake.divide();
     p.cursors.divide();
     p.groups.divide();
+    p.readers.divide();
 }
 
 // step() erases the partitions.
@@ -287,6 +326,7 @@ bool StreamService::erase_ghosts(std::string& cursor) {
 }
 
 void StreamService::split_observer(GroupId parent, GroupId child) {
+    parts_->readers.split_observer(parent, child);
     parts_->intake.set_full(child,
                             std::ranges::binary_search(parts_->totals.full_sets, parent.value()));
 }
@@ -307,5 +347,9 @@ void StreamService::catch_up(const StreamService& other) {
 }
 
 void StreamService::ask_again() { parts_->decisions.ask_again(); }
+
+void StreamService::learn_readers(GroupId set, const StreamService& other) {
+    parts_->readers.learn(set, other.parts_->readers);
+}
 
 }  // namespace causeway::state

@@ -32,7 +32,11 @@ public:
     // Call before the commands of an entry that has a time stamp.
     void begin_entry();
     void end_entry();
+    // Call when the set's limits have changed. `level_before` is the level that they had.
+    void follow_limits(std::uint32_t level_before);
     void step();
+    // Effect: sets the timers anew, after a change of the calendar.
+    void follow_calendar();
     // When step() is next due. A time in the past means that work is waiting. 0: no timer.
     [[nodiscard]] SetMs next_timer() const;
 
@@ -53,6 +57,8 @@ public:
     // Nothing: the key is no query of streams.
     [[nodiscard]] std::optional<ReadPlan> read(std::string_view record_key) const;
     [[nodiscard]] const streaming::Totals& totals() const;
+    // The bytes of the records that give way when room is needed.
+    [[nodiscard]] std::uint64_t spare_bytes() const;
     [[nodiscard]] const streaming::Captures& captures() const;
     // Empty: there is no such stream.
     [[nodiscard]] std::string name_of(streaming::Id id) const;
@@ -62,7 +68,7 @@ public:
     // Effect: erases a slice of what a split has given to the other half. True: nothing is left.
     bool erase_ghosts(std::string& cursor);
     // Call in each set that only observes a split. Effect: the child counts as full if its parent
-    // did, until the child says otherwise.
+    // did, and as having the parent's readers, until the child says otherwise.
     void split_observer(GroupId parent, GroupId child);
 
     void skip_offsets(std::uint64_t count);
@@ -71,6 +77,8 @@ public:
     // For reconcile.h: see StreamDecisions.
     void catch_up(const StreamService& other);
     void ask_again();
+    // For reconcile.h. Effect: this set knows what the readers in the other one have not read.
+    void learn_readers(GroupId set, const StreamService& other);
 
 private:
     struct Parts;

@@ -76,10 +76,22 @@ mq::Message message_of(const Item& item) {
     return message;
 }
 
-bool passes(const mq::Filter& filter, const Place& place) {
+std::pair<SetMs, SetMs> times_of(const mq::Filter& filter, const Calendar& calendar) {
+    std::int64_t least = 0;
+    std::int64_t most = 0;
+    for (const Calendar::Change& change : calendar.changes) {
+        least = std::min(least, static_cast<std::int64_t>(change.offset));
+        most = std::max(most, static_cast<std::int64_t>(change.offset));
+    }
+    return {filter.sent_from - std::min(filter.sent_from, static_cast<SetMs>(most)),
+            filter.sent_before == 0 ? 0 : filter.sent_before + static_cast<SetMs>(-least)};
+}
+
+bool passes(const mq::Filter& filter, const Place& place, const Calendar& calendar) {
+    const DateMs sent_on = calendar.date(place.block.sent_at);
     const mq::Message& message = place.stored().message;
-    return (filter.n == 0 || filter.n == place.n()) && place.block.sent_at >= filter.sent_from &&
-           (filter.sent_before == 0 || place.block.sent_at < filter.sent_before) &&
+    return (filter.n == 0 || filter.n == place.n()) && sent_on >= filter.sent_from &&
+           (filter.sent_before == 0 || sent_on < filter.sent_before) &&
            (filter.key.empty() || filter.key == message.key) &&
            (filter.tag.empty() || mq::has_tag(message.tags, filter.tag)) &&
            (filter.source.empty() || filter.source == message.source) &&

@@ -57,7 +57,9 @@ struct Place {
 };
 
 [[nodiscard]] mq::Message message_of(const Item& item);
-[[nodiscard]] bool passes(const mq::Filter& filter, const Place& place);
+[[nodiscard]] bool passes(const mq::Filter& filter, const Place& place, const Calendar& calendar);
+// The set times between which all messages lie that the filter's dates let pass; 0: no bound.
+[[nodiscard]] std::pair<SetMs, SetMs> times_of(const mq::Filter& filter, const Calendar& calendar);
 
 class Blocks {
 public:

@@ -19,6 +19,46 @@ mq::Settings with_declared(mq::Settings settings, const auto& declared) {
     return settings;
 }
 
+// A declaration changes only what it writes. But a retention goes with the line that wrote it, so
+// that a rollback of the rules ends the deleting. `is_empty`: no set has a message of the queue.
+mq::Settings with_written(const mq::Settings& held, const QueueDeclare& command, bool is_empty) {
+    mq::Settings settings = with_declared(held, command);
+    const auto keep = [&](bool left_out, auto member) {
+        if (left_out) {
+            settings.*member = held.*member;
+        }
+    };
+    keep(command.left_out.messages_max, &mq::Settings::messages_max);
+    keep(command.left_out.bytes_max, &mq::Settings::bytes_max);
+    keep(command.left_out.visibility_timeout, &mq::Settings::visibility_timeout_s);
+    keep(command.left_out.dead_letter, &mq::Settings::dead_letter);
+    keep(command.left_out.receive_count_max && !settings.dead_letter.empty(),
+         &mq::Settings::receive_count_max);
+    keep(command.left_out.retention && !held.retention_is_declared, &mq::Settings::retention_s);
+    if (command.unconfirmed && !is_empty && mq::is_shorter(command.retention_s, held.retention_s)) {
+        settings.retention_s = held.retention_s;
+    } else {
+        settings.retention_is_declared = command.retention_s != 0;
+    }
+    return settings;
+}
+
+// What rule files and SQS stored below kLevelOfWrittenAges where nobody wrote a value. Only they
+// gave a queue limits of its own unasked, which tells their four days from those of a PUT.
+mq::Settings without_former_defaults(mq::Settings settings) {
+    constexpr std::uint32_t kRetentionS = 345'600;
+    constexpr std::uint64_t kMessagesMax = 1'000'000;
+    constexpr std::uint64_t kBytesMax = 1U << 30U;
+    if (settings.retention_s == kRetentionS && !settings.retention_is_declared &&
+        (settings.messages_max != 0 || settings.message_bytes_max != 0)) {
+        settings.retention_s = 0;
+    }
+    if (settings.messages_max == kMessagesMax && settings.bytes_max == kBytesMax) {
+        settings.messages_max = settings.bytes_max = 0;
+    }
+    return settings;
+}
+
 }  // namespace
 
 mq::Fault Definitions::define(std::string_view name, const mq::Define& command,
@@ -32,6 +72,8 @@ mq::Fault Definitions::define(std::string_view name, const mq::Define& command,
     mq::Settings settings = command.settings;
     settings.holder =
         known == nullptr ? context_.holder_of(command.settings.holder) : known->settings().holder;
+    settings.retention_is_declared = known != nullptr && known->settings().retention_is_declared &&
+                                     known->settings().retention_s == settings.retention_s;
     if (known != nullptr && answer.number != 0 && known->settings() == settings) {
         return mq::Fault::kNone;
     }
@@ -53,7 +95,22 @@ mq::Fault Definitions::define(std::string_view name, const mq::Define& command,
 // Every set gets the declaration from its own leader, before what the rules put into the queue.
 void Definitions::declare(const QueueDeclare& command) {
     Part& part = parts_.open(command.queue);
-    mq::Settings settings = with_declared(part.settings(), command);
+    const bool is_empty = part.counts.messages == 0 && context_.layout.others().empty();
+    take_everywhere(part, context_.since(kLevelOfWrittenAges)
+                              ? with_written(part.settings(), command, is_empty)
+                              : with_declared(part.settings(), command));
+}
+
+void Definitions::drop_former_defaults() {
+    for (auto& [name, part] : parts_.all()) {
+        if (mq::Settings settings = without_former_defaults(part.settings());
+            settings != part.settings()) {
+            take_everywhere(part, std::move(settings));
+        }
+    }
+}
+
+void Definitions::take_everywhere(Part& part, mq::Settings settings) {
     const bool changes = settings != part.settings();
     if (context_.layout.owns(part.name) && (changes || part.definition.revision.number == 0)) {
         revise(part, std::move(settings));
@@ -64,7 +121,7 @@ void Definitions::declare(const QueueDeclare& command) {
 
 void Definitions::revise(Part& part, mq::Settings settings) {
     const mq::Revision revision{context_.meta.next_id++, part.definition.revision.created_at,
-                                context_.now()};
+                                context_.date()};
     store(part, {revision, std::move(settings)});
     sending_.tell_others({part.name, part.definition});
 }

@@ -20,6 +20,8 @@ public:
     mq::Fault define(std::string_view name, const mq::Define& command, mq::Answer& answer);
     // Effect: the settings that a rule file has are replaced, and the others stay.
     void declare(const QueueDeclare& command);
+    // At the rise to kLevelOfWrittenAges. Effect: no queue has an age or a size that nobody wrote.
+    void drop_former_defaults();
     // Effect: `definition` becomes the part's definition.
     void store(Part& part, mq::Defined definition);
     // Effect: a queue stored by a level below 3 becomes a Part. Its items are converted in steps.
@@ -34,6 +36,8 @@ public:
 
 private:
     void keep_whole(Part& part);
+    // For a change that every set makes by itself. Only the home counts it as a revision.
+    void take_everywhere(Part& part, mq::Settings settings);
     void revise(Part& part, mq::Settings settings);
 
     Context& context_;

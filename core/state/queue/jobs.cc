@@ -53,11 +53,11 @@ mq::Fault Jobs::start(Part& part, const mq::JobOrder& order) {
     mq::Job& job = work.jobs.emplace_back();
     job.order = order;
     if (order.ago_ms != 0) {
-        job.order.since = context_.now() - std::min(context_.now(), order.ago_ms);
+        job.order.since = context_.date() - std::min(context_.date(), order.ago_ms);
     }
     job.started_at = context_.now();
     job.total = rewind ? part.counts.kept : part.counts.messages;
-    work.cursor = {order.filter.sent_from, 0};
+    work.cursor = {times_of(order.filter, context_.calendar()).first, 0};
     work.upto = part.tail;
     work.next_at_us = context_.now() * 1000;
     if (order.filter.n != 0) {
@@ -76,7 +76,7 @@ mq::Fault Jobs::cancel(Part& part, std::uint64_t id) {
         return mq::Fault::kNoJob;
     }
     part.work.jobs.back().state = mq::Job::State::kCancelled;
-    part.work.jobs.back().ended_at = context_.now();
+    part.work.jobs.back().ended_at = context_.date();
     put_row(context_.kv, key_of(Table::kJobs, part.name), part.work);
     return mq::Fault::kNone;
 }
@@ -91,13 +91,13 @@ void Jobs::pass_time(Part& part, std::int64_t& budget) {
     work.next_at_us = std::max(work.next_at_us,
                                (context_.now() - std::min(context_.now(), kJobCatchUpMs)) * 1000);
     const DueList list = job.order.kind == JobKind::kRewind ? DueList::kKept : DueList::kLive;
-    const SetMs sent_before = job.order.filter.sent_before;
+    const SetMs sent_before = times_of(job.order.filter, context_.calendar()).second;
     for (bool goes_on = true; goes_on && budget > 0;) {
         const auto next = due_lists_.behind(part.storage, list, {work.cursor.at, work.cursor.n}, 1);
         if (next.empty() || work.cursor.n >= work.upto ||
             (sent_before != 0 && next.front().at >= sent_before)) {
             job.state = mq::Job::State::kDone;
-            job.ended_at = context_.now();
+            job.ended_at = context_.date();
             break;
         }
         Block& block = blocks_.at(part, next.front().n);
@@ -121,7 +121,8 @@ bool Jobs::go_through(Part& part, Block& block, mq::Job& job) {
         const bool counts = n <= work.upto && (rewind ? mark.standing == mq::Standing::kKept &&
                                                             mark.at <= job.started_at
                                                       : mark.live());
-        if (counts && passes(order.filter, place) && (!rewind || mark.at >= order.since)) {
+        if (counts && passes(order.filter, place, context_.calendar()) &&
+            (!rewind || context_.calendar().date(mark.at) >= order.since)) {
             if (work.next_at_us / 1000 > context_.now()) {
                 return false;
             }
@@ -147,9 +148,11 @@ Jobs::Handled Jobs::handle(const Place& place, const mq::JobOrder& order) {
         return redrive(place, order);
     }
     const std::uint32_t retention_s = place.part.settings().retention_s;
+    const SetMs sent_at = place.block.sent_at;
     if (order.kind == JobKind::kDrop) {
         messages_.end(place, QueueMessages::End::kPurged);
-    } else if (retention_s == 0 || place.block.sent_at + ms_of(retention_s) > context_.now()) {
+    } else if (retention_s == 0 ||
+               context_.calendar().end_of(sent_at, sent_at + ms_of(retention_s)) > context_.now()) {
         messages_.rewind(place, order.consumer);
     } else {
         return Handled::kSkipped;

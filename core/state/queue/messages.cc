@@ -110,12 +110,13 @@ std::uint64_t QueueMessages::draw_uid() {
 
 mq::Held QueueMessages::read(const Place& place) {
     const Mark& mark = place.mark();
+    const Calendar& calendar = context_.calendar();
     mq::Held held{place.n(),
                   mark.lease,
                   mark.standing,
-                  place.block.sent_at,
-                  mark.first_received_at,
-                  mark.until,
+                  calendar.date(place.block.sent_at),
+                  calendar.date(mark.first_received_at),
+                  calendar.date(mark.until),
                   mark.receive_count,
                   place.stored().message};
     mq::Message& message = held.message;
@@ -200,7 +201,9 @@ void QueueMessages::note_attempt(const Place& place, mq::Attempt::End end, std::
     std::string before(place.stored().message.attempts);
     CW_CHECK(!mark.has_attempts || context_.kv.get(attempts_key(place), before));
     std::vector<mq::Attempt> all = mq::attempts_of(before);
-    all.push_back({mark.at, std::min(mark.until, context_.now()), end, mark.consumer, note});
+    const Calendar& calendar = context_.calendar();
+    all.push_back({calendar.date(mark.at), calendar.date(std::min(mark.until, context_.now())), end,
+                   mark.consumer, note});
     std::string row;
     for (std::size_t i = all.size() - std::min(all.size(), mq::kAttemptsMax); i < all.size(); ++i) {
         mq::append(all[i], row);
@@ -263,6 +266,7 @@ void QueueMessages::end(const Place& place, End why) {
         case End::kExpired:
             ++counts.expired;
             ++all.queue.expired;
+            context_.note_expiry(Expiry::kRetention, place.part.name);
             break;
         case End::kDeadLetter:
             ++counts.dead_lettered;
@@ -309,7 +313,8 @@ SetMs QueueMessages::next_expiry(const Part& part) {
         return 0;
     }
     const DueLists::Row oldest = due_lists_.first(part.storage, DueList::kLive);
-    return oldest.n == 0 ? 0 : oldest.at + ms_of(part.settings().retention_s);
+    const SetMs due = oldest.at + ms_of(part.settings().retention_s);
+    return oldest.n == 0 ? 0 : context_.calendar().end_of(oldest.at, due);
 }
 
 SetMs QueueMessages::next_due(const Part& part) {
@@ -361,6 +366,11 @@ void QueueMessages::pass_time(const Place& place) {
     } else if (mark.standing == Standing::kDelayed) {
         bring_out(place);
     } else if (mark.standing == Standing::kKept) {
+        const SetMs due = std::min(mark.until, mark.at + ms_of(place.part.settings().rewind_s));
+        if (const SetMs end = context_.calendar().end_of(mark.at, due); end > context_.now()) {
+            blocks_.change(place).until = end;
+            return;
+        }
         place.part.counts.kept_bytes -= place.stored().bytes();
         set(place, Standing::kGone);
     }

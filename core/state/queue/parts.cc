@@ -1,6 +1,7 @@
 #include "core/state/queue/parts.h"
 
 #include "core/state/table/budgets.h"
+#include "core/state/table/queue_survey.h"
 #include "core/state/table/tables.h"
 
 namespace causeway::state {
@@ -79,6 +80,26 @@ std::uint64_t QueueParts::room_of(const Part& part) const {
     return with_entered - std::min(with_entered, part.held_bytes());
 }
 
+std::uint64_t QueueParts::room_of_new() const {
+    return context_.since(kLevelOfWrittenAges)
+               ? room_for(context_, claim_of(context_, Budget::kQueueBytes, {}))
+               : kNoLimit;
+}
+
+// The largest queue holds at least the average, so a full pool always has one to name.
+std::uint64_t QueueParts::shared_full_percent(const Part& part) const {
+    const std::uint64_t room = room_of(part);
+    if (room == kNoLimit) {
+        return 0;
+    }
+    const std::uint64_t total = context_.ledger.entered(Budget::kQueueBytes);
+    const std::uint64_t held = part.held_bytes();
+    return std::max(percent_full(held, held + room),
+                    held >= total / by_name_.size()
+                        ? percent_full(total, context_.meta.limits.queues_bytes_max)
+                        : 0);
+}
+
 void QueueParts::flush() {
     for (Part* part : dirty_) {
         put_row<PartRow>(context_.kv, key_of(Table::kPart, part->name), *part);
@@ -100,7 +121,7 @@ Part& QueueParts::open(std::string_view name, std::string_view holder) {
     part.name = name;
     part.id = context_.meta.next_id++;
     part.storage = context_.meta.next_id++;
-    part.definition.revision = {0, context_.now(), context_.now()};
+    part.definition.revision = {0, context_.date(), context_.date()};
     part.definition.settings.holder = context_.holder_of(holder);
     enter(part);
     put_row(context_.kv, key_of(Table::kDefinition, name), part.definition);

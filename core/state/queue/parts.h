@@ -35,6 +35,11 @@ public:
     [[nodiscard]] bool has_room(std::string_view holder = {}) const;
     // How many more bytes the share and the quota of its owner leave the part.
     [[nodiscard]] std::uint64_t room_of(const Part& part) const;
+    // The same for a queue that does not exist yet.
+    [[nodiscard]] std::uint64_t room_of_new() const;
+    // How much of what the queues of the set or of its owner may hold is used. It is 0 for a part
+    // that holds little of that.
+    [[nodiscard]] std::uint64_t shared_full_percent(const Part& part) const;
     // Effect: the part counts for the owner that its definition names.
     void enter(Part& part);
     // Erases only the part's own rows. The Trash erases those of its messages.

@@ -65,12 +65,12 @@ std::vector<std::string> spellings_of(const QueueParts::ByName& all, std::string
 
 }  // namespace
 
-mq::View QueueReads::read(const mq::Query& query) {
+mq::View QueueReads::read(const mq::Query& query, const Calendar& calendar) {
     mq::View view;
     Part* part = parts_.find(query.name);
-    if (query.kind > QueryKind::kTopics) {
+    if (query.kind > QueryKind::kOlderMessages) {
         view.fault = mq::Fault::kInvalid;
-    } else if (query.kind >= QueryKind::kTopic) {
+    } else if (query.kind == QueryKind::kTopic || query.kind == QueryKind::kTopics) {
         list_topics(query, view);
     } else if (query.kind >= QueryKind::kQueues && query.kind <= QueryKind::kAlikeQueues) {
         list_queues(query, view);
@@ -78,8 +78,11 @@ mq::View QueueReads::read(const mq::Query& query) {
         view.fault = mq::Fault::kNotFound;
     } else if (query.kind == QueryKind::kQueue) {
         mq::QueueView& queue = view.queues.emplace_back(view_of(*part));
-        queue.oldest_sent_at = due_lists_.first(part->storage, DueList::kLive).at;
+        queue.oldest_sent_at = calendar.date(due_lists_.first(part->storage, DueList::kLive).at);
         queue.jobs = part->work.jobs;
+        for (mq::Job& job : queue.jobs) {
+            job.started_at = calendar.date(job.started_at);
+        }
     } else if (query.kind == QueryKind::kTransaction) {
         transactions_.find(*part, query.after, view);
     } else if (query.kind == QueryKind::kTransactions) {
@@ -89,7 +92,8 @@ mq::View QueueReads::read(const mq::Query& query) {
     } else if (part->adopting()) {
         view.fault = mq::Fault::kUpgrading;
     } else {
-        browse(*part, query, view);
+        query.kind == QueryKind::kOlderMessages ? count_older(*part, query, calendar, view)
+                                                : browse(*part, query, calendar, view);
         blocks_.write();  // nothing has changed, but memory is bounded there
     }
     return view;
@@ -143,36 +147,67 @@ void QueueReads::list_topics(const mq::Query& query, mq::View& view) const {
     }
 }
 
-bool QueueReads::show(const Place& place, const mq::Query& query, mq::View& view) {
+bool QueueReads::show(const Place& place, const mq::Query& query, const Calendar& calendar,
+                      mq::View& view) {
     const bool asked = query.kind == QueryKind::kMessages
                            ? place.mark().live()
                            : place.mark().standing == mq::Standing::kKept;
-    if (!asked || !passes(query.filter, place)) {
+    if (!asked || !passes(query.filter, place, calendar)) {
         return false;
     }
     mq::Held held = messages_.read(place);
     held.lease = 0;
     mq::append(held, view.messages);
+    if (!calendar.changes.empty()) {
+        view.set_times.push_back(place.block.sent_at);
+    }
     return true;
 }
 
-void QueueReads::browse(Part& part, const mq::Query& query, mq::View& view) {
+void QueueReads::count_older(Part& part, const mq::Query& query, const Calendar& calendar,
+                             mq::View& view) {
+    const SetMs sent_before = query.filter.sent_before - calendar.offset();  // it names an age
+    mq::Counts& counts = view.queues.emplace_back().counts;
+    const auto rows = due_lists_.behind(part.storage, DueList::kLive,
+                                        {query.cursor.at, query.cursor.n}, mq::kBatchMax);
+    std::int64_t budget = kBrowseBudget;
+    for (const DueLists::Row& row : rows) {
+        if (row.at >= sent_before || budget <= 0) {
+            view.more = row.at < sent_before;
+            return;
+        }
+        const Block& block = blocks_.at(part, row.n);
+        for (std::size_t i = 0; i < block.size(); ++i) {
+            if (block.marks[i].live()) {
+                ++counts.messages;
+                counts.bytes += block.messages[i].bytes();
+            }
+        }
+        budget -= block.cost();
+        view.cursor = {row.at, row.n};
+    }
+    view.more = rows.size() == mq::kBatchMax;
+}
+
+void QueueReads::browse(Part& part, const mq::Query& query, const Calendar& calendar,
+                        mq::View& view) {
     view.cursor = query.cursor;
     view.rank = part.rank;
     if (query.filter.n != 0) {
         if (const std::optional<Place> only = blocks_.find(part, query.filter.n)) {
-            show(*only, query, view);
+            show(*only, query, calendar, view);
         }
         return;
     }
     const DueList list = query.kind == QueryKind::kMessages ? DueList::kLive : DueList::kKept;
-    const DueLists::Row from = std::max(DueLists::Row{query.cursor.at, query.cursor.n},
-                                        DueLists::Row{query.filter.sent_from, 0});
+    const auto [sent_from, sent_before] = times_of(query.filter, calendar);
+    const DueLists::Row from =
+        std::max(DueLists::Row{query.cursor.at, query.cursor.n}, DueLists::Row{sent_from, 0});
     const auto rows = due_lists_.behind(part.storage, list, from, mq::kBatchMax);
     std::uint32_t left = std::clamp(query.max, 1U, mq::kReceiveMax);
     std::int64_t budget = kBrowseBudget;
     for (const DueLists::Row& row : rows) {
-        if (query.filter.sent_before != 0 && row.at >= query.filter.sent_before) {
+        if (sent_before != 0 && row.at >= sent_before) {
             return;
         }
         Block& block = blocks_.at(part, row.n);
@@ -183,7 +218,7 @@ void QueueReads::browse(Part& part, const mq::Query& query, mq::View& view) {
                 return;
             }
             if (DueLists::Row{row.at, place.n()} > from) {
-                left -= show(place, query, view) ? 1 : 0;
+                left -= show(place, query, calendar, view) ? 1 : 0;
                 view.cursor = {row.at, place.n()};
             }
         }

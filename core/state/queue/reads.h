@@ -17,14 +17,16 @@ public:
           transactions_(transactions),
           topics_(topics) {}
 
-    mq::View read(const mq::Query& query);
+    // The times in the view are dates, except those that order the messages.
+    mq::View read(const mq::Query& query, const Calendar& calendar);
 
 private:
     void list_queues(const mq::Query& query, mq::View& view);
     void list_topics(const mq::Query& query, mq::View& view) const;
-    void browse(Part& part, const mq::Query& query, mq::View& view);
+    void count_older(Part& part, const mq::Query& query, const Calendar& calendar, mq::View& view);
+    void browse(Part& part, const mq::Query& query, const Calendar& calendar, mq::View& view);
     // False: the query does not ask for this message.
-    bool show(const Place& place, const mq::Query& query, mq::View& view);
+    bool show(const Place& place, const mq::Query& query, const Calendar& calendar, mq::View& view);
 
     QueueParts& parts_;
     DueLists& due_lists_;

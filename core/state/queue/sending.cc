@@ -44,6 +44,8 @@ Sending::Amount Sending::room_of(const Part* part) const {
         room.messages -= std::min(room.messages, counts.messages + counts.prepared);
         room.bytes -= std::min(room.bytes, part->held_bytes());
         room.bytes = std::min(room.bytes, parts_.room_of(*part));
+    } else {
+        room.bytes = std::min(room.bytes, parts_.room_of_new());
     }
     return room;
 }
@@ -95,7 +97,8 @@ mq::Outcome Sending::put(std::string_view queue, Stored stored, CoverNumber cove
     std::string attributes;
     if (context_.late) {
         attributes = message.attributes;
-        mq::append({kLateProperty, "Number", std::to_string(context_.held_since)}, attributes);
+        const DateMs held_on = context_.calendar().date(context_.held_since);
+        mq::append({kLateProperty, "Number", std::to_string(held_on)}, attributes);
         message.attributes = attributes;
     }
     if (forwards(queue, message)) {

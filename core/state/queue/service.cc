@@ -291,6 +291,9 @@ void QueueService::rise() {
     for (const auto& queue : wiring_->older.hand_over()) {
         wiring_->definitions.adopt(*queue);
     }
+    if (level >= kLevelOfWrittenAges && wiring_->context.meta.written_ages_since == 0) {
+        wiring_->definitions.drop_former_defaults();
+    }
 }
 
 void QueueService::skip_numbers(std::uint64_t count) {
@@ -437,9 +440,9 @@ std::optional<std::string> QueueService::read(std::string_view record_key) const
     if (is_for_home(*query) && wiring_->is_elsewhere(query->name)) {
         view.fault = mq::Fault::kMoved;
     } else {
-        view = wiring_->reads.read(*query);
+        view = wiring_->reads.read(*query, wiring_->context.calendar());
     }
-    view.now = wiring_->context.now();
+    view.now = wiring_->context.date();
     std::string bytes;
     mq::encode(view, bytes);
     return bytes;
@@ -457,7 +460,7 @@ std::vector<QueueStatus> QueueService::status() const {
 
 void QueueService::survey(QueueSurvey& survey) const {
     survey_slice(wiring_->parts, wiring_->due_lists, wiring_->blocks, wiring_->context.meta.limits,
-                 survey);
+                 wiring_->context.calendar(), survey);
 }
 
 bool QueueService::has_room(std::string_view name, std::uint64_t messages,

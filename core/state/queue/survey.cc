@@ -16,6 +16,7 @@ struct SurveySlice {
     DueLists& due_lists;
     Blocks& blocks;
     const StateLimits& limits;
+    const Calendar& calendar;
     QueueSurvey& survey;
     std::int64_t budget = kSurveyBudget;
 
@@ -40,7 +41,8 @@ struct SurveySlice {
 
     std::uint64_t age_ms(const Part& part) {
         const auto since = [&](SetMs sent_at) {
-            return survey.now - std::min(survey.now, sent_at + ms_of(part.settings().delay_s));
+            const SetMs from = sent_at + calendar.void_since(sent_at);
+            return survey.now - std::min(survey.now, from + ms_of(part.settings().delay_s));
         };
         budget -= kFrontCost;
         const DueLists::Row oldest = due_lists.first(part.storage, DueList::kLive);
@@ -73,9 +75,10 @@ struct SurveySlice {
             return used * 100 / std::max<std::uint64_t>(own_max != 0 ? own_max : max, 1);
         };
         note(part, &QueueFigures::full_percent,
-             std::max(percent(counts.messages + counts.prepared, settings.messages_max,
-                              limits.queue.messages_max),
-                      percent(bytes, settings.bytes_max, limits.queue.bytes_max)));
+             std::max({percent(counts.messages + counts.prepared, settings.messages_max,
+                               limits.queue.messages_max),
+                       percent(bytes, settings.bytes_max, limits.queue.bytes_max),
+                       parts.shared_full_percent(part)}));
         if (survey.from.age_ms != 0 && counts.messages > counts.delayed && !part.adopting()) {
             note(part, &QueueFigures::age_ms, age_ms(part));
         }
@@ -85,8 +88,8 @@ struct SurveySlice {
 }  // namespace
 
 void survey_slice(QueueParts& parts, DueLists& due_lists, Blocks& blocks, const StateLimits& limits,
-                  QueueSurvey& survey) {
-    SurveySlice slice{parts, due_lists, blocks, limits, survey};
+                  const Calendar& calendar, QueueSurvey& survey) {
+    SurveySlice slice{parts, due_lists, blocks, limits, calendar, survey};
     if (survey.after.empty()) {
         survey.sets[survey.set].parking_full_percent =
             limits.parked_bytes_max == kNoParking

@@ -7,6 +7,6 @@
 namespace causeway::state {
 
 void survey_slice(QueueParts& parts, DueLists& due_lists, Blocks& blocks, const StateLimits& limits,
-                  QueueSurvey& survey);
+                  const Calendar& calendar, QueueSurvey& survey);
 
 }  // namespace causeway::state

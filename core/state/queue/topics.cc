@@ -75,8 +75,8 @@ mq::Fault Topics::define(std::string_view name, const mq::DefineTopic& command,
         enter(topic, {0, 1});
     }
     answer.number = context_.meta.next_id++;
-    topic.revision = {answer.number, earlier(topic.revision.created_at, context_.now()),
-                      context_.now()};
+    topic.revision = {answer.number, earlier(topic.revision.created_at, context_.date()),
+                      context_.date()};
     topic.settings = command.settings;
     topic.counts.id = fresh ? answer.number : topic.counts.id;
     put_row<TopicRow>(context_.kv, key_of(Table::kTopic, name), topic);
@@ -145,7 +145,7 @@ mq::Outcome Topics::fan_out(Topic& topic, mq::Message message, std::string& blam
     if (message.topic.size() > mq::kIdBytesMax) {
         return {mq::Fault::kInvalid};
     }
-    message.first_sent_at = context_.now();
+    message.first_sent_at = context_.date();
     std::vector<std::string_view> queues;
     std::uint64_t here = 0;
     for (const mq::Subscription& one : topic.settings.subscriptions) {

@@ -25,6 +25,12 @@ mq::Fault fault_of(const Recollection& decided) {
     return is_commit(decided) ? mq::Fault::kCommitted : mq::Fault::kRolledBack;
 }
 
+mq::Transaction with_dates(mq::Transaction transaction, const Calendar& calendar) {
+    transaction.prepared_at = calendar.date(transaction.prepared_at);
+    transaction.check_at = calendar.date(transaction.check_at);
+    return transaction;
+}
+
 }  // namespace
 
 std::uint64_t Transactions::number_of(const Part& part, std::string_view id) {
@@ -168,15 +174,17 @@ void Transactions::take_checks(Part& part, const mq::TakeChecks& command, mq::An
         TransactionRow row = row_of(part, next.n);
         ++row.transaction.checks;
         schedule(part, next.n, row);
-        answer.transactions.push_back(std::move(row.transaction));
+        answer.transactions.push_back(with_dates(std::move(row.transaction), context_.calendar()));
     }
 }
 
 SetMs Transactions::next_due(const Part& part) {
     const std::uint32_t timeout_s = part.settings().transaction_timeout_s;
-    return timeout_s == 0 || part.counts.transactions == 0
-               ? 0
-               : due_lists_.first(part.id, DueList::kPrepared).at + ms_of(timeout_s);
+    if (timeout_s == 0 || part.counts.transactions == 0) {
+        return 0;
+    }
+    const SetMs prepared_at = due_lists_.first(part.id, DueList::kPrepared).at;
+    return context_.calendar().end_of(prepared_at, prepared_at + ms_of(timeout_s));
 }
 
 void Transactions::pass_time(Part& part, std::int64_t& budget) {
@@ -188,7 +196,8 @@ void Transactions::pass_time(Part& part, std::int64_t& budget) {
 
 void Transactions::find(const Part& part, std::string_view id, mq::View& view) {
     if (const std::uint64_t number = number_of(part, id)) {
-        view.transactions.push_back(row_of(part, number).transaction);
+        view.transactions.push_back(
+            with_dates(row_of(part, number).transaction, context_.calendar()));
     } else if (const auto decided = decisions_.find(part.id, id)) {
         mq::Transaction& transaction = view.transactions.emplace_back();
         transaction.id = id;
@@ -204,7 +213,8 @@ void Transactions::list(const Part& part, const mq::Query& query, mq::View& view
                                                       {query.cursor.at, query.cursor.n}, max + 1)) {
         view.more = view.transactions.size() == max;
         if (!view.more) {
-            view.transactions.push_back(row_of(part, row.n).transaction);
+            view.transactions.push_back(
+                with_dates(row_of(part, row.n).transaction, context_.calendar()));
             view.cursor = {row.at, row.n};
         }
     }

@@ -1,8 +1,7 @@
 #include "core/state/session/evictions.h"
 
-#include <cstddef>
+#include <algorithm>
 #include <limits>
-#include <vector>
 
 #include "core/state/session/request_copies.h"
 #include "core/state/table/steps.h"
@@ -18,48 +17,62 @@ constexpr std::size_t kEvictedMax = 256;
 
 bool Evictions::make_room(Session& session, std::uint64_t bytes, bool for_event,
                           std::string& woken_for) {
-    Inbox& inbox = *session.inbox;
-    const InboxStore::Room capacity = store_.capacity(session);
+    const Inbox& inbox = *session.inbox;
+    const InboxStore::Room capacity = store_.capacity(session, !context_.since(kLevelOfOnePool));
     // What is in flight stays. Nothing makes way for a message that has no room beside it.
     if (inbox.in_flight.size() >= capacity.messages ||
         inbox.in_flight_bytes + bytes > capacity.bytes) {
         return false;
     }
-    struct Oldest {
-        std::uint64_t n;
-        std::uint64_t body_id;
-        std::uint64_t bytes;
-        bool traced;
-        bool at_qos0;
+    const auto beyond = [](std::uint64_t held, std::uint64_t most) {
+        return held - std::min(held, most);
     };
-    const std::size_t evicted_max =
-        context_.since(1) ? kEvictedMax : std::numeric_limits<std::size_t>::max();
-    std::vector<Oldest> oldest;
-    std::uint64_t freed = 0;
-    const auto fits = [&] {
-        return inbox.messages + 1 <= capacity.messages + oldest.size() &&
-               inbox.bytes + bytes <= capacity.bytes + freed;
-    };
-    if (fits()) {
+    const InboxStore::Room excess{beyond(std::uint64_t{inbox.messages} + 1, capacity.messages),
+                                  beyond(inbox.bytes + bytes, capacity.bytes)};
+    if (excess.messages == 0 && excess.bytes == 0) {
         return true;
     }
+    const Oldest oldest = find_oldest(session, excess, woken_for);
+    const bool fitting = oldest.rows.size() >= excess.messages && oldest.bytes >= excess.bytes;
+    if (!fitting && oldest.rows.size() < evicted_max()) {
+        return false;  // nothing more that can be read
+    }
+    evict(session, oldest, for_event);
+    return fitting || oldest.bytes >= bytes;  // above a lowered limit it may only become less
+}
+
+std::size_t Evictions::drop_oldest(Session& session, std::uint64_t bytes, bool for_event,
+                                   std::string& woken_for) {
+    const Oldest oldest = find_oldest(session, {1, bytes}, woken_for);
+    evict(session, oldest, for_event);
+    return oldest.rows.size();
+}
+
+std::size_t Evictions::evicted_max() const {
+    return context_.since(1) ? kEvictedMax : std::numeric_limits<std::size_t>::max();
+}
+
+Evictions::Oldest Evictions::find_oldest(const Session& session, InboxStore::Room excess,
+                                         std::string& woken_for) const {
+    Oldest oldest;
     store_.scan_oldest(session, [&](std::uint64_t n, std::string_view record) {
         Item item;
         if (decode(record, item) && !item.received) {
-            oldest.push_back(Oldest{n, item.body_id, held_bytes(item, record),
-                                    steps::is_traced(item), item.qos == 0});
-            freed += oldest.back().bytes;
+            oldest.rows.push_back(
+                {n, item.body_id, held_bytes(item, record), steps::is_traced(item), item.qos == 0});
+            oldest.bytes += oldest.rows.back().bytes;
             if (woken_for.empty() && item.body_id == 0 && may_be_request(item.message)) {
                 woken_for = own_device(context_, users_, session, item.message.topic);
             }
         }
-        return !fits() && oldest.size() < evicted_max;
+        return (oldest.rows.size() < excess.messages || oldest.bytes < excess.bytes) &&
+               oldest.rows.size() < evicted_max();
     });
-    const bool fitting = fits();
-    if (!fitting && oldest.size() < evicted_max) {
-        return false;  // nothing more that can be read
-    }
-    for (const Oldest& item : oldest) {
+    return oldest;
+}
+
+void Evictions::evict(Session& session, const Oldest& oldest, bool for_event) {
+    for (const Oldest::Row& item : oldest.rows) {
         // Else one event could be the end of a whole inbox, message by message.
         if (!for_event) {
             events_.copy(EventKind::kMessageDropped, session, item.n, kInboxFull);
@@ -69,10 +82,9 @@ bool Evictions::make_room(Session& session, std::uint64_t bytes, bool for_event,
                            "its inbox is full, and this was the oldest");
         }
         store_.erase(session, item.n, item.body_id, item.bytes, item.at_qos0);
-        inbox.cursor = item.n;
+        session.inbox->cursor = item.n;
     }
-    notices_.count(session, static_cast<std::uint32_t>(oldest.size()));
-    return fitting || freed >= bytes;  // above a lowered limit it may only become less
+    notices_.count(session, static_cast<std::uint32_t>(oldest.rows.size()));
 }
 
 }  // namespace causeway::state

@@ -2,9 +2,11 @@
 // level 16 on, a wake-up for all requests of a device does not count. Apply thread only.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/state/session/drop_notices.h"
 #include "core/state/session/events.h"
@@ -31,8 +33,29 @@ public:
     // True: the inbox can now take a message of so many bytes. `woken_for` gets the session's
     // device if a command request for it was evicted.
     bool make_room(Session& session, std::uint64_t bytes, bool for_event, std::string& woken_for);
+    // Effect: drops the oldest waiting items that take `bytes` together, but at most 256. Returns
+    // how many they were.
+    std::size_t drop_oldest(Session& session, std::uint64_t bytes, bool for_event,
+                            std::string& woken_for);
 
 private:
+    struct Oldest {
+        struct Row {
+            std::uint64_t n;
+            std::uint64_t body_id;
+            std::uint64_t bytes;
+            bool traced;
+            bool at_qos0;
+        };
+        std::vector<Row> rows;
+        std::uint64_t bytes = 0;
+    };
+    [[nodiscard]] std::size_t evicted_max() const;
+    // The oldest waiting items, up to the one with which they are as many and as large as `excess`.
+    [[nodiscard]] Oldest find_oldest(const Session& session, InboxStore::Room excess,
+                                     std::string& woken_for) const;
+    void evict(Session& session, const Oldest& oldest, bool for_event);
+
     Context& context_;
     Items& items_;
     Events& events_;

@@ -116,20 +116,41 @@ bool Fanout::gives_way(const Outgoing& message, GroupId set) {
     return !owed || message.qos == 0;
 }
 
+bool Fanout::is_owed(std::string_view topic, GroupId set) {
+    bool owed = false;
+    index_.match(topic, [&](const Target& target) {
+        owed = owed || is_owed(target, set) ||
+               (target.shared && sharing_.has_member_in(target.identifier, set));
+    });
+    return owed;
+}
+
 GroupId Fanout::full_way(std::string_view topic) {
     for (const GroupId set : context_.layout.others()) {
-        bool owed = false;
-        if (!peers_.has_room(set, 1, 0)) {
-            index_.match(topic, [&](const Target& target) {
-                owed = owed || is_owed(target, set) ||
-                       (target.shared && sharing_.has_member_in(target.identifier, set));
-            });
-        }
-        if (owed) {
+        if (!peers_.has_room(set, 1, 0) && is_owed(topic, set)) {
             return set;
         }
     }
     return {};
+}
+
+bool Fanout::meets_full_inboxes(std::string_view topic) {
+    const ShortageRow& shortages = context_.shortages;
+    bool meets = false;
+    if (shortages.own.backlogs) {
+        index_.match(topic, [&](const Target& target) {
+            const Inbox* inbox = target.session == nullptr ? nullptr : target.session->inbox.get();
+            meets = meets || target.shared ||
+                    (target.qos != 0 && inbox != nullptr &&
+                     (!target.session->connection.attached || inbox->cursor < inbox->tail));
+        });
+    }
+    for (const ShortageRow::Heard& heard : shortages.heard) {
+        if (heard.shortage.backlogs) {
+            meets = meets || is_owed(topic, heard.set);
+        }
+    }
+    return meets;
 }
 
 std::size_t Fanout::deliver(const Outgoing& message) {
@@ -137,7 +158,7 @@ std::size_t Fanout::deliver(const Outgoing& message) {
     const std::size_t subscribers = recipients_.size();  // also some that may not read it
     deliver_collected(message, false);                   // [MQTT-4.5.0-1]
     if (!sets_.empty()) {
-        const PeerItem item = peer_item_of(message, PeerItemKind::kMessage);
+        const PeerItem item = peer_item_of(message, PeerItemKind::kMessage, context_.calendar());
         for (const GroupId set : sets_) {
             if (gives_way(message, set)) {
                 ++context_.out->unlogged_dropped;
@@ -192,7 +213,7 @@ void Fanout::forward(const Outgoing& message, bool retain_only) {
     if (message.retain && !message.replayed && !message.will && context_.since(kLevelOfReplays)) {
         dated.first_at = context_.accepted_at();
     }
-    PeerItem item = peer_item_of(dated, PeerItemKind::kPublish);
+    PeerItem item = peer_item_of(dated, PeerItemKind::kPublish, context_.calendar());
     item.served.all = retain_only;
     item.will = message.will;
     peers_.append(context_.layout.owner(message.topic), item);

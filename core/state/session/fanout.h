@@ -60,6 +60,9 @@ public:
     }
     // A set whose peer channel is full and that may get a copy above QoS 0 of this topic; 0: none.
     [[nodiscard]] GroupId full_way(std::string_view topic);
+    // Whether a copy above QoS 0 of this topic may have to wait in a set that has
+    // Shortage::backlogs.
+    [[nodiscard]] bool meets_full_inboxes(std::string_view topic);
 
 private:
     enum class ToGroups : std::uint8_t { kNone, kLogged, kUnlogged };
@@ -72,6 +75,8 @@ private:
     [[nodiscard]] bool gives_way(const Outgoing& message, GroupId set);
     // Whether the target stands for subscriptions above QoS 0 in `set`.
     [[nodiscard]] bool is_owed(const Target& target, GroupId set) const;
+    // Whether `set` may get a copy above QoS 0 of this topic.
+    [[nodiscard]] bool is_owed(std::string_view topic, GroupId set);
     void deliver_collected(const Outgoing& message, bool attached_only);
 
     Context& context_;

@@ -1,5 +1,7 @@
 #include "core/state/session/holders.h"
 
+#include <absl/cleanup/cleanup.h>
+
 #include "core/base/concat.h"
 #include "core/state/table/tables.h"
 
@@ -38,7 +40,8 @@ Claim inbox_claim(const Context& context, const Session& session, std::uint64_t 
     const SessionHolder* holder = session.holder;
     return {Budget::kInboxBytes, total,
             holder == nullptr ? context.ledger.find({}) : *holder->account,
-            holder != nullptr && holder->is_member ? holder->inbox_bytes : session.inbox->bytes};
+            holder != nullptr && holder->is_member ? holder->inbox_bytes
+                                                   : session.inbox->charged_bytes};
 }
 
 void enter_inbox(Context& context, const Session& session, Change bytes) {
@@ -83,11 +86,8 @@ std::string_view SessionHolders::implied_for(const Session& session, std::string
     return by_id ? owner_in(session.client_id) : user;
 }
 
-bool SessionHolders::has_room(const Open& command) const {
-    const std::string_view device = command.opener.device;
-    return admits(
-        context_,
-        {Budget::kSessions, table_.size(), context_.ledger.find(device), sessions_of(device)}, 1);
+Claim SessionHolders::claim_for(std::string_view device) const {
+    return {Budget::kSessions, table_.size(), context_.ledger.find(device), sessions_of(device)};
 }
 
 std::uint32_t SessionHolders::sessions_of(std::string_view device) const {
@@ -125,6 +125,12 @@ void SessionHolders::forget(Session& session) {
 
 // Precondition: `name` is not that of the session's holder.
 void SessionHolders::assign(Session& session, std::string_view name) {
+    table_.ranks().remove(session);
+    const absl::Cleanup rank_again = [&] {
+        if (session.inbox) {
+            table_.ranks().update(session);
+        }
+    };
     if (session.holder != nullptr) {
         count(session, false);
         if (session.holder->sessions == 0) {
@@ -149,7 +155,7 @@ void SessionHolders::assign(Session& session, std::string_view name) {
 
 void SessionHolders::count(Session& session, bool joins) {
     const SessionHolder& holder = *session.holder;
-    if (const std::uint64_t bytes = session.inbox ? session.inbox->bytes : 0; bytes != 0) {
+    if (const std::uint64_t bytes = session.inbox ? session.inbox->charged_bytes : 0; bytes != 0) {
         enter_inbox(context_, session, joins ? Change{0, bytes} : Change{bytes, 0});
     }
     const Change sessions{holder.sessions, joins ? ++holder.sessions : --holder.sessions};

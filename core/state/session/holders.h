@@ -30,6 +30,10 @@ struct SessionHolder {
     bool is_member = false;
 };
 
+// Empty: the session has no owner.
+[[nodiscard]] inline std::string_view owner_of(const Session& session) {
+    return session.holder == nullptr ? std::string_view() : session.holder->account->owner;
+}
 // The key of the session's device as far as the session tells it; empty: it has no owner.
 [[nodiscard]] std::string device_of(const Session& session);
 // The claim of its inbox, when all inboxes hold `total`. Precondition: it has an inbox.
@@ -46,8 +50,8 @@ public:
     bool load_rows();
     void load(Session& session, std::string_view user);
 
-    // Whether the set has room for one more session of this opener.
-    [[nodiscard]] bool has_room(const Open& command) const;
+    // The claim of this device or user to one more session.
+    [[nodiscard]] Claim claim_for(std::string_view device) const;
     [[nodiscard]] std::uint32_t sessions_of(std::string_view device) const;
     // Precondition: the session is attached by this command, and `user` is its user, if any.
     void opened(Session& session, const Open& command, std::string_view user);

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "core/message/reread.h"
 #include "core/state/session/push_window.h"
 #include "core/state/table/steps.h"
 
@@ -25,6 +26,10 @@ constexpr std::uint64_t kDeliveryBytes = 24;  // on a link, about; a subscriptio
 constexpr std::uint64_t kHeldBytes = 160;     // a delivery that waits in a gateway, about
 // A session gets an inbox when one entry has sent it so much. Its gateway would ask too late.
 constexpr std::uint64_t kBurstBytes = 128U << 10;
+// It also gets one for a message of this size, so that its gateway need not keep the only copy. A
+// message with less than kLargeShareBytes for each recipient is cheaper to share in the gateways.
+constexpr std::uint64_t kLargeBytes = 32U << 10;
+constexpr std::uint64_t kLargeShareBytes = 1U << 10;
 constexpr std::string_view kExpired = "expired";  // a reason of message/dropped
 
 ItemMessage message_of(const Outgoing& message) {
@@ -69,19 +74,30 @@ void Inboxes::deliver(const Outgoing& message, const Recipient& to, std::uint64_
     if (to.durable()) {
         std::string device;
         append(*to.session, message, to, body_id, device);
-        if (const auto woken = device.empty() || !to.session->connection.attached
-                                   ? std::nullopt
-                                   : recipient_of_wake_up(*to.session, device);
-            woken && woken->durable()) {
-            std::string again;  // This wake-up stands for any that it pushes out.
-            append(*to.session, WakeUp(device).message(), *woken, 0, again);
-        }
+        wake_again(*to.session, device);
     } else if (to.session->lowered && to.qos == 0 && message.qos != 0 && !to.paced &&
                !may_be_request(message)) {
         deliver_lowered(*to.session, message, to);
     } else {
         push_direct(*to.session, message, to);
     }
+}
+
+void Inboxes::wake_again(Session& session, const std::string& device) {
+    if (device.empty() || !session.connection.attached) {
+        return;
+    }
+    if (const auto woken = recipient_of_wake_up(session, device); woken && woken->durable()) {
+        std::string again;  // This wake-up stands for any that it pushes out.
+        append(session, WakeUp(device).message(), *woken, 0, again);
+    }
+}
+
+std::size_t Inboxes::drop_oldest(Session& session, std::uint64_t bytes, bool for_event) {
+    std::string device;
+    const std::size_t dropped = evictions_.drop_oldest(session, bytes, for_event, device);
+    wake_again(session, device);
+    return dropped;
 }
 
 // INV-inbox-order. While a former owner is awaited, what is in flight has yet to be sent again.
@@ -116,7 +132,13 @@ void Inboxes::watch_burst(const Outgoing& message, const Recipient& to) {
 }
 
 void Inboxes::deliver_all(const Outgoing& message, const std::vector<Recipient>& recipients) {
+    const bool is_large =
+        message.body.size() >= std::max(kLargeBytes, recipients.size() * kLargeShareBytes) &&
+        context_.since(kLevelOfRereads);
     for (const Recipient& to : recipients) {  // This comes first, as a session may be named twice.
+        if (is_large && to.qos != 0) {
+            store_.provide(*to.session);
+        }
         watch_burst(message, to);
     }
     std::uint32_t copies = 0;
@@ -230,6 +252,7 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
         item.message = message_of(message);
     } else {
         item.body_bytes = static_cast<std::uint32_t>(message_of(message).bytes());
+        item.body_share = items_.share_of(body_id);
     }
     std::string record;
     encode(item, record);
@@ -251,7 +274,12 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
         items_.release_body(body_id);
         return;
     }
-    const std::uint64_t n = store_.append(session, record, bytes, is_wake_up, to.qos);
+    if (inbox.messages == 0 && session.connection.attached) {
+        note_reading(context_, *session.inbox);
+    }
+    ++appended_.messages;
+    appended_.bytes_of_events += item.from_event ? bytes : 0;
+    const std::uint64_t n = store_.append(session, item, record, is_wake_up);
     steps::note(context_, message.body, steps::Kind::kStored, steps::subscriber(session.client_id),
                 to.group);
     if (inbox.cursor + 1 != n || !window_open(session) ||
@@ -407,10 +435,11 @@ bool Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view r
     // What was sent once is completed, expired or not [MQTT-4.4.0-1]: its packet id is in use.
     const bool expired =
         // [MQTT-4.3.3-7]
-        n > inbox.pushed && message.expires_at != 0 && message.expires_at <= context_.now();
+        n > inbox.pushed && context_.has_expired(message.expires_at);
     const bool spent = item.qos == 0 && n <= inbox.pushed;  // at most once [MQTT-4.3.1-1]
     if (!found || expired || spent) {
         if (found && expired) {
+            context_.note_expiry(Expiry::kMessage, message.topic, item.qos == 0 ? 0 : 1);
             events_.copy(EventKind::kMessageDropped, session, item, message, kExpired);
             steps::note(context_, message.body, steps::Kind::kExpired,
                         steps::subscriber(session.client_id), "in its inbox");
@@ -430,7 +459,7 @@ bool Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view r
     notices_.tell(session, n);
     auto& messages = context_.out->stream(session.stream).messages;
     messages.push_back(Message{SharedBytes::copy(message.topic), SharedBytes::copy(message.body),
-                               message.expires_at});
+                               context_.calendar().end_of(message.expires_at)});
     Delivery& delivery =
         add_delivery(*context_.out, session, static_cast<std::uint32_t>(messages.size() - 1));
     delivery.n = n;
@@ -456,117 +485,6 @@ std::uint32_t Inboxes::pump_slice(const WorkItem& item, std::uint32_t budget, bo
     session->inbox->pumping = more;
     table_.mark(*session);
     return budget - left;
-}
-
-Session* Inboxes::receiver(std::uint64_t epoch, StreamId stream) {
-    Session* session = table_.owner(epoch, stream);
-    return session != nullptr ? session : table_.find(former_owners_.session_of(epoch, stream));
-}
-
-ResultCode Inboxes::acknowledge(const Ack& command, StreamId stream) {
-    const bool refills = context_.since(kLevelOfBackpressure);
-    for (std::span<const AckRange> rest(command.ranges); !rest.empty();) {
-        // A client that acknowledges out of order makes many ranges, and one scan serves them all.
-        std::size_t count = 1;
-        while (refills && count < rest.size() && rest[count].epoch == rest.front().epoch) {
-            ++count;
-        }
-        const std::span<const AckRange> ranges = rest.first(count);
-        rest = rest.subspan(count);
-        Session* session = receiver(ranges.front().epoch, stream);
-        if (session != nullptr && refills && ranges.front().last == 0) {
-            store_.provide(*session);
-        }
-        if (session == nullptr || !session->inbox) {
-            continue;  // stale: the new owner gets it again
-        }
-        if (store_.crowded(*session)) {
-            caught_up_.push_back(session->id);
-        }
-        const std::uint32_t freed = remove_acknowledged(*session, ranges);
-        if (refills) {
-            refill(*session, freed);
-        }
-        pump_or_queue(*session);
-    }
-    return ResultCode::kOk;
-}
-
-std::uint32_t Inboxes::remove_acknowledged(Session& session, std::span<const AckRange> ranges) {
-    Inbox& inbox = *session.inbox;
-    auto& in_flight = inbox.in_flight;
-    const bool was_full = inbox.messages > session.connection.receive_maximum;
-    constexpr std::uint8_t kRemoved = 0xFF;  // a mark, so that the list is moved only once
-    std::size_t below_qos2 = 0;
-    auto end = in_flight.begin();
-    for (const AckRange& range : ranges) {
-        auto at = in_flight_at(session, range.first);
-        for (; at != in_flight.end() && at->n <= range.last; ++at) {
-            if (at->qos == kRemoved) {
-                continue;
-            }
-            if (at->qos != 0) {  // else the gateway has acknowledged it, and not the client
-                DropNotices::confirmed(inbox, at->n);
-                events_.copy(EventKind::kMessageAcked, session, at->n, {});
-            }
-            store_.erase(session, at->n, at->body_id, at->bytes, at->qos == 0);
-            inbox.in_flight_bytes -= at->bytes;
-            below_qos2 += at->qos < 2 ? 1 : 0;
-            at->qos = kRemoved;
-        }
-        end = std::max(end, at);
-    }
-    const auto kept = std::remove_if(in_flight.begin(), end,
-                                     [](const InFlight& item) { return item.qos == kRemoved; });
-    const auto freed = static_cast<std::uint32_t>(end - kept);
-    in_flight.erase(kept, end);
-    context_.counters().inbox.acknowledged += freed;
-    if (inbox.messages == 0 && in_flight.capacity() > kPumpSlice) {
-        in_flight.shrink_to_fit();
-    }
-    if (session.lowered && !has_backlog(session)) {
-        session.lowered = false;
-        table_.mark(session);
-    }
-    if (was_full && context_.since(kLevelOfBackpressure)) {
-        push_window::widen(session, below_qos2, context_.now());
-    }
-    return freed;
-}
-
-// PUBREC: from here on the message is the client's; what is left is the number («MQTT 5.0 §4.3.3»).
-ResultCode Inboxes::received(const Received& command, StreamId stream) {
-    Session* session = receiver(command.epoch, stream);
-    if (session == nullptr || !session->inbox) {
-        return ResultCode::kStale;
-    }
-    auto& in_flight = session->inbox->in_flight;
-    const auto at = in_flight_at(*session, command.n);
-    if (at == in_flight.end() || at->n != command.n) {
-        return ResultCode::kNotFound;
-    }
-    if (at->received) {
-        return ResultCode::kOk;
-    }
-    events_.copy(EventKind::kMessageAcked, *session, command.n, {});
-    Inbox& inbox = *session->inbox;
-    const std::uint32_t bytes = store_.keep_marker(*session, *at);
-    DropNotices::confirmed(inbox, command.n);
-    inbox.in_flight_bytes += bytes;
-    inbox.in_flight_bytes -= at->bytes;
-    *at = InFlight{command.n, 0, bytes, 2, true};
-    table_.mark(*session);
-    return ResultCode::kOk;
-}
-
-void Inboxes::withdraw(Session& session, std::uint64_t n, std::uint64_t body_id,
-                       std::uint64_t bytes) {
-    Inbox& inbox = *session.inbox;
-    if (const auto at = in_flight_at(session, n); at != inbox.in_flight.end() && at->n == n) {
-        inbox.in_flight.erase(at);
-        inbox.in_flight_bytes -= bytes;
-    }
-    store_.erase(session, n, body_id, bytes);
 }
 
 }  // namespace causeway::state

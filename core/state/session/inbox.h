@@ -40,6 +40,13 @@
 
 namespace causeway::state {
 
+// Effect: the inbox's client counts as a reader for a while (overflow.h).
+inline void note_reading(const Context& context, Inbox& inbox) {
+    if (context.since(kLevelOfOnePool)) {
+        inbox.read_at_s = static_cast<std::uint32_t>(context.now() / 1000);
+    }
+}
+
 class Inboxes {
 public:
     struct Uses {
@@ -96,6 +103,15 @@ public:
     // Effect: removes an item that was handed over to another member, in flight or not.
     void withdraw(Session& session, std::uint64_t n, std::uint64_t body_id, std::uint64_t bytes);
 
+    // As Evictions::drop_oldest().
+    std::size_t drop_oldest(Session& session, std::uint64_t bytes, bool for_event);
+    struct Appended {
+        std::uint64_t messages = 0;
+        std::uint64_t bytes_of_events = 0;  // of those that rules have made of events
+    };
+    // What was appended to all inboxes since the last call.
+    [[nodiscard]] Appended take_appended() { return std::exchange(appended_, {}); }
+
     // Effect: a new connection is sent what is not acknowledged yet.
     void resume(Session& session);
     // Pushes a slice of the waiting items; returns the units done and sets `more`.
@@ -113,6 +129,8 @@ private:
     // The session that this connection owns, or that waits for its CLOSE as a former owner. In both
     // cases the connection may acknowledge what its client has received.
     [[nodiscard]] Session* receiver(std::uint64_t epoch, StreamId stream);
+    // Effect: a connected device is told again of the requests that its inbox has dropped.
+    void wake_again(Session& session, const std::string& device);
     // Gives the session an inbox if this entry has sent it much without one.
     void watch_burst(const Outgoing& message, const Recipient& to);
     void push_direct(Session& session, const Outgoing& message, const Recipient& to,
@@ -145,6 +163,7 @@ private:
     const Users& users_;
     Evictions evictions_;
     std::vector<std::uint64_t> caught_up_;
+    Appended appended_;
 };
 
 }  // namespace causeway::state

@@ -19,6 +19,8 @@ constexpr std::uint64_t kItemNumberMax = ~std::uint64_t{0} - 1;
 // So much may wait for a session that ends with its connection, however low the limits of an inbox
 // are. By default a gateway holds as much for a session without one.
 constexpr std::uint64_t kConnectionBytes = 8U << 20;
+// What the store takes for the key of a row, about.
+constexpr std::uint64_t kRowKeyBytes = 16;
 // So many requests to its own device fit into a full inbox.
 constexpr std::uint64_t kRequestsBeyondMax = 64;
 
@@ -57,12 +59,18 @@ bool is_behind(const Context& context, const Session& session) {
            session.inbox->bytes >= session.inbox->in_flight_bytes + kPageBytes / 8;
 }
 
+InboxStore::Room held_by(const absl::btree_map<std::uint64_t, InboxStore::Room>& by_id,
+                         const Session& session) {
+    const auto found = by_id.find(session.id);
+    return found == by_id.end() ? InboxStore::Room{} : found->second;
+}
+
 }  // namespace
 
 void InboxStore::loaded(Session& session, std::uint64_t n, const Item& item, std::uint32_t bytes) {
-    add_item(session, bytes, item.qos);
+    add_item(session, item, bytes);
     if (item.body_id != 0) {
-        items_.count_body(item.body_id);
+        items_.count_body(item);
     } else if (may_be_request(item.message) &&
                wakes_for_all(item.message.topic, item.message.body)) {
         wake_ups_[{session.id, n}] = bytes;
@@ -86,7 +94,7 @@ bool InboxStore::load_work() {
             Item item;
             ok = decode(record, item);
             if (item.body_id != 0) {
-                items_.count_body(item.body_id);
+                items_.count_body(item);
             }
             return ok;
         });
@@ -123,7 +131,8 @@ void InboxStore::abandon(Session& session) {
                         wake_ups_.lower_bound({session.id + 1, 0}));
         at_qos0_.erase(session.id);
         inboxes_messages_ -= session.inbox->messages;
-        take_bytes(session, session.inbox->bytes);
+        take_bytes(session, session.inbox->bytes,
+                   session.inbox->bytes - session.inbox->charged_bytes);
     }
 }
 
@@ -154,47 +163,57 @@ std::uint32_t InboxStore::purge_slice(WorkItem& item, std::uint32_t budget, bool
     return static_cast<std::uint32_t>(found.size());
 }
 
-void InboxStore::add_bytes(Session& session, std::uint64_t bytes) {
-    Inbox& inbox = *session.inbox;
+void InboxStore::charge(Session& session, std::uint64_t charged_bytes) {
+    const std::uint64_t before = std::exchange(session.inbox->charged_bytes, charged_bytes);
     if (session.holder != nullptr) {
-        enter_inbox(context_, session, {inbox.bytes, inbox.bytes + bytes});
+        enter_inbox(context_, session, {before, charged_bytes});
     }
-    inbox.bytes += bytes;
-    inboxes_bytes_ += bytes;
+    inboxes_bytes_ += charged_bytes - before;
+    table_.ranks().update(session);
 }
 
-void InboxStore::take_bytes(Session& session, std::uint64_t bytes) {
-    Inbox& inbox = *session.inbox;
-    const std::uint64_t taken = std::min(inbox.bytes, bytes);
-    if (session.holder != nullptr) {
-        enter_inbox(context_, session, {inbox.bytes, inbox.bytes - taken});
-    }
-    inbox.bytes -= taken;
-    inboxes_bytes_ -= taken;
+void InboxStore::add_bytes(Session& session, std::uint64_t bytes, std::uint64_t uncharged) {
+    session.inbox->bytes += bytes;
+    charge(session, session.inbox->charged_bytes + bytes - uncharged);
 }
 
-void InboxStore::add_item(Session& session, std::uint64_t bytes, std::uint8_t qos) {
-    if (qos == 0) {
+void InboxStore::take_bytes(Session& session, std::uint64_t bytes, std::uint64_t uncharged) {
+    Inbox& inbox = *session.inbox;
+    inbox.bytes -= std::min(inbox.bytes, bytes);
+    charge(session, inbox.charged_bytes - std::min(inbox.charged_bytes, bytes - uncharged));
+}
+
+void InboxStore::add_item(Session& session, const Item& item, std::uint64_t bytes) {
+    if (item.qos == 0) {
         Room& held = at_qos0_[session.id];
         ++held.messages;
         held.bytes += bytes;
     }
     ++session.inbox->messages;
     ++inboxes_messages_;
-    add_bytes(session, bytes);
+    add_bytes(session, bytes, uncharged_bytes(item));
 }
 
-std::uint64_t InboxStore::append(Session& session, std::string_view record, std::uint32_t bytes,
-                                 bool is_wake_up, std::uint8_t qos) {
+std::uint64_t InboxStore::append(Session& session, const Item& item, std::string_view record,
+                                 bool is_wake_up) {
     Inbox& inbox = *session.inbox;
     const std::uint64_t n = ++inbox.tail;  // [MQTT-4.6.0-5] [MQTT-4.6.0-6]
     context_.kv.append(ItemKey(session.id, n).view(), record);
-    add_item(session, bytes, qos);
+    add_item(session, item, held_bytes(item, record));
     if (is_wake_up) {
-        wake_ups_[{session.id, n}] = bytes;
+        wake_ups_[{session.id, n}] = static_cast<std::uint32_t>(record.size());
     }
     table_.mark(session);
     return n;
+}
+
+std::uint64_t InboxStore::total_bytes() const {
+    if (!context_.since(kLevelOfOnePool)) {
+        return inboxes_bytes_;
+    }
+    // The sum is too low until the rows of ended sessions are purged.
+    const auto rows = static_cast<std::int64_t>(inboxes_bytes_ + kRowKeyBytes * inboxes_messages_);
+    return static_cast<std::uint64_t>(std::max<std::int64_t>(rows + items_.unclaimed_bytes(), 0));
 }
 
 bool InboxStore::ends_with_wake_up(const Session& session, std::string_view topic) const {
@@ -212,11 +231,11 @@ std::uint32_t InboxStore::keep_marker(Session& session, const InFlight& item) {
     std::string record;
     encode(marker, record);
     context_.kv.put(key_of(Table::kItem, session.id, item.n), record);
-    items_.release_body(item.body_id);
+    const std::uint32_t uncharged = items_.release_body(item.body_id);
     wake_ups_.erase({session.id, item.n});
     const auto bytes = static_cast<std::uint32_t>(record.size());
-    take_bytes(session, item.bytes);
-    add_bytes(session, bytes);
+    take_bytes(session, item.bytes, uncharged);
+    add_bytes(session, bytes, 0);
     table_.mark(session);
     return bytes;
 }
@@ -232,13 +251,13 @@ void InboxStore::erase(Session& session, std::uint64_t n, std::uint64_t body_id,
         }
     }
     items_.erase(session.id, n);
-    items_.release_body(body_id);
+    const std::uint32_t uncharged = items_.release_body(body_id);
     if (!wake_ups_.empty()) {
         wake_ups_.erase({session.id, n});
     }
     --inbox.messages;
     --inboxes_messages_;
-    take_bytes(session, bytes);
+    take_bytes(session, bytes, uncharged);
     table_.mark(session);
     if (inbox.replay_waits) {
         wake_replay(session);
@@ -284,13 +303,13 @@ void InboxStore::scan(const Session& session, std::uint64_t after, Items::Visito
     }
 }
 
-// All inboxes of the set share a bound. Each leaves a 16th of what the others have left, so that
-// there is always room for those who have little, and the fullest make way. Below
-// kLevelOfBackpressure each leaves as much as it holds.
-std::uint64_t InboxStore::bytes_allowed(const Session& session) const {
+// All inboxes of the set share a bound. By its share, each leaves a 16th of what the others have
+// left, so that there is always room for those who have little. Below kLevelOfBackpressure each
+// leaves as much as it holds.
+std::uint64_t InboxStore::bytes_allowed(const Session& session, bool by_share) const {
     const StateLimits& limits = context_.meta.limits;
     const Inbox& inbox = *session.inbox;
-    const Claim claim = inbox_claim(context_, session, inboxes_bytes_);
+    const Claim claim = inbox_claim(context_, session, total_bytes());
     const auto with_slack = [&inbox](std::int64_t slack) {
         return static_cast<std::uint64_t>(
             std::max<std::int64_t>(static_cast<std::int64_t>(inbox.bytes) + slack, 0));
@@ -299,38 +318,36 @@ std::uint64_t InboxStore::bytes_allowed(const Session& session) const {
     const std::uint64_t left_free = context_.since(kLevelOfBackpressure)
                                         ? beside_others / 16
                                         : std::min(beside_others, inbox.bytes);
-    const std::uint64_t shared =
-        std::min(beside_others - left_free, with_slack(slack_of_quota(claim)));
+    const std::uint64_t shared = std::min(by_share ? beside_others - left_free : kNoLimit,
+                                          with_slack(slack_of_quota(claim)));
     return std::min(limits.inbox.bytes_max, std::max(shared, kAlwaysBytes));
 }
 
 // bytes_allowed() shrinks while inboxes grow, so a share of it would warn too late. Here 50 means
 // that this inbox is full when all inboxes have doubled.
-std::uint64_t InboxStore::full_percent(std::uint64_t messages, std::uint64_t bytes) const {
+std::uint64_t InboxStore::full_percent(std::uint64_t messages, std::uint64_t bytes,
+                                       bool beyond_share) const {
     const StateLimits& limits = context_.meta.limits;
     const std::uint64_t left_free = context_.since(kLevelOfBackpressure) ? bytes / 15 : bytes;
     const std::uint64_t of_share =
-        std::min(percent_full(left_free + inboxes_bytes_, limits.all_inboxes_bytes_max),
-                 percent_full(bytes, kAlwaysBytes));
+        context_.since(kLevelOfOnePool)
+            ? percent_full(beyond_share ? total_bytes() : 0, limits.all_inboxes_bytes_max)
+            : std::min(percent_full(left_free + inboxes_bytes_, limits.all_inboxes_bytes_max),
+                       percent_full(bytes, kAlwaysBytes));
     return std::max({of_share, percent_full(bytes, limits.inbox.bytes_max),
                      percent_full(messages, limits.inbox.messages_max)});
 }
 
-InboxStore::Room InboxStore::held_at_qos0(const Session& session) const {
-    const auto found = at_qos0_.find(session.id);
-    return found == at_qos0_.end() ? Room{} : found->second;
-}
-
 bool InboxStore::fits_at_qos0(const Session& session, std::uint64_t bytes) const {
-    const Room held = held_at_qos0(session);
+    const Room held = held_by(at_qos0_, session);
     return held.messages < context_.meta.limits.inbox.messages_max / 8 &&
-           held.bytes + bytes <= bytes_allowed(session) / 8;
+           held.bytes + bytes <= bytes_allowed(session, true) / 8;
 }
 
-InboxStore::Room InboxStore::capacity(const Session& session) const {
-    Room all = held_at_qos0(session);
+InboxStore::Room InboxStore::capacity(const Session& session, bool by_share) const {
+    Room all = held_by(at_qos0_, session);
     all.messages += context_.meta.limits.inbox.messages_max;
-    all.bytes += bytes_allowed(session);
+    all.bytes += bytes_allowed(session, by_share);
     if (!wake_ups_.empty() && context_.since(kLevelOfFreeWakeUps)) {
         for (auto at = wake_ups_.lower_bound({session.id, 0});
              at != wake_ups_.end() && at->first.first == session.id; ++at) {
@@ -355,7 +372,7 @@ InboxStore::Room InboxStore::room(const Session& session) const {
     if (!session.inbox) {
         return {kAny, kAny};
     }
-    const auto [messages_max, bytes_max] = capacity(session);
+    const auto [messages_max, bytes_max] = capacity(session, true);
     const Inbox& inbox = *session.inbox;
     return {messages_max - std::min<std::uint64_t>(messages_max, inbox.messages),
             bytes_max - std::min(bytes_max, inbox.bytes)};

@@ -4,8 +4,8 @@
 // Invariants:
 // - The items of an inbox are numbered from 1 to `tail` in the order of their arrival. A number is
 //   never used again, so a gap that was seen once stays a gap.
-// - `messages` and `bytes` of an inbox are the sums over its rows, and the totals here are the sums
-//   over all inboxes.
+// - `messages`, `bytes` and `charged_bytes` of an inbox are the sums over its rows. The totals
+//   here and the ledger are sums of `charged_bytes`, so they count a shared body once.
 // - A row that names a shared body holds one reference to it. The rows of a session that has ended
 //   leave the totals at once, but keep their references until they are purged.
 // - While a replay of retained messages is parked, `replay_waits` is set.
@@ -44,9 +44,9 @@ public:
     using LastLook = absl::FunctionRef<void(const Item& item, bool begun)>;
     std::uint32_t purge_slice(WorkItem& item, std::uint32_t budget, bool& more, LastLook last_look);
 
-    // Returns the number of the new item. `bytes`: its held_bytes().
-    std::uint64_t append(Session& session, std::string_view record, std::uint32_t bytes,
-                         bool is_wake_up, std::uint8_t qos);
+    // Returns the number of the new item, of which `record` is the encoding.
+    std::uint64_t append(Session& session, const Item& item, std::string_view record,
+                         bool is_wake_up);
     // Whether the last item is a WakeUp with this topic, and has not been pushed.
     [[nodiscard]] bool ends_with_wake_up(const Session& session, std::string_view topic) const;
     // Effect: replaces the item by a marker that PUBREC was applied. Returns the marker's bytes.
@@ -60,15 +60,17 @@ public:
     // The number before the first item that the inbox may hold.
     [[nodiscard]] std::uint64_t before_first(const Inbox& inbox) const;
 
-    // How full an inbox with this content is. At 100 it has reached what it may hold.
-    [[nodiscard]] std::uint64_t full_percent(std::uint64_t messages, std::uint64_t bytes) const;
+    // How full an inbox with this content is. At 100 it has reached what it may hold. From level 22
+    // on the limit of all inboxes counts only for one that is `beyond_share` (overflow.h).
+    [[nodiscard]] std::uint64_t full_percent(std::uint64_t messages, std::uint64_t bytes,
+                                             bool beyond_share) const;
     struct Room {
         std::uint64_t messages = 0;
         std::uint64_t bytes = 0;
     };
-    // What the session's inbox may hold now. Its items at QoS 0 come on top, and from level 16 on
-    // so do its wake-ups.
-    [[nodiscard]] Room capacity(const Session& session) const;
+    // What the session's inbox may hold before it drops for a new message. Its items at QoS 0 come
+    // on top, and from level 16 on so do its wake-ups. `by_share`: the limit of all inboxes counts.
+    [[nodiscard]] Room capacity(const Session& session, bool by_share) const;
     // True: a message of so many bytes fits. False: capacity() decides.
     [[nodiscard]] bool is_far_from_full(const Inbox& inbox, std::uint64_t bytes) const {
         const auto& limit = context_.meta.limits.inbox;
@@ -81,7 +83,7 @@ public:
                                           bool is_own_request) const;
     // Whether one more item at QoS 0 fits. Those may have an eighth of the limits, on top of them.
     [[nodiscard]] bool fits_at_qos0(const Session& session, std::uint64_t bytes) const;
-    // What the session's inbox can take without dropping anything.
+    // What the session's inbox can take without dropping anything or crowding the others.
     [[nodiscard]] Room room(const Session& session) const;
     // Whether the session's inbox is too full for more retained messages.
     [[nodiscard]] bool crowded(const Session& session) const;
@@ -92,18 +94,21 @@ public:
     void wake_replay(const Session& session);
 
     [[nodiscard]] std::uint64_t total_messages() const { return inboxes_messages_; }
-    [[nodiscard]] std::uint64_t total_bytes() const { return inboxes_bytes_; }
+    [[nodiscard]] std::uint64_t charged_bytes() const { return inboxes_bytes_; }
+    // What all inboxes take of the disk. Below level 22 a shared body counts for each of them.
+    [[nodiscard]] std::uint64_t total_bytes() const;
 
 private:
-    // An inbox may hold so much however full the others are: a window of messages in flight, and
-    // one more.
+    // No quota and no share holds an inbox below this: a window of messages in flight, and one
+    // more.
     static constexpr std::uint64_t kAlwaysBytes = 8U << 20;
 
-    [[nodiscard]] std::uint64_t bytes_allowed(const Session& session) const;
-    void add_bytes(Session& session, std::uint64_t bytes);
-    void take_bytes(Session& session, std::uint64_t bytes);
-    void add_item(Session& session, std::uint64_t bytes, std::uint8_t qos);
-    [[nodiscard]] Room held_at_qos0(const Session& session) const;
+    [[nodiscard]] std::uint64_t bytes_allowed(const Session& session, bool by_share) const;
+    // `uncharged` is the part of `bytes` with which other inboxes are charged.
+    void add_bytes(Session& session, std::uint64_t bytes, std::uint64_t uncharged);
+    void take_bytes(Session& session, std::uint64_t bytes, std::uint64_t uncharged);
+    void charge(Session& session, std::uint64_t charged_bytes);
+    void add_item(Session& session, const Item& item, std::uint64_t bytes);
 
     Context& context_;
     SessionTable& table_;

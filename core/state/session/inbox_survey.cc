@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string_view>
+#include <vector>
 
 namespace causeway::state {
 namespace {
@@ -20,20 +21,22 @@ void keep_fullest(QueueSurvey& survey, const std::string& client_id, std::uint64
 }  // namespace
 
 void survey_inboxes(const Context& context, const SessionTable& table, const InboxStore& store,
-                    QueueSurvey& survey) {
+                    const Overflow& overflow, QueueSurvey& survey) {
     const SessionList& backlog = table.lists().backlog;
     auto at = backlog.upper_bound(std::string_view{survey.after_client});
     survey.after_client.clear();
     // No inbox holds more than all of them together, so a hub with little backlog looks at none.
     if (survey.inboxes_from_percent == 0 ||
-        store.full_percent(store.total_messages(), store.total_bytes()) <
+        store.full_percent(store.total_messages(), store.total_bytes(), true) <
             survey.inboxes_from_percent) {
         return;
     }
+    const std::vector<Session*> beyond_share = overflow.beyond_share();
     for (std::size_t seen = 1; at != backlog.end() && survey.after_client.empty(); ++at, ++seen) {
         const Session& session = **at;
         const std::uint64_t percent =
-            store.full_percent(session.inbox->messages, session.inbox->bytes);
+            store.full_percent(session.inbox->messages, session.inbox->bytes,
+                               std::ranges::count(beyond_share, &session) != 0);
         if (percent >= survey.inboxes_from_percent && !context.is_ghost(session.client_id)) {
             keep_fullest(survey, session.client_id, percent);
         }

@@ -3,12 +3,13 @@
 #pragma once
 
 #include "core/state/session/inbox_store.h"
+#include "core/state/session/overflow.h"
 #include "core/state/table/queue_survey.h"
 
 namespace causeway::state {
 
 // Effect: looks at one slice of the inboxes that have a backlog, after `survey.after_client`.
 void survey_inboxes(const Context& context, const SessionTable& table, const InboxStore& store,
-                    QueueSurvey& survey);
+                    const Overflow& overflow, QueueSurvey& survey);
 
 }  // namespace causeway::state

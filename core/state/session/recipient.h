@@ -27,14 +27,15 @@ struct Recipient {
 // The message's index in the outputs for the command channel. Adds it unless it is the last there.
 inline std::uint32_t message_index(Context& context, StreamId stream, const Outgoing& message) {
     auto& messages = context.out->stream(stream).messages;
+    const SetMs expires_at = context.calendar().end_of(message.expires_at);
     const bool same = !messages.empty() &&
                       messages.back().body.view().data() == message.body.data() &&
                       messages.back().topic.view().data() == message.topic.data() &&
-                      messages.back().expires_at == message.expires_at;
+                      messages.back().expires_at == expires_at;
     if (!same) {
         context.pushes.bytes += message.topic.size() + message.body.size();
         messages.push_back(
-            Message{context.share(message.topic), context.share(message.body), message.expires_at});
+            Message{context.share(message.topic), context.share(message.body), expires_at});
     }
     return static_cast<std::uint32_t>(messages.size() - 1);
 }

@@ -153,8 +153,9 @@ void Replays::take_page(GroupId from, const PeerItem& page) {
     while (has_room && !in.at_end() && (held->qos == 0 || !store_.crowded(*session)) &&
            decode(in.string(), one)) {
         after = one.topic;
-        if (one.expires_at == 0 || one.expires_at > context_.now()) {
-            inboxes_.deliver_retained(*session, outgoing_of(one), *held, is_paced(context_));
+        const Outgoing message = outgoing_of(one, context_.calendar(), context_.now());
+        if (!context_.has_expired(message.expires_at)) {
+            inboxes_.deliver_retained(*session, message, *held, is_paced(context_));
         }
     }
     if (in.at_end() && page.upto.empty()) {
@@ -194,7 +195,7 @@ std::uint32_t Replays::answer(WorkItem item, std::uint32_t budget) {
     bool more = false;
     const std::uint32_t done =
         retained_.visit_slice(item, budget, more, [&](const Outgoing& message) {
-            PeerItem found = peer_item_of(message, PeerItemKind::kRetained);
+            PeerItem found = peer_item_of(message, PeerItemKind::kRetained, context_.calendar());
             found.session = item.id;
             found.filter = item.text;
             peers_.append(item.set, found);
@@ -214,7 +215,7 @@ std::uint32_t Replays::send_page(WorkItem& item) {
     const std::uint32_t done =
         retained_.visit_slice(item, kPageTopics, more, [&](const Outgoing& message) {
             one.clear();
-            encode(peer_item_of(message, PeerItemKind::kMessage), one);
+            encode(peer_item_of(message, PeerItemKind::kMessage, context_.calendar()), one);
             ByteWriter(messages).string(one);
         });
     context_.count_replay(done * kLookBytes);

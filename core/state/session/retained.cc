@@ -73,7 +73,7 @@ void Retained::arm(SetMs at) {
 }
 
 void Retained::expire(std::uint32_t budget) {
-    std::vector<std::string> over;
+    std::vector<std::pair<SetMs, std::string>> over;
     SetMs next = 0;
     context_.kv.scan(key_of(Table::kRetainedDue, timer_at_),
                      after_prefix(key_of(Table::kRetainedDue)),
@@ -84,11 +84,21 @@ void Retained::expire(std::uint32_t budget) {
                              next = at;
                              return false;
                          }
-                         over.emplace_back(reader.rest());
+                         over.emplace_back(at, reader.rest());
                          return true;
                      });
-    for (const std::string& topic : over) {
-        erase(topic);
+    for (const auto& [at, topic] : over) {
+        // After a gap a message may be listed at a later time than its own, even once it is gone.
+        context_.kv.erase(due_key(at, topic));
+        std::string record;
+        RetainedRow row;
+        if (!context_.kv.get(key_of(Table::kRetained, topic), record) || !decode(record, row) ||
+            context_.has_expired(row.expires_at)) {
+            erase(topic);
+        } else if (const SetMs end = context_.calendar().end_of(row.expires_at); end != 0) {
+            context_.kv.put(due_key(end, topic), {});
+            next = earlier(next, due_at(end));
+        }
     }
     arm(next);
 }
@@ -299,7 +309,7 @@ std::uint32_t Retained::visit_slice(WorkItem& item, std::uint32_t budget, bool& 
         if (!decode(value, record) || ReplayStart::passes(item.after, record.sent_at)) {
             continue;
         }
-        if (record.expires_at != 0 && record.expires_at <= context_.now()) {
+        if (context_.has_expired(record.expires_at)) {
             erase(topic);
             continue;
         }

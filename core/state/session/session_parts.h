@@ -3,6 +3,7 @@
 // Apply thread only.
 #pragma once
 
+#include "core/state/session/absences.h"
 #include "core/state/session/drop_notices.h"
 #include "core/state/session/events.h"
 #include "core/state/session/fanout.h"
@@ -14,6 +15,7 @@
 #include "core/state/session/inbox_store.h"
 #include "core/state/session/incoming.h"
 #include "core/state/session/late_answers.h"
+#include "core/state/session/overflow.h"
 #include "core/state/session/presences.h"
 #include "core/state/session/session_table.h"
 #include "core/state/session/sessions.h"
@@ -25,6 +27,7 @@
 
 namespace causeway::state {
 
+// Large because it only lists the parts, and has no logic of its own.
 struct SessionParts {
     // The parts of the machine that sessions share with others.
     struct Uses {
@@ -48,6 +51,7 @@ struct SessionParts {
           notices(context, table),
           inboxes(context, {table, uses.items, uses.work, uses.streams, former_owners, events,
                             store, notices, users}),
+          overflow(context, table, store, inboxes),
           index(context, groups, users),
           presences(context, groups, uses.peers, uses.work, uses.streams),
           sharing(context, {table, uses.items, uses.work, uses.streams, uses.peers, groups, store,
@@ -58,8 +62,9 @@ struct SessionParts {
                                   notices, index, sharing, hints}),
           late_answers(context, {table, uses.streams, uses.peers, uses.interests, subscriptions}),
           goodbyes(context, uses.work),
+          absences(context, table, store),
           life(context, {table, uses.streams, former_owners, events, wills, store, inboxes, sharing,
-                         subscriptions, users, goodbyes, holders, groups}) {}
+                         subscriptions, users, goodbyes, holders, groups, absences}) {}
     SessionParts(const SessionParts&) = delete;
     SessionParts& operator=(const SessionParts&) = delete;
 
@@ -82,6 +87,7 @@ struct SessionParts {
             }
             table.loaded(*session);
         }
+        absences.load();
         return store.load_work();
     }
     void flush() {
@@ -100,6 +106,7 @@ struct SessionParts {
     InboxStore store;
     DropNotices notices;
     Inboxes inboxes;
+    Overflow overflow;
     SubscriptionIndex index;
     Presences presences;
     Sharing sharing;
@@ -108,6 +115,7 @@ struct SessionParts {
     Subscriptions subscriptions;
     LateAnswers late_answers;
     Goodbyes goodbyes;
+    Absences absences;
     Sessions life;
 };
 

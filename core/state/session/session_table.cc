@@ -97,6 +97,7 @@ void SessionTable::erase(Session& session) {
     client_id_bytes_ -= heap_bytes(session.client_id);
     by_client_.erase(session.client_id);
     lists_.erase(session);
+    ranks_.remove(session);
     by_id_.erase(session.id);
 }
 

@@ -17,6 +17,7 @@
 #include <absl/container/btree_map.h>
 #include <absl/container/flat_hash_map.h>
 
+#include "core/state/session/inbox_ranks.h"
 #include "core/state/session/session_lists.h"
 #include "core/state/table/context.h"
 #include "core/state/table/session.h"
@@ -53,6 +54,7 @@ public:
     using ById = absl::btree_map<std::uint64_t, std::unique_ptr<Session>>;
     [[nodiscard]] const ById& all() { return by_id_; }
     [[nodiscard]] const SessionLists& lists() const { return lists_; }
+    [[nodiscard]] InboxRanks& ranks() { return ranks_; }
     // Call at start-up, when the session's inbox has been read.
     void loaded(Session& session);
 
@@ -70,6 +72,7 @@ private:
     Context& context_;
     ById by_id_;
     SessionLists lists_;
+    InboxRanks ranks_;
     absl::flat_hash_map<std::string_view, Session*> by_client_;  // views of Session::client_id
     absl::flat_hash_map<std::uint64_t, Session*> by_epoch_;      // attached sessions
     std::vector<std::uint64_t> dirty_;

@@ -36,11 +36,13 @@ Session* Sessions::resumable(Session& session, const Open& command) {
             return nullptr;
         }
     }
-    const SetMs now = context_.now();
     // Due, but no step came yet: too late to be cancelled («MQTT 5.0 §3.1.3.2.2»).
     wills_.fire_if_due(*left);
-    const bool expired = left->expires_at != 0 && left->expires_at <= now;
-    if (command.clean_start || expired) {  // [MQTT-3.1.2-4] [MQTT-3.1.4-4] [MQTT-3.2.2-2]
+    if (is_over(context_, *left)) {  // [MQTT-3.2.2-2]
+        expire(*left);
+        return nullptr;
+    }
+    if (command.clean_start) {  // [MQTT-3.1.2-4] [MQTT-3.1.4-4]
         end(*left);
         return nullptr;
     }
@@ -49,13 +51,22 @@ Session* Sessions::resumable(Session& session, const Open& command) {
 
 ResultCode Sessions::claim(const Open& command, std::string& answer) {
     Session* session = table_.of_client(command.client_id);
-    const Users::Claim judged = users_.judge(session, command.opener);
+    const std::string_view device = command.opener.device;
+    Users::Claim judged = users_.judge(session, command.opener);
+    if (judged == Users::Claim::kTooMany && give_up(absences_.abandoned_by(device))) {
+        session = table_.of_client(command.client_id);
+        judged = users_.judge(session, command.opener);
+    }
     if (judged == Users::Claim::kForeign) {
         events_.refused(command, "client_identifier_not_valid");
         return ResultCode::kConflict;
     }
     const bool too_many = judged == Users::Claim::kTooMany;
-    if (too_many || (session == nullptr && !holders_.has_room(command))) {
+    const auto finds_room = [&] {
+        const Claim place = holders_.claim_for(device);
+        return admits(context_, place, 1) || give_up(absences_.giving_way(place, device));
+    };
+    if (too_many || (session == nullptr && !finds_room())) {
         events_.refused(command, "quota_exceeded");
         answer.append(too_many ? kUserIsFull : std::string_view{});
         return ResultCode::kQuotaExceeded;
@@ -133,6 +144,7 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
 }
 
 void Sessions::attach(Session& session, const Open& command, StreamId stream) {
+    disarm(session);  // [MQTT-4.1.0-1]
     table_.attach(session, stream, command.nonce);
     goodbyes_.admitted();
     if (users_.opened(session, command.opener)) {
@@ -140,7 +152,6 @@ void Sessions::attach(Session& session, const Open& command, StreamId stream) {
     }
     holders_.opened(session, command, users_.user_of(session));
     events_.keep_login(session, command);
-    disarm(session);  // [MQTT-4.1.0-1]
     const std::uint32_t expiry_max = context_.meta.limits.session_expiry_max_s;
     session.expiry_s = std::min(command.session_expiry_interval_s, expiry_max);
     users_.note_owner(session, command.opener);
@@ -172,24 +183,54 @@ void Sessions::detach(Session& session, CloseReason reason, SetMs at, std::strin
         end(session);
         return;
     }
-    session.expires_at =
-        session.expiry_s == kNeverExpires ? 0 : at + std::uint64_t{session.expiry_s} * 1000;
+    const bool timed = session.expiry_s != kNeverExpires || context_.since(kLevelOfWrittenAges);
+    session.expires_at = timed ? at + std::uint64_t{session.expiry_s} * 1000 : 0;
     arm(session);
+    absences_.add(session);
     sharing_.detached(session);
 }
 
 void Sessions::arm(const Session& session) {
-    if (session.expires_at != 0) {
-        context_.timers.insert(Timer{session.expires_at, Timer::Kind::kSession, session.id});
+    if (session.expires_at != 0 && session.expiry_s != kNeverExpires) {
+        context_.timers.insert(
+            Timer{timer_of(session, context_.calendar()), Timer::Kind::kSession, session.id});
+    }
+}
+
+// A will that is due at the same moment has the same timer.
+void Sessions::follow_calendar(const Calendar& before) {
+    std::vector<const Session*> moved;
+    for (const Timer& timer : context_.timers) {
+        const Session* session =
+            timer.kind == Timer::Kind::kSession ? table_.stored(timer.id) : nullptr;
+        if (session != nullptr && session->expiry_s != kNeverExpires &&
+            timer.at == timer_of(*session, before) &&
+            timer.at != timer_of(*session, context_.calendar())) {
+            moved.push_back(session);
+        }
+    }
+    for (const Session* session : moved) {
+        if (const SetMs at = timer_of(*session, before); at != session->will_at) {
+            context_.timers.erase(Timer{at, Timer::Kind::kSession, session->id});
+        }
+        arm(*session);
     }
 }
 
 void Sessions::disarm(Session& session) {
-    context_.timers.erase(Timer{session.expires_at, Timer::Kind::kSession, session.id});
+    absences_.remove(session);
+    context_.timers.erase(
+        Timer{timer_of(session, context_.calendar()), Timer::Kind::kSession, session.id});
     session.expires_at = 0;
 }
 
 void Sessions::on_timer(std::uint64_t session_id) {
+    if (session_id == Absences::kSweepTimer) {
+        for (Session* abandoned : absences_.sweep()) {
+            give_up(abandoned);
+        }
+        return;
+    }
     Session* session = table_.stored(session_id);
     if (session == nullptr) {
         return;
@@ -199,11 +240,36 @@ void Sessions::on_timer(std::uint64_t session_id) {
         wills_.cancel(*session);
         return;
     }
-    if (session->expires_at != 0 && session->expires_at <= context_.now()) {  // [MQTT-4.1.0-2]
-        end(*session);
+    if (is_over(context_, *session)) {  // [MQTT-4.1.0-2]
+        expire(*session);
         return;
     }
+    if (const std::uint32_t expiry_s = expiry_of(context_, *session);
+        expiry_s != session->expiry_s && session->expires_at != 0 &&
+        timer_of(*session, context_.calendar()) <= context_.now()) {
+        session->expires_at += SetMs{expiry_s - session->expiry_s} * 1000;
+        session->expiry_s = expiry_s;
+        table_.mark(*session);
+        arm(*session);
+    }
     wills_.fire_if_due(*session);
+}
+
+void Sessions::expire(Session& session) {
+    context_.note_expiry(Expiry::kSession, session.client_id,
+                         session.inbox ? session.inbox->messages : 0);
+    end(session);
+}
+
+bool Sessions::give_up(Session* session) {
+    if (session == nullptr) {
+        return false;
+    }
+    context_.lose(Loss::kSessionEnded, session->client_id);
+    context_.lose(Loss::kInboxEnded, session->client_id,
+                  session->inbox ? session->inbox->messages : 0);
+    end(*session);
+    return true;
 }
 
 void Sessions::end(Session& session) {
@@ -301,6 +367,7 @@ void Sessions::end_entry() {
     for (const std::uint64_t epoch : goodbyes_.end_entry()) {
         leave(epoch);
     }
+    absences_.end_entry();
 }
 
 std::uint32_t Sessions::leave_slice(WorkItem& item, std::uint32_t budget, bool& more) {

@@ -9,8 +9,8 @@
 // - An OPEN that the owner repeats gets the same answer and changes nothing.
 // - A session is reported as present only if it was resumed. One whose time is over is not resumed,
 //   even if its timer has not fired yet.
-// - Session::expires_at is set exactly while a detached session waits for its end, and then a timer
-//   is set for that time.
+// - Session::expires_at is set only while a session is detached, and then a timer is set for that
+//   time. A session without an end has no timer, and below level 22 no such time either.
 // - A session that ends leaves no will, subscription or timer of its own behind, only rows of its
 //   inbox that long work purges.
 #pragma once
@@ -19,6 +19,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/state/session/absences.h"
 #include "core/state/session/events.h"
 #include "core/state/session/former_owners.h"
 #include "core/state/session/goodbyes.h"
@@ -51,6 +52,7 @@ public:
         Goodbyes& goodbyes;
         SessionHolders& holders;
         Groups& groups;
+        Absences& absences;
     };
     Sessions(Context& context, const Uses& uses)
         : context_(context),
@@ -66,10 +68,13 @@ public:
           users_(uses.users),
           goodbyes_(uses.goodbyes),
           holders_(uses.holders),
-          groups_(uses.groups) {}
+          groups_(uses.groups),
+          absences_(uses.absences) {}
 
     // Effect: sets the timer of a session that will expire; also for one that was loaded.
     void arm(const Session& session);
+    // Effect: moves the timers that were set by this earlier calendar.
+    void follow_calendar(const Calendar& before);
 
     // `answer` gets an OpenAnswer. kQuotaExceeded: there is no room for another session.
     // kConflict: the session is somebody else's (users.h).
@@ -110,6 +115,10 @@ private:
     void detach(Session& session, CloseReason reason, SetMs at, std::string_view why);
     // Precondition: it is detached.
     void end(Session& session);
+    // The same for a session whose expiry has passed.
+    void expire(Session& session);
+    // The same for an abandoned session, as a loss. False: `session` is null.
+    bool give_up(Session* session);
     void disarm(Session& session);
     // Effect: forgets the streams that the walk was for. True: it begins again, for others.
     bool end_walk(WorkItem& item);
@@ -128,6 +137,7 @@ private:
     Goodbyes& goodbyes_;
     SessionHolders& holders_;
     Groups& groups_;
+    Absences& absences_;
 };
 
 }  // namespace causeway::state

@@ -231,7 +231,7 @@ Recipient Sharing::recipient_of(const Member& member, std::string_view filter) {
 
 void Sharing::send_to_group_of(GroupId set, std::string_view filter, const Outgoing& message,
                                std::string_view passed) {
-    PeerItem item = peer_item_of(message, PeerItemKind::kGroup);
+    PeerItem item = peer_item_of(message, PeerItemKind::kGroup, context_.calendar());
     item.passed = passed;
     item.filter = filter;
     peers_.append(set, item);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/state/session/absences.h"
 #include "core/state/table/tables.h"
 
 namespace causeway::state {
@@ -57,9 +58,7 @@ Users::Claim Users::judge(const Session* session, const Opener& opener) const {
     return too_many ? Claim::kTooMany : claim;
 }
 
-bool Users::has_expired(const Session& session) const {
-    return session.expires_at != 0 && session.expires_at <= context_.now();
-}
+bool Users::has_expired(const Session& session) const { return is_over(context_, session); }
 
 // The registry gives a client id to one device, but several products or CAs may use one name.
 Users::Claim Users::judge_stranger(const Session& session, const Opener& opener) const {

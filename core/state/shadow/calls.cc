@@ -57,7 +57,8 @@ std::vector<DeviceCalls::Waiting> DeviceCalls::waiting_for(std::string_view devi
     const std::string filter = shadow::command_topic(device, "+", kRequestLevel);
     uses_.retained.scan(filter, {}, [&](std::string_view topic, std::string_view bytes) {
         const std::string_view id = id_of_request(shadow::address_of(topic));
-        if (RetainedRow row; !id.empty() && decode(bytes, row) && row.expires_at > context_.now()) {
+        if (RetainedRow row; !id.empty() && decode(bytes, row) && row.expires_at != 0 &&
+                             !context_.has_expired(row.expires_at)) {
             all.push_back({std::string(id), std::string(parse_body(row.body).payload)});
         }
         return ++looked_at < 4 * shadow::kWaitingCommandsMax;
@@ -83,7 +84,7 @@ std::vector<DeviceCalls::Found> DeviceCalls::ask_for(std::string_view device) {
 }
 
 shadow::Answer DeviceCalls::refusal(std::uint16_t status, std::string_view why) const {
-    return shadow::rejection(status, why, {context_.now() / 1000, {}});
+    return shadow::rejection(status, why, {context_.date() / 1000, {}});
 }
 
 // The JSON of a refusal is only its reason.
@@ -145,7 +146,7 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request,
     } else if (is_outcome(command.row.state)) {
         tell_job(call.job, command, command.row.state, command.row.result);
     }
-    answer.json = shadow::waits(request.sender) ? command.json() : std::string();
+    answer.json = shadow::waits(request.sender) ? command.json(context_.calendar()) : std::string();
     return answer;
 }
 
@@ -200,7 +201,7 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request,
     if (is_outcome(row.state)) {
         tell_job(steer.job, command, row.state, row.result);
         return row.state == State::kCancelled
-                   ? shadow::Answer{200, command.json()}
+                   ? shadow::Answer{200, command.json(context_.calendar())}
                    : refusal(409, concat("the command has ended as ", name(row.state)));
     }
     const bool holds = steer.action == Action::kHold && (confirms || row.state == State::kPending);
@@ -214,7 +215,7 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request,
     } else if (holds != std::exchange(row.held, holds)) {
         on_hold_changed(command, confirms);
     }
-    return {200, command.json()};
+    return {200, command.json(context_.calendar())};
 }
 
 void DeviceCalls::on_hold_changed(Found& command, bool confirms) {
@@ -250,8 +251,8 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request,
             return json + "]}";
         }
         for (Found& one : ask_for(request.subject)) {
-            if (add(request_json(one.id(), one.row)) && one.row.silence_s != 0 &&
-                one.row.heard_at == 0) {
+            if (add(request_json(one.id(), one.row, context_.calendar())) &&
+                one.row.silence_s != 0 && one.row.heard_at == 0) {
                 hear(one);
             }
         }
@@ -284,8 +285,9 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request, const shadow
         uses_.notifier.publish(WakeUp(request.subject).message());
     }
     shadow::Answer answer;
-    encode(shadow::Offer{first.row.timer, first.id(), request_json(first.id(), first.row),
-                         first.row.expires_at()},
+    encode(shadow::Offer{first.row.timer, first.id(),
+                         request_json(first.id(), first.row, context_.calendar()),
+                         context_.calendar().end_of(first.row.expires_at())},
            answer.json);
     return answer;
 }
@@ -293,8 +295,9 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request, const shadow
 void DeviceCalls::offer(const Found& command, bool publishes) {
     const std::string topic = command.topic(kRequestLevel);
     const bool waits = command.is_queued() || command.row.held;
-    const std::string body = make_body(
-        {}, waits ? std::string(shadow::kWakeUp) : request_json(command.id(), command.row));
+    const std::string body =
+        make_body({}, waits ? std::string(shadow::kWakeUp)
+                            : request_json(command.id(), command.row, context_.calendar()));
     Outgoing message;
     message.topic = topic;
     message.body = body;
@@ -372,7 +375,7 @@ void DeviceCalls::end(Found& command, State outcome, std::string_view result) {
         withdraw(command);
     }
     const std::string topic = command.topic("ended");
-    const auto text = [&command] { return command.json(); };
+    const auto text = [&] { return command.json(context_.calendar()); };
     uses_.notifier.publish(topic, text);
     uses_.notifier.emit(EventKind::kCommandEnded, command.device(), topic, text);
     if (row.job.empty()) {
@@ -440,7 +443,12 @@ void DeviceCalls::forget_device(std::string_view device) {
 }
 
 void DeviceCalls::step() {
-    for (std::uint32_t done = 0; done < kCallsInAStep && uses_.table.totals().rows != 0; ++done) {
+    // A timer that a gap has put off stays when its command ends.
+    const Calendar& calendar = context_.calendar();
+    const auto has_timers = [&] {
+        return uses_.table.totals().rows != 0 || !calendar.changes.empty();
+    };
+    for (std::uint32_t done = 0; done < kCallsInAStep && has_timers(); ++done) {
         const DueRows::Row timer = timers_.next(context_.kv, call_timers());
         if (timer.at == 0 || timer.at > context_.now()) {
             return;
@@ -448,11 +456,15 @@ void DeviceCalls::step() {
         Found command = find(timers_.take(context_.kv, call_timers(), timer));
         timers_changed_ = true;
         shadow::CommandRow& row = command.row;
-        if (!command.there || is_outcome(row.state) || context_.is_ghost(command.device())) {
+        const SetMs due =
+            calendar.end_of(is_outcome(row.state) ? row.ended_at : row.made_at, row.due_at());
+        if (command.there && !calendar.changes.empty() && due > context_.now()) {
+            timers_.put(context_.kv, call_timers(), due, row.timer, command.place.key);
+        } else if (!command.there || is_outcome(row.state) || context_.is_ghost(command.device())) {
             erase_row(command.place.key);
         } else if (command.is_queued()) {
             remove_queued(command, Reported::kAbsent);
-        } else if (timer.at < row.expires_at()) {
+        } else if (row.due_at() < row.expires_at()) {
             row.silent = true;
             arm(command, false);
             uses_.table.put(command.place, row);
@@ -472,7 +484,7 @@ void DeviceCalls::end_entry() {
 
 shadow::Answer DeviceCalls::show(const shadow::Query& query) const {
     const Found command = find(query.subject, query.name);
-    return command.there ? shadow::Answer{200, command.json()}
+    return command.there ? shadow::Answer{200, command.json(context_.calendar())}
                          : refusal(404, "the device has no command with this id");
 }
 
@@ -481,7 +493,8 @@ shadow::Answer DeviceCalls::list(const shadow::Query& query) const {
                             [&](auto id, std::string_view bytes) {
                                 shadow::CommandRow row;
                                 return decode(bytes, row) && query.wants(row.state)
-                                           ? command_json(query.subject, id, row)
+                                           ? command_json(query.subject, id, row,
+                                                          context_.calendar())
                                            : std::string();
                             });
 }

@@ -57,7 +57,9 @@ private:
         [[nodiscard]] std::string_view device() const { return ShadowTable::subject_in(place.key); }
         [[nodiscard]] std::string_view id() const { return ShadowTable::name_in(place.key); }
         [[nodiscard]] std::string topic(std::string_view last) const;
-        [[nodiscard]] std::string json() const { return command_json(device(), id(), row); }
+        [[nodiscard]] std::string json(const Calendar& calendar) const {
+            return command_json(device(), id(), row, calendar);
+        }
         [[nodiscard]] bool is_queued() const { return row.state == shadow::State::kQueued; }
     };
     struct Waiting {

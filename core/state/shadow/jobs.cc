@@ -80,7 +80,7 @@ FleetJobs::Job* FleetJobs::change(const shadow::Request& request) {
 }
 
 shadow::Answer FleetJobs::refusal(std::uint16_t status, std::string_view why) const {
-    return shadow::rejection(status, why, {context_.now() / 1000, {}});
+    return shadow::rejection(status, why, {context_.date() / 1000, {}});
 }
 
 std::string FleetJobs::json_of(const Job& job, bool with_payload) const {
@@ -138,7 +138,7 @@ shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::
     shadow::JobRow& job = jobs_[std::string(request.subject)];
     job.plan = define.plan;
     job.id = request.name;
-    job.made_at = context_.now();
+    job.made_at = context_.date();
     job.due_at = context_.now() + kChoosingMs;
     return {201, json_of(*change(request), true)};
 }

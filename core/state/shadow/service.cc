@@ -50,7 +50,7 @@ bool ShadowService::load() {
 }
 
 shadow::Answer ShadowService::answer(const shadow::Request& request) {
-    const shadow::Stamp stamp{context_.now() / 1000, request.token};
+    const shadow::Stamp stamp{context_.date() / 1000, request.token};
     if (!has_sound_names(request)) {
         return shadow::rejection(400, "this is not the name of a device, a shadow or a job", stamp);
     }

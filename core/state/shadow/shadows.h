@@ -32,7 +32,7 @@ public:
 
 private:
     [[nodiscard]] shadow::Stamp stamp_of(const shadow::Request& request) const {
-        return {context_.now() / 1000, request.token};
+        return {context_.date() / 1000, request.token};
     }
     // For a shadow name without a row. Returns the version to count on from; nothing: the device
     // has too many named shadows.

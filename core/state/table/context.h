@@ -12,6 +12,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include "core/base/bytes.h"
+#include "core/base/calendar.h"
 #include "core/message/command.h"
 #include "core/message/fold.h"
 #include "core/message/losses.h"
@@ -20,6 +21,7 @@
 #include "core/queue/parking.h"
 #include "core/state/table/campus_rows.h"
 #include "core/state/table/cost.h"
+#include "core/state/table/expiries.h"
 #include "core/state/table/kv.h"
 #include "core/state/table/layout.h"
 #include "core/state/table/ledger.h"
@@ -100,6 +102,15 @@ struct Meta {
     Counters counters;
     Losses losses{};  // that no operator has cleared; from level 13 on
     std::uint64_t first_owned_epoch = 0;  // the first that was given at level 17; 0: none yet
+    SetMs written_ages_since = 0;         // when it rose to kLevelOfWrittenAges; 0: not yet
+    Expiries expiries{};
+    // The search for abandoned sessions that hold bytes (session/absences.h).
+    struct Sweep {
+        SetMs at = 0;  // of its next slice; 0: there is no search
+        SetMs after_left_at = 0;
+        std::uint64_t after_id = 0;
+    } sweep{};
+    Calendar calendar{};  // from level 22 on
 };
 
 void encode(const Meta& meta, std::string& out);
@@ -149,6 +160,7 @@ struct Outputs {
     std::vector<std::string> changed_records;  // keys
     Losses losses;                             // for the program's log
     std::uint64_t late_messages = 0;
+    std::string slow_readers;  // as StreamOutputs has them; each entry with commands writes it anew
     std::vector<LiveStream> opened;
     std::vector<StreamId> closed;  // declared dead
     trace::Notes steps;
@@ -256,9 +268,16 @@ struct Context {
     // Effect: records that something acknowledged was dropped although nobody chose that. An
     // expiry, a retention time, an operator's purge and QoS 0 are no losses.
     void lose(Loss cause, std::string_view whose, std::uint64_t count = 1) {
-        out->losses.add(cause, whose, count, now(), now());
+        out->losses.add(cause, whose, count, date(), date());
         if (since(kLevelOfBackpressure)) {
-            meta.losses.add(cause, whose, count, now(), now());
+            meta.losses.add(cause, whose, count, date(), date());
+        }
+    }
+
+    // Effect: records that messages ended unread, by an age that somebody wrote.
+    void note_expiry(Expiry cause, std::string_view whose, std::uint64_t count = 1) {
+        if (count != 0 && since(kLevelOfWrittenAges)) {
+            meta.expiries.add(cause, whose, count, now());
         }
     }
 
@@ -279,7 +298,16 @@ struct Context {
     [[nodiscard]] SetMs now() const { return meta.time; }
     // How much of the set time since `at` has passed while the set did not run. It counts for ages
     // that somebody wrote, and not for defaults.
-    [[nodiscard]] std::uint64_t downtime_since(SetMs /*at*/) const { return 0; }
+    [[nodiscard]] std::uint64_t downtime_since(SetMs at) const {
+        return meta.calendar.downtime_since(at);
+    }
+    // Set time is for ages. Whatever is shown as a date, or goes to another set, is converted.
+    [[nodiscard]] const Calendar& calendar() const { return meta.calendar; }
+    [[nodiscard]] DateMs date() const { return now() + meta.calendar.offset(); }
+    // Whether an expiry has come, of which 0 is none: see Calendar::end_of().
+    [[nodiscard]] bool has_expired(SetMs expires_at) const {
+        return expires_at != 0 && meta.calendar.end_of(expires_at) <= now();
+    }
     // When the hub accepted the message at hand.
     [[nodiscard]] SetMs accepted_at() const { return held_since != 0 ? held_since : now(); }
     // The set performs its entries by this level or a later one (kLevel).

@@ -75,7 +75,7 @@ bool Covering::has_room(GroupId owner, std::uint64_t bytes) const {
 
 void Covering::hold(CoverNumber number, GroupId owner, std::string_view command) {
     std::string body;
-    encode(Covered{number, set_of(number), context_.now(), command}, body);
+    encode(Covered{number, set_of(number), context_.date(), command}, body);
     PeerItem item;
     item.kind = PeerItemKind::kCovered;
     item.body = body;

@@ -1,4 +1,5 @@
-// What a set holds of each kind of data that has a share of the disk (cluster/sets/disk_shares.h).
+// What a set holds of each kind of data that uses the pool of the disk
+// (cluster/sets/disk_shares.h).
 #pragma once
 
 #include <cstdint>
@@ -13,7 +14,7 @@ struct DiskBytes {
     std::uint64_t covers = 0;
     std::uint64_t ways = 0;
     std::uint64_t parked = 0;
-    std::uint64_t queues = 0;  // They have no share, but take what is left.
+    std::uint64_t queues = 0;  // with the parked messages
     // The part of `streams` that gives way when room is needed: records that every group has read,
     // of streams without a written retention.
     std::uint64_t spare = 0;

@@ -52,8 +52,27 @@ std::uint64_t Items::put_body(const ItemMessage& message, std::uint32_t referenc
     scratch_.clear();
     encode(message, scratch_);
     context_.kv.put(key_of(Table::kBody, id), scratch_);
-    references_[id] = references;
+    const auto bytes = static_cast<std::uint32_t>(message.bytes());
+    const std::uint32_t charge =
+        context_.since(kLevelOfOnePool) ? (bytes + references - 1) / references : bytes;
+    references_[id] = {references, bytes, charge};
+    unclaimed_bytes_ += bytes - std::int64_t{references} * charge;
     return id;
+}
+
+std::uint32_t Items::share_of(std::uint64_t body_id) const {
+    const auto found = references_.find(body_id);
+    return found != references_.end() && context_.since(kLevelOfOnePool) ? found->second.charge : 0;
+}
+
+void Items::count_body(const Item& item) {
+    Body& body = references_[item.body_id];
+    if (body.references++ == 0) {
+        body.bytes = item.body_bytes;
+        body.charge = item.body_bytes - uncharged_bytes(item);
+        unclaimed_bytes_ += body.bytes;
+    }
+    unclaimed_bytes_ -= body.charge;
 }
 
 bool Items::message_of(const Item& item, std::string& record, ItemMessage& message) const {
@@ -67,15 +86,19 @@ bool Items::message_of(const Item& item, std::string& record, ItemMessage& messa
     return decode(record, message);
 }
 
-void Items::release_body(std::uint64_t body_id) {
+std::uint32_t Items::release_body(std::uint64_t body_id) {
     const auto found = references_.find(body_id);
     if (found == references_.end()) {
-        return;
+        return 0;
     }
-    if (--found->second == 0) {
+    const Body body = found->second;
+    unclaimed_bytes_ += body.charge;
+    if (--found->second.references == 0) {
+        unclaimed_bytes_ -= body.bytes;
         references_.erase(found);
         context_.kv.erase(key_of(Table::kBody, body_id));
     }
+    return body.bytes - body.charge;
 }
 
 }  // namespace causeway::state

@@ -36,6 +36,7 @@ struct Item {
     ItemMessage message;           // when body_id is 0
     std::uint64_t body_id = 0;     // else where the message is
     std::uint32_t body_bytes = 0;  // and its size; 0 in records of older versions
+    std::uint32_t body_share = 0;  // its size by the number of its first items; 0 below level 22
     std::uint8_t qos = 0;
     bool retain = false;
     bool received = false;  // QoS 2: PUBREC was applied; the message is gone
@@ -69,12 +70,17 @@ inline std::uint64_t held_bytes(const Item& item, std::string_view record) {
     return record.size() + item.body_bytes;
 }
 
+// The part of held_bytes() with which the other items of its body are charged.
+inline std::uint32_t uncharged_bytes(const Item& item) {
+    return item.body_share == 0 ? 0 : item.body_bytes - item.body_share;
+}
+
 // In the id of a shared body that has a mark. No other is read to tell what became of it.
 inline constexpr std::uint64_t kTracedBody = std::uint64_t{1} << 62U;
 
 class Items {
 public:
-    // Messages that inboxes share are counted in memory, 20 to 40 bytes each.
+    // Messages that inboxes share are counted in memory, 30 to 60 bytes each.
     static constexpr std::size_t kBodiesMax = 4'000'000;
     // Beyond so many there is a backlog. From level 13 on a message is then copied if its copies
     // are this small together, so that the backlog takes no memory and is read by scans alone.
@@ -99,16 +105,27 @@ public:
     std::uint64_t put_body(const ItemMessage& message, std::uint32_t references);
     // The message of an item, wherever it is. Views point into the item's record or into `record`.
     bool message_of(const Item& item, std::string& record, ItemMessage& message) const;
-    // One item less points to it; 0 is allowed.
-    void release_body(std::uint64_t body_id);
-    // For load(): one more item points to it.
-    void count_body(std::uint64_t body_id) { ++references_[body_id]; }
+    // What Item::body_share is for the items of a stored message.
+    [[nodiscard]] std::uint32_t share_of(std::uint64_t body_id) const;
+    // One item less points to it; 0 is allowed. Returns that item's uncharged_bytes().
+    std::uint32_t release_body(std::uint64_t body_id);
+    // For load(): one more item points to its body.
+    void count_body(const Item& item);
+    // What the stored messages take beyond what their items are charged for them.
+    [[nodiscard]] std::int64_t unclaimed_bytes() const { return unclaimed_bytes_; }
     [[nodiscard]] std::size_t bodies() const { return references_.size(); }
 
 private:
+    struct Body {
+        std::uint32_t references = 0;
+        std::uint32_t bytes = 0;
+        std::uint32_t charge = 0;  // to each item
+    };
+
     Context& context_;
     std::size_t bodies_max_;
-    absl::flat_hash_map<std::uint64_t, std::uint32_t> references_;
+    absl::flat_hash_map<std::uint64_t, Body> references_;
+    std::int64_t unclaimed_bytes_ = 0;
     std::string scratch_;
 };
 

@@ -172,7 +172,8 @@ void Outboxes::give_way(Queue& outbox, std::uint32_t budget) {
         if (oldest == 0 || !decode(record, item)) {
             break;
         }
-        const SetMs due = item.sent_at + SetMs{outbox.declared.retention_s} * 1000;
+        const SetMs due = context_.calendar().end_of(
+            item.sent_at, item.sent_at + SetMs{outbox.declared.retention_s} * 1000);
         if (due > context_.now()) {
             next = due;
         } else if (!is_full(outbox)) {

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "core/base/time.h"
+#include "core/base/calendar.h"
 #include "core/message/peer.h"
 
 namespace causeway::state {
@@ -38,21 +38,21 @@ inline Outgoing qos0_message_of(const Publish& command, SetMs now) {
     return message;
 }
 
-// The same as an item for another set.
-inline PeerItem peer_item_of(const Outgoing& message, PeerItemKind kind) {
+// The same as an item for another set. Its times are dates, on which sets agree.
+inline PeerItem peer_item_of(const Outgoing& message, PeerItemKind kind, const Calendar& calendar) {
     PeerItem item;
     item.kind = kind;
     item.topic = message.topic;
     item.body = message.body;
     item.client_id = message.client_id;
-    item.expires_at = message.expires_at;
+    item.expires_at = calendar.date(calendar.end_of(message.expires_at));
     item.publisher_epoch = message.publisher_epoch;
     item.qos = message.qos;
     item.retain = message.retain;
     item.from_event = message.from_event;
     item.will = message.will && kind == PeerItemKind::kMessage;
     if (kind == PeerItemKind::kPublish) {
-        item.session = 2 * message.first_at + (message.replayed ? 1 : 0);
+        item.session = 2 * calendar.date(message.first_at) + (message.replayed ? 1 : 0);
         item.served.groups = message.groups_served;
         item.holder = message.retain ? message.holder : std::string_view();
     }
@@ -60,18 +60,18 @@ inline PeerItem peer_item_of(const Outgoing& message, PeerItemKind kind) {
 }
 
 // And back.
-inline Outgoing outgoing_of(const PeerItem& item) {
+inline Outgoing outgoing_of(const PeerItem& item, const Calendar& calendar, SetMs now) {
     Outgoing message;
     message.topic = item.topic;
     message.body = item.body;
     message.client_id = item.client_id;
-    message.expires_at = item.expires_at;
+    message.expires_at = calendar.time_of(item.expires_at);
     message.publisher_epoch = item.publisher_epoch;
     message.qos = item.qos;
     message.retain = item.retain;
     message.from_event = item.from_event;
     if (item.kind == PeerItemKind::kPublish) {
-        message.first_at = item.session / 2;
+        message.first_at = calendar.past_time_of(item.session / 2, now);
         message.replayed = item.session % 2 == 1;
         message.groups_served = item.served.groups;
         message.holder = item.holder;

@@ -10,6 +10,7 @@
 
 #include "core/base/time.h"
 #include "core/message/losses.h"
+#include "core/state/table/expiries.h"
 
 namespace causeway::state {
 
@@ -30,11 +31,23 @@ struct WayFigures {
     std::uint64_t age_ms = 0;  // of the oldest item; only a series of surveys can tell it
 };
 
+struct AbandonedFigures {
+    static constexpr std::uint64_t kCountedMax = 10'000;
+    static constexpr std::size_t kNamedMax = 3;
+
+    std::uint64_t sessions = 0;
+    std::vector<std::string> longest_absent{};  // their client ids
+    std::uint64_t absent_ms = 0;                // of the first
+};
+
 struct SetFigures {
     Losses losses{};
     std::map<std::uint64_t, WayFigures> ways{};  // by the receiving set
     std::uint64_t ways_full_percent = 0;
     std::uint64_t parking_full_percent = 0;
+    SetMs now = 0;
+    Expiries expiries{};
+    AbandonedFigures abandoned{};
 };
 using FiguresBySet = std::map<std::uint64_t, SetFigures>;
 

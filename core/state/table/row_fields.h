@@ -83,6 +83,14 @@ void fields(auto& a, flat::Is<Meta> auto& v) {
     });
     a.since(kLevelOfBackpressure, [&] { fields(a, v.losses); });
     a.since(kLevelOfOwners, [&] { a.varint("first epoch with owners", v.first_owned_epoch); });
+    a.since(22, [&] {
+        a.varint("when it rose to level 22", v.written_ages_since);
+        fields(a, v.expiries);
+        a.varint("next search for abandoned sessions at (0: none)", v.sweep.at);
+        a.varint("it goes on after the session that left at", v.sweep.after_left_at);
+        a.varint("and has the id", v.sweep.after_id);
+    });
+    a.since(kLevelOfTwoTimes, [&] { fields(a, v.calendar); });
 }
 
 void fields(auto& a, flat::Is<Stream::NotOk> auto& v) {
@@ -146,7 +154,8 @@ void fields(auto& a, flat::Is<Session> auto& v) {
     a.fixed("nonce", v.nonce);
     a.varint("expiry in s (0xFFFFFFFF: never)", v.expiry_s);
     a.fixed("receive maximum", v.connection.receive_maximum);
-    a.varint("expires at", v.expires_at);
+    a.varint("expires at (from level 22 also if never: when it left, plus the expiry)",
+             v.expires_at);
     a.varint("will at", v.will_at);
     a.optional("has will", has_will, v.will);
     a.optional("has inbox", has_inbox, v.inbox);
@@ -155,7 +164,8 @@ void fields(auto& a, flat::Is<Session> auto& v) {
     a.when("has begun a page", has_page, [&] { a.varint("bytes of the page", v.page_bytes); });
     Inbox none;  // A session that has lowered a subscription may have no inbox.
     Inbox& inbox = v.inbox ? *v.inbox : none;
-    const bool has_newest = v.lowered || v.identity != 0;
+    const bool has_22 = v.identity != 0 || inbox.read_at_s != 0;
+    const bool has_newest = v.lowered || has_22;
     const bool has_pace = v.pace.credit != 0 || has_newest;
     const bool more = has_newest || (has_inbox && (v.connection.refuses_when_full || has_pace));
     a.trailing("its inbox dropped any, or more follows", inbox.dropped != 0 || more, [&] {
@@ -169,9 +179,12 @@ void fields(auto& a, flat::Is<Session> auto& v) {
                 a.fixed("its set time, in units of 250 ms (the lower half)", v.pace.period);
                 a.trailing("it is true, from level 19, or more follows", has_newest, [&] {
                     a.boolean("it has lowered a subscription behind a backlog", v.lowered);
-                    a.trailing("it was opened from level 22 on", v.identity != 0, [&] {
+                    a.trailing("it was opened or has read from level 22 on", has_22, [&] {
                         a.fixed("identity of its owner (1: anonymous)", v.identity);
                         a.boolean("the client id is its owner's own", v.login.by_own_name);
+                        a.trailing("it has read", inbox.read_at_s != 0, [&] {
+                            a.varint("when it has last read its inbox, in s", inbox.read_at_s);
+                        });
                     });
                 });
             });
@@ -243,6 +256,7 @@ void fields(auto& a, flat::Is<Item> auto& v) {
     bool has_event = !v.event.empty();
     bool has_tags = !v.tags.empty();
     bool has_size = v.body_bytes != 0;
+    bool has_share = v.body_share != 0;
     bool more = v.from_event || has_event || has_tags || has_size || v.published;
 
     a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("retain", v.retain),
@@ -265,11 +279,12 @@ void fields(auto& a, flat::Is<Item> auto& v) {
     a.when("more", more, [&] {
         a.packed(flat::bits<0x01>("made by a rule of an event", v.from_event),
                  flat::bits<0x02>("has event", has_event), flat::bits<0x04>("has tags", has_tags),
-                 flat::bits<0x08>("has size", has_size),
-                 flat::bits<0x10>("published", v.published));
+                 flat::bits<0x08>("has size", has_size), flat::bits<0x10>("published", v.published),
+                 flat::bits<0x20>("has share, from level 22", has_share));
         a.when("has event", has_event, [&] { a.string("event", v.event); });
         a.when("has tags", has_tags, [&] { a.string("tags (a string each)", v.tags); });
         a.when("has size", has_size, [&] { a.varint("size of the shared body", v.body_bytes); });
+        a.when("has share", has_share, [&] { a.varint("its share of that", v.body_share); });
     });
 }
 
@@ -403,7 +418,7 @@ void fields(auto& a, flat::Is<RecordRow> auto& v) {
     a.rest("value", v.value);
 }
 
-void fields(auto& a, flat::Is<LastSeenRow> auto& v) { a.varint("set time in s", v.at_s); }
+void fields(auto& a, flat::Is<LastSeenRow> auto& v) { a.varint("date in s", v.at_s); }
 
 void fields(auto& a, flat::Is<RecordTotalsRow> auto& v) {
     a.varint("next revision", v.next_revision);

@@ -13,9 +13,10 @@
 //   Wills          will, will_at
 //   Subscriptions  subscriptions; lowered, which Inboxes clears
 //   Incoming       incoming
-//   InboxStore     inbox, and in it tail, messages, bytes, gap, gap_end, replay_waits
-//   Replays        page_bytes, to which Inboxes adds
-//   Inboxes        direct, pace; in the inbox cursor, pushed, in_flight, in_flight_bytes, pumping
+//   InboxStore     inbox, and in it tail, messages, bytes, charged_bytes, gap, gap_end,
+//   replay_waits InboxRanks     in the inbox rank Replays        page_bytes, to which Inboxes adds
+//   Inboxes        direct, pace; in the inbox cursor, pushed, in_flight, in_flight_bytes, pumping,
+//                  read_at_s
 //   DropNotices    in the inbox dropped, told, told_before
 #pragma once
 
@@ -70,6 +71,7 @@ struct Inbox {
     std::uint64_t cursor = 0;
     std::uint64_t pushed = 0;  // the highest cursor ever: what is resent below it carries DUP
     std::uint64_t bytes = 0;
+    std::uint64_t charged_bytes = 0;  // the same with only its share of each shared body
     std::vector<InFlight> in_flight;
     std::uint64_t gap_end = 0;          // no item in the gap before it; in memory only
     std::uint32_t in_flight_bytes = 0;  // the sum of theirs: 2 MiB and a message at most
@@ -77,12 +79,14 @@ struct Inbox {
     std::uint32_t dropped = 0;          // for want of room, and the client does not know of it yet
     std::uint32_t told = 0;             // of those, it was sent word by this connection
     std::uint32_t told_before = 0;      // what number, its lower half; 0: it wanted no word
+    std::uint32_t read_at_s = 0;        // of set time, as Overflow::reads() means it; 0: never
+    std::uint16_t rank = 0;             // in InboxRanks; 0: it is not among them
     std::uint16_t gap = 0;              // how many numbers, as packed in inbox_store.cc
     bool pumping = false;               // a work item will go on pushing
     bool replay_waits = false;          // retained messages wait for room
 };
-// A million idle sessions have one each: with malloc's own, 96 bytes.
-static_assert(sizeof(Inbox) <= 88);
+// A million idle sessions have one each: with malloc's own, 112 bytes.
+static_assert(sizeof(Inbox) <= 104);
 
 // How fast a client has acknowledged lately, as push_window.h counts it.
 struct Pace {
@@ -134,7 +138,7 @@ struct Session {
         bool in_dropped : 1 = false;
     } rows{};
     std::uint32_t page_bytes = 0;  // of paced deliveries since its client last asked for more
-    SetMs expires_at = 0;          // when detached; 0: not at all
+    SetMs expires_at = 0;          // when detached; end_of() in absences.h says if it ends then
     SetMs will_at = 0;             // 0: no will waits
     Pace pace;
     const SessionHolder* holder = nullptr;

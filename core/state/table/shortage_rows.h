@@ -24,7 +24,8 @@ struct FullTarget {
     friend bool operator==(const FullTarget&, const FullTarget&) = default;
 };
 
-// The full inbox of a session whose product has `refuse_when_full`.
+// The full inbox of a session whose product has `refuse_when_full`, or one that Overflow refuses
+// for.
 struct FullInbox {
     std::uint64_t session = 0;
     std::string filters;   // { string }, of its subscriptions above QoS 0
@@ -47,12 +48,14 @@ struct Shortage {
     bool disk = false;      // the disk of the set's leader is nearly full
     bool ways = false;      // a peer channel to another set is beyond its share
     bool retained = false;  // the retained messages without an owner are beyond their share
+    bool backlogs = false;  // the inboxes have used up their reserve too; from level 22 on
     std::vector<FullTarget> targets;
     std::vector<FullInbox> inboxes;
     std::vector<FullShare> shares;
 
     [[nodiscard]] bool empty() const {
-        return !disk && !ways && !retained && targets.empty() && inboxes.empty() && shares.empty();
+        return !disk && !ways && !retained && !backlogs && targets.empty() && inboxes.empty() &&
+               shares.empty();
     }
     [[nodiscard]] bool refuses(Budget budget, std::string_view holder) const {
         return std::ranges::any_of(shares, [&](const FullShare& full) {
@@ -89,7 +92,8 @@ void fields(auto& a, flat::Is<Shortage> auto& v) {
     a.packed(flat::bits<0x01>("the disk is nearly full", v.disk),
              flat::bits<0x02>("a way is full", v.ways),
              flat::bits<0x04>("the table of retained messages is full", v.retained),
-             flat::bits<0x08>("has full shares, from level 17", has_shares));
+             flat::bits<0x08>("has full shares, from level 17", has_shares),
+             flat::bits<0x10>("all inboxes are full, from level 22", v.backlogs));
     a.when("has full shares", has_shares, [&] {
         a.list("full shares", v.shares, Shortage::kSharesMax, [&](auto& full) {
             budget_field(a, full.budget);

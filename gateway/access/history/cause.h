@@ -79,6 +79,7 @@ enum class Cause : std::uint8_t {
     kNotStored,
     kNotReading,
     kNotAcknowledging,
+    kNoMemory,
     kDistrusted,
     kCredentialsChanged,
     kPermissionsChanged,

@@ -27,7 +27,14 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "to queues.",
      "Enlarge the file system of the data directory, or have backlogs consumed. Never delete "
      "files in the data directory."},
-    {"fsync_slow", "Acknowledgements wait for the disk, so publishers slow down or time out.",
+    {"backlog_room",
+     "When the room is used up, the largest backlog refuses the publishes that would add to it, "
+     "or drops if it is the inbox of an absent client.",
+     "Have that backlog consumed or deleted; `causeway usage` shows who holds what. Or enlarge the "
+     "file system of the data directory, which needs no restart."},
+    {"fsync_slow",
+     "A node whose disk alone is slow hands its sets to others. Where most replicas are slow, "
+     "acknowledgements wait for the disks, so publishers slow down or time out.",
      "Find out what else uses the disk, or whether it is throttled or failing (`iostat -x 1`)."},
     {"certificate", "Once it has ended, clients or other nodes refuse to connect.",
      "Renew it, with `causeway cert renew` if the CA is the hub's. No restart is needed."},
@@ -52,6 +59,11 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "Nodes disagree on when tokens and certificates end. Unless most clocks agree to within "
      "10 s, expiry and delays may come late.",
      "Have NTP set the clock of every node (`timedatectl`)."},
+    {"clock_jumped",
+     "Rules and records had wrong dates while the clock was wrong. If it is ahead now, whatever "
+     "has an expiry may end ten minutes after the start.",
+     "Check the date (`timedatectl`), and correct it at once if it is wrong. If it is right, the "
+     "alarm ends by itself, or when the upgrade is finished."},
     {"set_leaderless",
      "Such a set lets none of its clients in, and only publishes with a standby are answered. "
      "Without the control group, rules, products and tokens cannot be changed.",
@@ -67,21 +79,23 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
     {"queue_old", "Messages are handled late, and expire if the queue has a retention time.",
      "Start or add consumers. `causeway queue describe NAME` shows the backlog."},
     {"queue_full", "A full queue refuses sends, and the publishes that rules route to it.",
-     "Start or add consumers, or raise the queue's limits. `causeway queue describe NAME` shows "
-     "them."},
+     "Start or add consumers, or raise the queue's limits or enlarge the disk. `causeway queue "
+     "describe NAME` shows the limits, and `causeway usage` what all queues share."},
     {"dead_letters", "These messages were given up, and nobody has handled them.",
      "`causeway queue peek NAME` shows why. Fix that, and send them back with "
      "`causeway queue redrive NAME --all`."},
     {"sink_failing",
      "Deliveries wait or are given up. A full outbox refuses the publishes that rules route to it.",
      "Fix the endpoint or the sink's settings. `causeway sink show NAME` shows its backlog."},
-    {"group_lag", "Records are handled late, and retention may remove them before they are read.",
+    {"group_lag",
+     "Records are handled late. A written retention may remove them unread, and under the default "
+     "one they fill the disk.",
      "Start or add consumers, or delete the group if nobody needs it. `causeway group list` shows "
      "the members and the lag."},
     {"streams_full",
      "A full set refuses producers, and the publishes that rules and captures store in it.",
-     "Shorten the retention of streams or truncate them, or raise limits.streams_bytes_max. "
-     "`causeway stream list` shows their sizes."},
+     "Let the groups catch up or delete them, shorten a retention or set `--retention-kind "
+     "default`, or raise limits.streams_bytes_max. `causeway stream list` shows the sizes."},
     {"needs_sets",
      "At the limit of its lane a set answers slowly, and at that of its disk it refuses publishes.",
      "Run `causeway cluster grow --sets NAME`. Clients stay connected, and with --plan it only "
@@ -107,7 +121,9 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
     {"messages_lost", "The hub had acknowledged these messages, and will never deliver them.",
      "`causeway alarm losses` lists each loss with its remedy. This alarm stays until you run "
      "`causeway alarm clear`."},
-    {"inbox_full", "A full inbox drops its oldest messages, or has its publishers refused.",
+    {"inbox_full",
+     "A full inbox slows its publishers while its client reads. Otherwise it drops its oldest "
+     "messages, or has its publishers refused.",
      "Bring the client back, let it acknowledge faster, or end its session. `causeway client list "
      "--backlog` shows what waits."},
     {"ways_full", "When its ways are full, a set refuses the publishes that other sets need.",
@@ -117,8 +133,8 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "`causeway cluster status` shows whether set NAME has a leader. If it has one, look at that "
      "node's links, disk and processor."},
     {"outbox_full", "A full outbox refuses the publishes that rules route to its sink.",
-     "`causeway sink show NAME` says why deliveries wait. Fix or resume the sink, or raise "
-     "limits.outbox_bytes_max."},
+     "`causeway sink show NAME` says why deliveries wait. Fix or resume the sink, or enlarge the "
+     "disk, or raise limits.outbox_bytes_max if you have set it."},
     {"rule_failing",
      "These messages are acknowledged, and the rule's outputs for them are missing.",
      "`causeway rules status` shows the failures. Fix the rule, or what the devices send."},
@@ -129,6 +145,16 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "When this share is full, the largest parking queue loses its oldest messages.",
      "Redrive or purge the queues that the alarm `parked` names, or raise "
      "limits.parked_bytes_max."},
+    {"messages_expired",
+     "Nobody had read these messages when the age that was set for them ran out. They are gone.",
+     "Bring the readers back, or lengthen the retention or the expiry that the clients "
+     "ask for. Delete a consumer group that nobody needs. "
+     "The alarm ends by itself after alarms.expired_for_s."},
+    {"sessions_abandoned",
+     "These sessions keep collecting messages. When sessions or the disk run short, the longest "
+     "absent are ended.",
+     "Bring the clients back, or end their sessions with `causeway client end`. `causeway client "
+     "list --backlog` shows what waits."},
     {"job_stopped", "No further device gets the job's command.",
      "`causeway job devices NAME --state failed` and `--state silent` show the devices. Then run "
      "`causeway job cancel NAME` or `causeway job resume NAME`."},
@@ -205,7 +231,7 @@ std::string remedy_of(const Finding& finding) {
 
 // Word by word, because the book holds causes as sentences, also those of older versions.
 std::string past_cause_of(const Finding& finding) {
-    if (finding.kind == Kind::kMessagesLost) {
+    if (finding.kind == Kind::kMessagesLost || finding.kind == Kind::kMessagesExpired) {
         return finding.cause;
     }
     using Tenses = std::pair<std::string_view, std::string_view>;

@@ -17,6 +17,7 @@ namespace causeway::alarms {
 // Stored and sent by name.
 enum class Kind : std::uint8_t {
     kDisk,
+    kBacklogRoom,
     kFsyncSlow,
     kCertificate,
     kFileRefused,
@@ -25,6 +26,7 @@ enum class Kind : std::uint8_t {
     kNodeAway,
     kLinkBroken,
     kClocks,
+    kClockJumped,
     kSetLeaderless,
     kSetStuck,
     kSetWeak,
@@ -49,6 +51,8 @@ enum class Kind : std::uint8_t {
     kRuleFailing,
     kParked,
     kParkingFull,
+    kMessagesExpired,
+    kSessionsAbandoned,
     kJobStopped,
     kZoneRisk,
     kBusyPrefix,

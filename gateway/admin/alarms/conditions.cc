@@ -10,6 +10,7 @@
 #include <absl/time/time.h>
 
 #include "core/base/one_line.h"
+#include "gateway/admin/alarms/age_texts.h"
 
 namespace causeway::alarms {
 namespace {
@@ -117,6 +118,30 @@ struct Examination {
         add(grade(sync_ms, options.fsync_ms, sync_ms >= options.fsync_ms * kStalledTimes),
             Kind::kFsyncSlow, facts.node, {},
             StrCat("A write to the disk of ", facts.node, " takes ", span_text(sync_ms), "."));
+    }
+
+    // A burst into an empty pool says little of what will follow.
+    void backlog_room() {
+        const node::BacklogRoom& room = facts.vitals.backlogs;
+        const bool is_used_up = room.left_bytes < room.held_bytes / 16;
+        const bool ends_soon = room.held_bytes >= room.left_bytes / 3 && room.held_bytes != 0 &&
+                               room.lasts_ms && *room.lasts_ms < options.backlog_room_ms;
+        if (options.backlog_room_ms == 0 || !(is_used_up || ends_soon)) {
+            return;
+        }
+        const auto [bytes, kind] =
+            std::ranges::max(room.by_kind(), {}, [](const auto& one) { return one.first; });
+        const MonoMs lasts_ms = is_used_up ? 0 : room.lasts_ms.value_or(0);
+        const absl::Time end = absl::FromUnixSeconds(facts.wall_s) + absl::Milliseconds(lasts_ms);
+        const std::string lasts =
+            is_used_up ? "is used up"
+                       : StrCat("will last about ", span_text(lasts_ms), ", until ",
+                                absl::FormatTime("%Y-%m-%dT%H:%MZ", end, absl::UTCTimeZone()));
+        add(lasts_ms < options.backlog_room_ms / 24 ? Severity::kCritical : Severity::kWarning,
+            Kind::kBacklogRoom, facts.node, {},
+            StrCat("The room for backlogs on ", facts.node, " ", lasts, ". Backlogs hold ",
+                   room.held_bytes >> 20U, " MiB, of which ", bytes >> 20U, " MiB are in ", kind,
+                   ", and ", room.left_bytes >> 20U, " MiB are left."));
     }
 
     void files(const FilesState& state) {
@@ -228,6 +253,23 @@ struct Examination {
                 Kind::kParkingFull, {}, StrCat(set),
                 StrCat("The parking queues in set ", set, " are at ", percent,
                        " % of their share."));
+        }
+    }
+
+    void ages() {
+        for (const auto& [set, figures] : facts.sets) {
+            for (const state::ExpiryRow& row : figures.expiries.rows) {
+                if (options.expired_for_ms != 0 &&
+                    row.last_at + options.expired_for_ms > figures.now) {
+                    add(Severity::kWarning, Kind::kMessagesExpired, {}, expiry_subject(row),
+                        expiry_text(row));
+                }
+            }
+            if (!figures.abandoned.longest_absent.empty()) {
+                add(grade(figures.abandoned.sessions, options.abandoned_sessions),
+                    Kind::kSessionsAbandoned, {}, StrCat(set),
+                    abandoned_text(set, figures.abandoned));
+            }
         }
     }
 
@@ -351,6 +393,29 @@ struct Examination {
         add(grade(apart_ms, options.clocks_apart_ms), Kind::kClocks, {}, {},
             StrCat("The clock of ", latest.second, " is ", span_text(apart_ms),
                    " ahead of that of ", earliest.second, "."));
+    }
+
+    // One finding for all sets, which go by the same clock.
+    void time() {
+        const auto span = [](std::int64_t ms) {
+            return span_text(static_cast<std::uint64_t>(std::abs(ms)));
+        };
+        std::string cause;
+        for (const node::TimeTrouble& set : facts.vitals.times) {
+            if (set.ahead_ms != 0) {
+                cause = StrCat("The hub's date is ", span(set.ahead_ms),
+                               set.ahead_ms > 0 ? " ahead of" : " behind", " the clock.");
+            } else if (set.doubted_ms != 0) {
+                cause = StrCat("By the clock the hub was off for ", span_text(set.doubted_ms),
+                               ". What has expired meanwhile is kept for ten minutes.");
+            } else if (set.stepped_ms != 0 && cause.empty()) {
+                cause = StrCat("The clock has gone ", set.stepped_ms > 0 ? "forward" : "back",
+                               " by ", span(set.stepped_ms), ", and the hub's date with it.");
+            }
+        }
+        if (!cause.empty()) {
+            add(Severity::kWarning, Kind::kClockJumped, {}, {}, cause);
+        }
     }
 
     // A member that is neither heard nor reached is away, which has an alarm of its own.
@@ -480,6 +545,7 @@ struct Examination {
 std::vector<Finding> findings_of(const Facts& facts, const Options& options) {
     Examination examine{facts, options, {}};
     examine.disk();
+    examine.backlog_room();
     for (const FilesState& state : facts.files) {
         examine.files(state);
     }
@@ -490,6 +556,7 @@ std::vector<Finding> findings_of(const Facts& facts, const Options& options) {
     examine.inboxes();
     examine.ways();
     examine.parking();
+    examine.ages();
     examine.streams();
     examine.budgets();
     examine.quotas();
@@ -497,6 +564,7 @@ std::vector<Finding> findings_of(const Facts& facts, const Options& options) {
     examine.growth();
     examine.campus();
     examine.members();
+    examine.time();
     examine.links();
     examine.groups();
     examine.zones();
@@ -517,38 +585,6 @@ void name_owners(const UsageState& usage, std::vector<Finding>& findings) {
             }
         }
     }
-}
-
-void find_losses(const LossesBySet& sets, std::vector<Finding>& findings) {
-    Losses all;
-    for (const auto& [set, losses] : sets) {
-        all.add(losses);
-    }
-    if (all.empty()) {
-        return;
-    }
-    const auto date = [](SetMs at) {
-        return absl::FormatTime("%Y-%m-%dT%H:%M:%SZ",
-                                absl::FromUnixMillis(static_cast<std::int64_t>(at)),
-                                absl::UTCTimeZone());
-    };
-    const std::string first =
-        date(std::ranges::min_element(all.rows, {}, &LossRow::first_at)->first_at);
-    const std::string last =
-        date(std::ranges::max_element(all.rows, {}, &LossRow::last_at)->last_at);
-    const std::string when = first == last ? "at " + first : StrCat("from ", first, " to ", last);
-    findings.push_back({Kind::kMessagesLost,
-                        {},
-                        {},
-                        Severity::kCritical,
-                        StrCat(all.summary(), " That was ", when, ".")});
-}
-
-// Names stand before the last sentence, so they cannot be taken for a part of it.
-std::string_view begin_of_losses(std::string_view cause) {
-    cause.remove_prefix(std::min(cause.rfind(" That was "), cause.size()));
-    cause.remove_prefix(std::min(cause.find_first_of("0123456789"), cause.size()));
-    return cause.substr(0, cause.find('Z'));
 }
 
 }  // namespace causeway::alarms

@@ -16,6 +16,8 @@ bool is_out_of_sight(const Finding& alarm, const Round& round) {
                             alarm.kind == Kind::kSetLimit || alarm.kind == Kind::kOutboxFull ||
                             alarm.kind == Kind::kMessagesLost || alarm.kind == Kind::kInboxFull ||
                             alarm.kind == Kind::kWaysFull || alarm.kind == Kind::kWayOld ||
+                            alarm.kind == Kind::kMessagesExpired ||
+                            alarm.kind == Kind::kSessionsAbandoned ||
                             alarm.kind == Kind::kRuleFailing || alarm.kind == Kind::kParked ||
                             alarm.kind == Kind::kParkingFull || alarm.kind == Kind::kJobStopped ||
                             alarm.kind == Kind::kZoneRisk || alarm.kind == Kind::kBusyPrefix ||
@@ -23,11 +25,13 @@ bool is_out_of_sight(const Finding& alarm, const Round& round) {
     return round.silent.contains(alarm.node) || (of_leaders && !round.all_sets);
 }
 
-// The other causes hold figures that differ with every look, and stay as they were.
+// These follow what has changed, at most once a minute. The other causes stay as they were.
 bool cause_is_kept_fresh(Kind kind) {
     return kind == Kind::kSetLeaderless || kind == Kind::kSetStuck || kind == Kind::kSetWeak ||
            kind == Kind::kCertificate || kind == Kind::kFileRefused || kind == Kind::kLinkBroken ||
-           kind == Kind::kZoneRisk;
+           kind == Kind::kZoneRisk || kind == Kind::kSessionsAbandoned ||
+           kind == Kind::kClockJumped || kind == Kind::kBacklogRoom ||
+           kind == Kind::kMessagesExpired;
 }
 
 // Critical means that writes are being refused.
@@ -37,7 +41,8 @@ bool worsens_at_once(Kind kind) { return kind == Kind::kBudgetFull || kind == Ki
 // within seconds.
 bool is_raised_at_once(Kind kind) {
     return kind == Kind::kMessagesLost || kind == Kind::kInboxFull || kind == Kind::kWaysFull ||
-           kind == Kind::kJobStopped || worsens_at_once(kind);
+           kind == Kind::kJobStopped || kind == Kind::kBacklogRoom ||
+           kind == Kind::kMessagesExpired || worsens_at_once(kind);
 }
 
 bool has_room(const Book& book, const Finding& finding) {

@@ -114,6 +114,7 @@ public:
     [[nodiscard]] Guard& guard() { return guard_; }
     [[nodiscard]] Submitter& submitter() { return *submitter_; }
     [[nodiscard]] partitions::Client& streams();
+    [[nodiscard]] Apps& apps() { return *apps_; }
 
     // SubmitterEvents.
     void on_result(const CommandTag& tag, ResultCode code, std::string_view detail) override;

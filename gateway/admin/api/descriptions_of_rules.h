@@ -41,10 +41,12 @@ Request:
 - `canary`: Tries the version on some clients first, as in `{"percent": 5, "for_s": 300,
   "min_messages": 100, "manual": false}`. The answer then has `canary` too. See
   docs/rules/testing-rules.md.
+- `?confirm`: If true, a retention that the files declare may delete at once.
 
 Statuses:
 - 409: Somebody else made a version at the same time, `base` is not the active version, the rules
-  need a format level that is not in force yet, or the canary is refused.
+  need a format level that is not in force yet, or the canary is refused. With the code
+  `would_delete`, a declaration would delete at once, and the error says how much.
 - 413: There are more than 1,000 files or 1 MiB.
 - 422: The files do not compile, or their sinks name something that they may not. `errors` is as for
   `POST /v1/rules/check`.
@@ -55,8 +57,10 @@ running canary promotes it.
 
 Request:
 - `version`: The number of the version.
+- `?confirm`: If true, a retention that the version declares may delete at once.
 
 Statuses:
+- 409: With the code `would_delete`, a declaration would delete at once.
 - 422: The node would not accept this version now.
 
 # POST /v1/rules/check

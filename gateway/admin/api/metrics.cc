@@ -191,7 +191,21 @@ void add_gateway(const net::ShardStatus& gateway, Families& out) {
              {"keep_alive", s.keep_alive_timeouts},
              {"packet_timeout", s.packet_timeouts},
              {"taken_over", s.takeovers},
-             {"slow_client", s.slow_closed}});
+             {"slow_client", s.slow_closed},
+             {"no_memory", s.limits.memory_closed}});
+    out.gauge("causeway_client_memory_bytes",
+              "Memory of messages and packets that are on their way to and from clients",
+              gateway.memory.bytes);
+    out.gauge("causeway_client_memory_limit_bytes",
+              "The bound in force for causeway_client_memory_bytes. Slow clients are paced from "
+              "half of it on",
+              gateway.memory.bytes_max);
+    out.gauge("causeway_client_memory_waiting_connections",
+              "Connections that wait for memory to be sent a message, or to send one",
+              gateway.memory.line);
+    out.counter("causeway_deliveries_deferred_total",
+                "Deliveries that were left on the disk for lack of memory, and are read again",
+                s.limits.memory_deferred);
     out.add(MetricType::Counter, "causeway_limits_reached_total",
             "Times that a client was refused or paused at a limit, where topic includes wills and "
             "subscriptions includes queues",
@@ -255,7 +269,24 @@ void add_covers(const state::Statistics& state, Families& out) {
             {{"held", c.cover_held}, {"in_order", c.cover_returned}, {"late", c.cover_late}});
 }
 
+void add_backlogs(const node::BacklogRoom& room, Families& out) {
+    std::vector<Sample> kinds;
+    for (const auto& [bytes, kind] : room.by_kind()) {
+        kinds.push_back(Sample{kind, bytes});
+    }
+    out.add(
+        MetricType::Gauge, "causeway_disk_backlog_bytes",
+        "What the backlogs on this node take of their pool, without records that would give way",
+        "kind", kinds);
+    out.gauge("causeway_disk_backlog_pool_bytes",
+              "What all backlogs on this node may take together", room.pool_bytes);
+    out.gauge("causeway_disk_backlog_room_bytes",
+              "What is left of the pool of backlogs, or of the free space if that is less",
+              room.left_bytes);
+}
+
 void add_core(const node::NodeStatus& node, Families& out) {
+    add_backlogs(node.backlogs, out);
     out.gauge("causeway_core_serving",
               "1 if this node reaches a leader of every set, as serving in /healthz",
               node.serving ? 1 : 0);
@@ -324,8 +355,8 @@ void add_core(const node::NodeStatus& node, Families& out) {
     out.gauge("causeway_inbox_messages", "Messages that wait in inboxes (offline queues)",
               state.inbox_messages);
     out.gauge("causeway_inbox_bytes",
-              "Bytes that wait in inboxes, measured as for limits.inbox_bytes_max, so a shared "
-              "message counts in each",
+              "Bytes that wait in inboxes, measured as for limits.all_inboxes_bytes_max, so a "
+              "shared message counts once",
               state.inbox_bytes);
     out.gauge("causeway_devices", "Registered devices", state.records);
     out.gauge("causeway_devices_bytes", "Size of the records of devices", state.records_bytes);

@@ -8,6 +8,9 @@
 #include "gateway/admin/api/documents_api.h"
 #include "gateway/admin/api/rule_notes.h"
 #include "gateway/admin/api/rules_trial.h"
+#include "gateway/apps/apps.h"
+#include "gateway/apps/rule_deletions.h"
+#include "gateway/http/error.h"
 #include "gateway/http/json_body.h"
 #include "rules/engine/rule_set.h"
 
@@ -91,11 +94,32 @@ std::string size_below_level(const control::RuleVersion& rules, std::uint32_t le
                : needs_level("a version of more than 64 files or 512 KiB", kLevelOfHigherLimits);
 }
 
+// Any other value of the parameter confirms nothing.
+bool is_confirmed(const io::HttpRequest& request) {
+    const auto value = request.query_value("confirm");
+    return value && (value->empty() || *value == "true" || *value == "1");
+}
+
+// Precondition: `found` is not empty.
+Error error_of_deletions(const RuleDeletions& found) {
+    std::string what;
+    for (const RuleDeletion& one : found) {
+        what += (what.empty() || one.what.empty() ? "" : " and ") + one.what;
+    }
+    if (!what.empty()) {
+        return Error::would_delete(what);
+    }
+    return {503, "unavailable",
+            concat("nothing was done: a set has no leader, so the hub cannot tell what the "
+                   "declaration of ",
+                   found.front().name, " would delete; try again, or add ?confirm=true")};
+}
+
 }  // namespace
 
 RulesApi::RulesApi(io::Loop& loop, node::Node& node, const EvaluatedRules& evaluated,
-                   WholeLists& lists, Routes& routes)
-    : loop_(loop), node_(node), evaluated_(evaluated), lists_(lists) {
+                   WholeLists& lists, Routes& routes, std::function<Apps&()> apps)
+    : loop_(loop), node_(node), evaluated_(evaluated), lists_(lists), apps_(std::move(apps)) {
     constexpr Right kTry{access::Need::kOperate, Area::kRules};
     const auto use = [this](auto method) { return with_body(std::bind_front(method, this)); };
     const auto trial = [this](auto run) {
@@ -114,9 +138,9 @@ RulesApi::RulesApi(io::Loop& loop, node::Node& node, const EvaluatedRules& evalu
     routes.add("reference/rule-api.md", {
         {"GET /v1/rules?limit", kReader, by(this, &RulesApi::list), "List versions of rules",
          "{active!:int versions!:[{}] nodes!:[{}]}"},
-        {"PUT /v1/rules", changes(Area::kRules), use(&RulesApi::put), "Put a version of rules",
+        {"PUT /v1/rules?confirm:bool", changes(Area::kRules), use(&RulesApi::put), "Put a version of rules",
          "{active!:int}", "{files!:[File] comment base:int canary:{...}}"},
-        {"POST /v1/rules/activate", changes(Area::kRules), use(&RulesApi::activate),
+        {"POST /v1/rules/activate?confirm:bool", changes(Area::kRules), use(&RulesApi::activate),
          "Activate a version of rules", "{active!:int}", "{version!:int}"},
         {"POST /v1/rules/check", kTry, use(&RulesApi::check), "Check rule files",
          "{errors!:[{message!}]}", "{files!:[File]}"},
@@ -273,9 +297,36 @@ void RulesApi::put(Call& call, const Json& body) {
     command.rules.files = std::move(*files);
     command.rules.comment = comment.get<std::string>();
     command.rules.at_ms = node_.clock().wall_ms();
+    unless_deleting(command.rules.files, is_confirmed(call.request), std::move(call.responder),
+                    [this, base = *base, canary, command](io::HttpResponder responder) mutable {
+                        put_on(base, std::move(command), canary, std::move(responder));
+                    });
+}
+
+void RulesApi::unless_deleting(const std::vector<control::RuleFile>& files, bool confirmed,
+                               io::HttpResponder responder,
+                               absl::AnyInvocable<void(io::HttpResponder)> then) {
+    if (confirmed) {
+        then(std::move(responder));
+        return;
+    }
+    find_rule_deletions(apps_(), *compile(sources_of(files)).set, evaluated_.active().get(),
+                        queues::kCountWithinMs,
+                        [responder = std::move(responder),
+                         then = std::move(then)](const RuleDeletions& found) mutable {
+                            if (found.empty()) {
+                                then(std::move(responder));
+                            } else {
+                                responder.respond(error_of_deletions(found).response());
+                            }
+                        });
+}
+
+void RulesApi::put_on(std::uint64_t base, control::PutRules command, std::optional<Canary> canary,
+                      io::HttpResponder responder) {
     node_.view(
-        loop_, [this, base = *base, canary, command = std::move(command),
-                responder = std::move(call.responder)](const node::ClusterView& view) mutable {
+        loop_, [this, base, canary, command = std::move(command),
+                responder = std::move(responder)](const node::ClusterView& view) mutable {
             if (base != kVersionMax && base != view.model.active_rules) {
                 responder.respond(
                     error(409, "version " + std::to_string(view.model.active_rules) +
@@ -342,19 +393,18 @@ void RulesApi::activate(Call& call, const Json& body) {
         call.responder.respond(error(400, "version is a number from 1"));
         return;
     }
-    node_.view(loop_, [this, version = *version, responder = std::move(call.responder)](
-                          const node::ClusterView& view) mutable {
+    node_.view(loop_, [this, version = *version, confirmed = is_confirmed(call.request),
+                       responder =
+                           std::move(call.responder)](const node::ClusterView& view) mutable {
         const control::RuleVersion* rules = control::find_rules(view.model, version);
-        auto refusal = rules == nullptr ? std::nullopt : refusal_of(rules->files);
-        if (refusal) {
+        if (rules == nullptr) {
+            activate_version(version, {}, std::move(responder));  // which says that it is unknown
+        } else if (auto refusal = refusal_of(rules->files)) {
             responder.respond(std::move(*refusal));
         } else {
-            // One that is unknown is told so.
-            activate_version(version,
-                             rules == nullptr
-                                 ? RuleNotes()
-                                 : rule_notes(in_force(view), sources_of(rules->files)),
-                             std::move(responder));
+            RuleNotes notes = rule_notes(in_force(view), sources_of(rules->files));
+            unless_deleting(rules->files, confirmed, std::move(responder),
+                            std::bind_front(&RulesApi::activate_version, this, version, notes));
         }
     });
 }

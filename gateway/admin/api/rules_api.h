@@ -2,6 +2,7 @@
 // what rules counted (docs/reference/rule-api.md). Part of the API's loop; inside this module.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -21,7 +22,7 @@ class RulesApi {
 public:
     // All must outlive it.
     RulesApi(io::Loop& loop, node::Node& node, const EvaluatedRules& evaluated, WholeLists& lists,
-             Routes& routes);
+             Routes& routes, std::function<Apps&()> apps);
 
 private:
     void list(Call& call);
@@ -34,6 +35,14 @@ private:
     [[nodiscard]] std::vector<rules::SourceFile> in_force(const node::ClusterView& view) const;
     void check(Call& call, const Json& body);
     void put(Call& call, const Json& body);
+    // Effect: calls `then`, unless the files would delete something at once and `confirmed` is
+    // false. In that case the request is answered.
+    void unless_deleting(const std::vector<control::RuleFile>& files, bool confirmed,
+                         io::HttpResponder responder,
+                         absl::AnyInvocable<void(io::HttpResponder)> then);
+    // Effect: as store(), if the version fits the cluster as it is now.
+    void put_on(std::uint64_t base, control::PutRules command, std::optional<Canary> canary,
+                io::HttpResponder responder);
     // Effect: the files become the next version, which is activated or tried.
     void store(const node::ClusterView& view, control::PutRules command,
                std::optional<Canary> canary, io::HttpResponder responder);
@@ -51,6 +60,7 @@ private:
     node::Node& node_;
     const EvaluatedRules& evaluated_;
     WholeLists& lists_;
+    std::function<Apps&()> apps_;
 };
 
 }  // namespace causeway::api

@@ -203,7 +203,7 @@ private:
             const bool left_out = !voters.empty() && std::ranges::count(voters, from) == 0;
             const state::Machine& machine = *sets_.at(id).machine;
             findings_.sets.push_back(
-                {id, machine.applied(), machine.time(), left_out,
+                {id, machine.applied(), machine.calendar().date(machine.time()), left_out,
                  survivors_.count() == 1 ? "" : names_of({from}, survivors_.model()),
                  !promotion_ && survivors_.are_majority_of(id)});
         }

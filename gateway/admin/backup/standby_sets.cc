@@ -59,11 +59,12 @@ Result<> promote_offline(GroupId id, state::Machine& set, OfflinePromotion& prom
     if (is_in_cut && end.era == promotion.cut.era) {
         in_cut->index = end.index;
     }
-    give_order(set, {.action = CampusOrder::Action::kForce,
-                     .at = {promotion.era, {}},
-                     .value = promotion.wills_wait_until_ms -
-                              std::min(promotion.wills_wait_until_ms, set.time()),
-                     .cut = end});
+    give_order(set,
+               {.action = CampusOrder::Action::kForce,
+                .at = {promotion.era, {}},
+                .value = promotion.wills_wait_until_ms -
+                         std::min(promotion.wills_wait_until_ms, set.calendar().date(set.time())),
+                .cut = end});
     return commit();
 }
 

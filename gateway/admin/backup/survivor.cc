@@ -5,6 +5,7 @@
 
 #include "cluster/members/control.h"
 #include "cluster/members/control_image.h"
+#include "cluster/members/departures.h"
 #include "cluster/members/identity.h"
 #include "cluster/members/level_mark.h"
 #include "cluster/members/whole_file.h"
@@ -141,10 +142,13 @@ Result<> Survivor::read_log(GroupId group, Index applied, std::string_view origi
     return {};
 }
 
-// What the store has of a set that the log has forgotten is half erased.
+// What the store has of a set that the log has forgotten is half erased. A replica that is being
+// refilled lacks what it once confirmed.
 bool Survivor::holds(GroupId set) const {
     const auto summary = replica::summary_of(*log_, set);
-    return summary && (summary->last || store_->flushed_applied(set));
+    const auto erased = node::Departures::erased_end(set, log_->groups());
+    return summary && (summary->last || store_->flushed_applied(set)) && erased &&
+           end_of(set) >= std::pair(erased->term, erased->index);
 }
 
 std::pair<Term, Index> Survivor::end_of(GroupId group) const {

@@ -155,7 +155,8 @@ bool Survivors::are_majority_of(GroupId group) const {
     }
     const std::vector<NodeId>& voters = members->second.voters;
     const auto here = std::ranges::count_if(all_, [&](const auto& one) {
-        return std::ranges::count(voters, id_of(*one)) != 0 && one->end_of(group).second;
+        return std::ranges::count(voters, id_of(*one)) != 0 && one->end_of(group).second &&
+               (!group || one->holds(group));
     });
     return raft::is_majority(static_cast<std::size_t>(here), voters.size());
 }

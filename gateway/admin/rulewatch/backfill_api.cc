@@ -267,7 +267,7 @@ void JobRequest::answer_publishing() {
         sum.missed += job.counts.missed;
         waiting = waiting || job.waits;
         for (const cursor::Cursor& at : job.cursors) {
-            behind += partitions::lag_of(partitions_[at.partition], at.next);
+            behind += streaming::lag_of(partitions_[at.partition], at.next);
         }
     }
     respond(api::ok({{"published", sum.taken},

@@ -105,8 +105,8 @@ LiveFacts live_facts(net::Connection& connection) {
     facts.epoch = session.epoch();
     facts.online = *channel.online();
     facts.tally = session.tally();
-    facts.keep_alive_s = session.keep_alive_s();
-    facts.version = session.version();
+    facts.keep_alive_s = session.terms().keep_alive_s;
+    facts.version = session.terms().version;
     facts.tls = tls != nullptr;
     facts.websocket = channel.listener().options.websocket;
     facts.translated = channel.listener().options.translated;

@@ -104,7 +104,7 @@ struct Tally {
             gauges("causeway_set_streams_bytes", "Bytes of the streams in a set. Labels: set");
         MetricFamily limit = gauges("causeway_set_streams_limit_bytes",
                                     "limits.streams_bytes_max, or by default the most that one set "
-                                    "can get of the streams' share of the disk");
+                                    "can get of the disk");
         for (const auto& [set, size] : state.bytes_of_sets) {
             add_sample(bytes, size, {{"set", std::to_string(set)}});
         }

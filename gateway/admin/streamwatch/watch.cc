@@ -42,7 +42,7 @@ void Watch::take_survey(const partitions::Survey& survey) {
     // Without a set, counters would fall and a lag would seem to be over.
     if (survey.missing.empty() && census_.groups.missing.empty()) {
         figures_ = figures_of(
-            census_, [this](Slot slot) { return submitter_.owner(slot); }, set_bytes_max_);
+            census_, [this](Slot slot) { return submitter_.owner(slot); }, set_bytes_max_());
     }
     std::size_t rows = survey.partitions.size();
     for (const auto& group : census_.groups.groups) {

@@ -3,7 +3,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <utility>
 
 #include "gateway/admin/streamwatch/figures.h"
 #include "gateway/streams/client/client.h"
@@ -13,8 +15,9 @@ namespace causeway::streamwatch {
 class Watch {
 public:
     // The client's loop must not run after this has ended.
-    Watch(const Submitter& submitter, partitions::Client& client, std::uint64_t set_bytes_max)
-        : submitter_(submitter), client_(client), set_bytes_max_(set_bytes_max) {}
+    Watch(const Submitter& submitter, partitions::Client& client,
+          std::function<std::uint64_t()> set_bytes_max)
+        : submitter_(submitter), client_(client), set_bytes_max_(std::move(set_bytes_max)) {}
 
     // Effect: begins the next census. Returns what the last whole one has found.
     const alarms::StreamsState& look(bool in_charge);
@@ -26,7 +29,7 @@ private:
 
     const Submitter& submitter_;
     partitions::Client& client_;
-    std::uint64_t set_bytes_max_;
+    std::function<std::uint64_t()> set_bytes_max_;
     bool under_way_ = false;
     MonoMs next_at_ = 0;
     Census census_;

@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "gateway/access/identity/refusal_log.h"
+#include "gateway/devices/server/client_memory.h"
 #include "gateway/devices/server/device_scram.h"
 #include "gateway/devices/server/notes.h"
 
@@ -91,7 +92,8 @@ void bound_connections_of(Connection& connection, Connection::Shared& shared) {
 // Nothing else would tell the operator why a client is closed again and again.
 void log_if_slow(const history::Note& note, RefusalLog* log, MonoMs now) {
     if (log != nullptr &&
-        (note.cause == Cause::kNotReading || note.cause == Cause::kNotAcknowledging)) {
+        (note.cause == Cause::kNotReading || note.cause == Cause::kNotAcknowledging ||
+         note.cause == Cause::kNoMemory)) {
         log->closed(note.address, note.client_id, history::reason(note.cause, {}),
                     history::remedy(note.cause, {}), now);
     }
@@ -259,6 +261,7 @@ void Connection::on_left(transport::Leaving how) {
 }
 
 void Connection::on_bytes(std::string_view bytes) {
+    shared_.memory.note(*this);
     translates_ ? take_bytes(shared_.translators.take(channel_, bytes)) : take_bytes(bytes);
 }
 
@@ -325,6 +328,10 @@ std::size_t Connection::take_packets(std::string_view bytes) {
             wanted_ = static_cast<std::uint32_t>(more->bytes_min);
             session_.on_partial(now, shared_.effects);
             shared_.host.perform(*this);
+            if (wanted_ > memory::kSmallBytes && open() && session_.online() &&
+                !shared_.memory.reserve_input(*this, wanted_)) {
+                shared_.host.pause(*this);
+            }
             return taken;
         }
         if (const auto* error = std::get_if<mqtt::DecodeError>(&result)) {
@@ -335,7 +342,8 @@ std::size_t Connection::take_packets(std::string_view bytes) {
         auto& decoded = std::get<mqtt::Decoded>(result);
         session_.to_own_form(decoded.packet, shared_.effects);
         if (!shared_.has_turns && !run_waits) {
-            shared_.has_turns = core.is_braked(core.sets().front());
+            shared_.has_turns =
+                core.is_braked(core.sets().front()) || core.slow_readers().version != 0;
         }
         if (shared_.has_turns && !session_.has_its_turn(decoded.packet, core, shared_.effects)) {
             shared_.host.perform(*this);
@@ -447,6 +455,7 @@ bool Connection::enforce_output_limit() {
 }
 
 void Connection::on_writable() {
+    shared_.memory.note(*this);
     if (session_.awaits_room()) {
         shared_.host.perform(*this);
     }

@@ -21,6 +21,8 @@
 
 namespace causeway::net {
 
+class ClientMemory;
+
 class Connection final : public transport::Protocol {
 public:
     class Host {
@@ -48,6 +50,7 @@ public:
         const ShardOptions& options;
         ShardStatus& status;
         SeenFeed& seen;
+        ClientMemory& memory;
         history::History history{options.history_events_max, options.random};
         Roster roster{};
         Translators translators{loop,
@@ -80,10 +83,21 @@ public:
     [[nodiscard]] bool open() const { return channel_.open(); }
     // It can be sent something.
     [[nodiscard]] bool reachable() const { return open() && !gone_; }
-    // That its client has not taken yet. Precondition: open().
-    [[nodiscard]] std::size_t unsent_bytes() const {
-        return channel_.stream().queued_bytes() +
-               (translates_ ? shared_.translators.queued_bytes(channel_) : 0);
+    // The bytes that it has beside its session's. Precondition: open().
+    struct Holding {
+        std::size_t unsent = 0;      // that its client has not taken yet
+        std::size_t translated = 0;  // the part of those that its translator has
+        std::size_t input = 0;       // that the client has sent, and that is not taken yet
+        std::size_t packet = 0;      // the whole of the packet whose start that is; 0: it is none
+    };
+    [[nodiscard]] Holding holding() const {
+        const std::size_t unsent = channel_.stream().queued_bytes();
+        if (!translates_) {
+            return {unsent, 0, kept_.size(), kept_.size() < wanted_ ? wanted_ : 0};
+        }
+        const std::size_t translated = shared_.translators.queued_bytes(channel_);
+        const std::size_t request = shared_.translators.held_bytes(channel_);
+        return {unsent + translated, translated, kept_.size() + request, request};
     }
     // There are bytes of the client that wait for their turn, and not for more of them.
     [[nodiscard]] bool has_packets() const { return !kept_.empty() && kept_.size() >= wanted_; }

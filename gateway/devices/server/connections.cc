@@ -41,11 +41,19 @@ bool submit(Connection& connection, Connection::Shared& shared, Submitter& submi
     return !full;
 }
 
+void arm_timer(Connection& connection, io::LoopTimers& timers, MonoMs now) {
+    connection.timer() = {};
+    if (const MonoMs due = connection.session().deadline(); due != 0) {
+        connection.timer() = timers.arm_after(due > now ? due - now : 0, connection.nonce());
+    }
+}
+
 }  // namespace
 
 Connections::Connections(io::Loop& loop, const ShardOptions& options, ShardStatus& status,
                          QueueConsumers& queues, SeenFeed& seen, io::Task released)
-    : shared_{*this, loop, options, status, seen},
+    : memory_(std::make_unique<ClientMemory>(*this, loop, options)),
+      shared_{*this, loop, options, status, seen, *memory_},
       queues_(queues),
       released_(std::move(released)),
       timers_(loop, kTimers, [this](std::uint64_t nonce) { on_timer(nonce); }),
@@ -59,7 +67,8 @@ void Connections::add(transport::Lobby::Guest guest) {
         return std::make_unique<Connection>(shared_, nonce, std::move(guest), random_ ^ nonce);
     });
     ++shared_.status.connections;
-    arm_timer(connection);
+    memory_->add(connection.nonce());
+    arm_timer(connection, timers_, shared_.loop.now_ms());
     connection.channel().start();
 }
 
@@ -84,7 +93,7 @@ void Connections::perform(Connection& connection) {
     }
     if (effects.deadline_changed) {
         timers_.cancel(connection.timer());
-        arm_timer(connection);
+        arm_timer(connection, timers_, shared_.loop.now_ms());
     }
     for (session::QueueDelivery& done : effects.queues.done) {
         queues_.acknowledge(std::move(done));
@@ -99,6 +108,7 @@ void Connections::perform(Connection& connection) {
         note_report(effects, connection, shared_.history);
     }
     effects.clear();
+    shared_.memory.note(connection);
     if (queues_changed) {
         queues_.set_queues(connection.nonce(), connection.session().queues(),
                            shared_.loop.now_ms());
@@ -111,20 +121,12 @@ void Connections::perform(Connection& connection) {
         pause(connection);
     }
     if (connection.session().awaits_room() && connection.reachable() &&
-        connection.session().ask_next_page(connection.unsent_bytes(), effects)) {
+        connection.session().ask_next_page(connection.holding().unsent, effects)) {
         submit(connection, shared_, *submitter_);
         effects.clear();
     }
     if (shared_.translators.ends(connection.nonce(), connection.session(), effects)) {
         perform(connection);
-    }
-}
-
-void Connections::arm_timer(Connection& connection) {
-    connection.timer() = {};
-    if (const MonoMs due = connection.session().deadline(); due != 0) {
-        const MonoMs now = shared_.loop.now_ms();
-        connection.timer() = timers_.arm_after(due > now ? due - now : 0, connection.nonce());
     }
 }
 
@@ -144,7 +146,8 @@ bool Connections::available(std::string_view client_id) const {
 
 bool Connections::may_read(Connection& connection) const {
     const session::Session& session = connection.session();
-    return session.takes_packets() && session.finds_room(*submitter_);
+    return session.takes_packets() && session.finds_room(*submitter_) &&
+           !shared_.memory.starves(connection);
 }
 
 void Connections::release_if_done(Connection& connection) {
@@ -156,6 +159,7 @@ void Connections::release_if_done(Connection& connection) {
         queues_.set_queues(connection.nonce(), {}, shared_.loop.now_ms());
     }
     --shared_.status.connections;
+    memory_->remove(connection.nonce());
     shared_.stopwatch.end_login(connection.nonce(), false);
     connection.channel().retire();
     // Its stream's callback may still be on the stack: the memory goes when that has ended.
@@ -280,9 +284,11 @@ void Connections::hand_out(const Delivery& delivery, const std::vector<Message>&
         session.on_release(delivery, shared_.effects);
     } else {
         const bool full =
-            !delivery.paced && connection->unsent_bytes() > shared_.options.output_bytes_max;
-        const session::Arrival arrival{set_now, shared_.loop.now_ms(), full};
-        session.on_delivery(delivery, messages[delivery.message], arrival, shared_.effects);
+            !delivery.paced && connection->holding().unsent > shared_.options.output_bytes_max;
+        const Message& message = messages[delivery.message];
+        const session::Arrival arrival{set_now, shared_.loop.now_ms(), full,
+                                       !shared_.memory.admits(*connection, message)};
+        session.on_delivery(delivery, message, arrival, shared_.effects);
     }
     perform(*connection);
     release_if_done(*connection);
@@ -319,7 +325,7 @@ void Connections::on_timer(std::uint64_t nonce) {
         resume_if_ready(*connection);
         return;
     }
-    arm_timer(*connection);
+    arm_timer(*connection, timers_, time);
 }
 
 void Connections::on_translator_due(std::uint64_t nonce) {

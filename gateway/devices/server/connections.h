@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "core/message/submitter.h"
 #include "gateway/access/transport/lobby.h"
 #include "gateway/access/transport/slots.h"
+#include "gateway/devices/server/client_memory.h"
 #include "gateway/devices/server/connection.h"
 #include "gateway/devices/server/fan_out.h"
 #include "gateway/devices/server/paused_line.h"
@@ -29,6 +31,7 @@ public:
     void attach(Submitter& submitter) {
         submitter_ = &submitter;
         shared_.effects.run.core = &submitter;
+        memory_->attach(submitter);
         shared_.has_turns = submitter.sets().size() > 1;
     }
 
@@ -46,6 +49,7 @@ public:
     }
     [[nodiscard]] const Roster& roster() const { return shared_.roster; }
     [[nodiscard]] history::History& past() { return shared_.history; }
+    [[nodiscard]] ClientMemory& memory() const { return *memory_; }
     // Effect: no socket is read any more. Each connection is closed with kServerShuttingDown once
     // all that it sent has been handled and its publishes are answered.
     void stop_reading();
@@ -75,13 +79,13 @@ private:
     [[nodiscard]] const std::string* elsewhere() const override { return submitter_->elsewhere(); }
     void on_translator_due(std::uint64_t nonce) override;
 
-    void arm_timer(Connection& connection);
     void on_timer(std::uint64_t nonce);
     // Resumes reading if the connection was waiting only for its session.
     void resume_if_ready(Connection& connection);
     // While shutting down: ends the connection if nothing is to be done for it any more.
     void end_if_done(Connection& connection);
 
+    std::unique_ptr<ClientMemory> memory_;
     Connection::Shared shared_;
     Submitter* submitter_ = nullptr;
     QueueConsumers& queues_;

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/base/gather.h"
+#include "core/io/processors.h"
 #include "core/io/thread_name.h"
 
 namespace causeway::net {
@@ -49,6 +50,9 @@ void add(ShardStatus& sum, const ShardStatus& one) {
     for (std::size_t i = 0; i < auth::kSchemes; ++i) {
         sum.auth.granted[i] += one.auth.granted[i];
     }
+    sum.memory.bytes += one.memory.bytes;
+    sum.memory.bytes_max += one.memory.bytes_max;
+    sum.memory.line += one.memory.line;
     sum.publish_latency.add(one.publish_latency);
     sum.login_latency.add(one.login_latency);
     sum.auth.rechecked += one.auth.rechecked;
@@ -71,6 +75,10 @@ Result<std::unique_ptr<Gateway>> Gateway::open(const GatewayOptions& options,
     shard_options.auth.connections_max = options.shard.connections_max;
     shard_options.auth.admits_tokens = std::ranges::any_of(
         options.listeners, [](const ListenerOptions& one) { return one.of_driver.has_value(); });
+    if (shard_options.memory_bytes_max == 0) {
+        shard_options.memory_bytes_max = io::usable_memory_bytes(io::cgroup_limits()) / 4;
+    }
+    shard_options.memory_bytes_max /= options.loops;
     AdmissionOptions& admission = shard_options.admission;
     admission.half_open_max = std::max(1U, admission.half_open_max / options.loops);
     // They count as half open, and must leave room for others.

@@ -17,9 +17,10 @@ history::Client::Protocol spoken_by(Connection& connection, const history::Note&
     if (session.client_id().empty() && (note.code == 0 || note.cause == history::Cause::kVersion)) {
         return Protocol::kUnknown;
     }
-    return session.version() == mqtt::Version::k5     ? Protocol::kMqtt5
-           : session.version() == mqtt::Version::k311 ? Protocol::kMqtt311
-                                                      : Protocol::kMqtt31;
+    const mqtt::Version version = session.terms().version;
+    return version == mqtt::Version::k5     ? Protocol::kMqtt5
+           : version == mqtt::Version::k311 ? Protocol::kMqtt311
+                                            : Protocol::kMqtt31;
 }
 
 history::Client::Login login_of_client(Connection& connection) {

@@ -23,6 +23,8 @@ struct ShardOptions {
     // The longest that the first clients wait in the kernel for the core to take their CONNECTs.
     std::uint32_t core_wait_ms = 2'000;
     std::uint32_t output_bytes_max = 8U << 20;  // answers may exceed it by half
+    // For all clients of the node, until Gateway::open() divides it; 0: a quarter of the memory.
+    std::uint64_t memory_bytes_max = 0;
     std::uint32_t tls_handshakes_per_turn = 4;  // that advance in one turn of the loop
     std::uint32_t history_events_max = 4'096;
     AdmissionOptions admission;

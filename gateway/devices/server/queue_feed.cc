@@ -34,7 +34,7 @@ std::uint32_t QueueFeed::room(std::uint64_t nonce) {
     return connection == nullptr || !connection->reachable() ||
                    connection->channel().stream().queued_bytes() > output_bytes_max_
                ? 0
-               : connection->session().queue_room();
+               : connections_->memory().queue_room(*connection, connection->session().queue_room());
 }
 
 bool QueueFeed::stands_back(std::uint64_t nonce, std::string_view queue) {
@@ -51,6 +51,7 @@ void QueueFeed::deliver(std::uint64_t nonce, const session::LeasedMessage& lease
         consumers_.give_back(leased.source());
         return;
     }
+    connections_->memory().note_queue_message(*connection, leased.message.body.size());
     connections_->step(*connection, [&](auto& session, auto& out) {
         session.on_queue_message(leased, loop_.now_ms(), out);
     });

@@ -4,6 +4,7 @@
 
 #include "core/io/clock.h"
 #include "core/message/body.h"
+#include "core/message/reread.h"
 
 namespace causeway::net {
 namespace {
@@ -49,6 +50,11 @@ Shard::Shard(const ShardOptions& options, identity::SlowWorkers& workers,
         features.offers = features.commands && catalogue->level >= kLevelOfOffers;
         return features;
     };
+    options_.limits.memory.bodies = &connections_.memory().bodies();
+    options_.limits.memory.may_reread = [this] {
+        const auto catalogue = authenticator_.memberships().known_catalogue();
+        return catalogue != nullptr && catalogue->level >= kLevelOfRereads;
+    };
     loop_.set_handshakes_per_turn(options.tls_handshakes_per_turn);
 }
 
@@ -83,6 +89,7 @@ void Shard::end_turn() {
             shut_down_.grace.start(is_over ? 0 : shut_down_.grace_ms);
         }
     }
+    connections_.memory().end_turn();
     queues_.end_turn();
     submitter_->flush();
     trimmer_.end_turn();
@@ -270,6 +277,9 @@ ShardStatus Shard::status() const {
     status.unavailable = submitter_->all_available() ? 0 : 1;
     status.connection_bytes = status.connections * (sizeof(Connection) + sizeof(io::TcpStream));
     status.table_bytes = connections_.table_bytes();
+    status.memory.bytes = connections_.memory().bytes();
+    status.memory.bytes_max = connections_.memory().share();
+    status.memory.line = connections_.memory().line_size();
     return status;
 }
 

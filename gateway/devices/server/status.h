@@ -31,6 +31,12 @@ struct ShardStatus : transport::AdmissionStatus, transport::ChannelStatus {
     std::uint64_t connection_bytes = 0;  // in memory, without TLS and data in flight
     std::uint64_t table_bytes = 0;       // of slots, timers and the history
     std::uint64_t unavailable = 0;       // 1: some set cannot be reached from this loop
+    // Of ClientMemory.
+    struct {
+        std::uint64_t bytes = 0;
+        std::uint64_t bytes_max = 0;
+        std::uint64_t line = 0;
+    } memory{};
 };
 
 }  // namespace causeway::net

@@ -112,7 +112,13 @@ void Translators::end_input(const transport::Channel& channel) {
 }
 
 std::size_t Translators::queued_bytes(const transport::Channel& channel) const {
-    return all_.at(channel.nonce()).translator->queued_bytes();
+    const auto found = all_.find(channel.nonce());
+    return found == all_.end() ? 0 : found->second.translator->queued_bytes();
+}
+
+std::size_t Translators::held_bytes(const transport::Channel& channel) const {
+    const auto found = all_.find(channel.nonce());
+    return found == all_.end() ? 0 : found->second.translator->held_bytes();
 }
 
 void Translators::bound(const std::vector<std::uint64_t>& nonces) {

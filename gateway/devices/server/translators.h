@@ -47,6 +47,7 @@ public:
     void keep_for(transport::Channel& channel, std::uint32_t seconds);
     void end_input(const transport::Channel& channel);
     [[nodiscard]] std::size_t queued_bytes(const transport::Channel& channel) const;
+    [[nodiscard]] std::size_t held_bytes(const transport::Channel& channel) const;
 
     // For any connection. True: its last response has been sent, and `out` ends its session.
     [[nodiscard]] bool ends(std::uint64_t nonce, session::Session& session, session::Effects& out) {

@@ -16,7 +16,6 @@ using mqtt::Version;
 
 namespace {
 
-constexpr std::size_t kCopyMax = 1024;       // a larger body is sent by reference
 constexpr std::size_t kAliasedTopicMin = 4;  // a shorter one takes as much as its alias
 constexpr std::string_view kMayNotReceive = "its permissions do not allow it to receive this";
 
@@ -31,7 +30,53 @@ std::uint32_t window_bytes(const Message& message) {
                                       unmarked(message.body.view()).size());
 }
 
+std::uint32_t window_bytes(const Held& one) {
+    return one.deferred != nullptr ? static_cast<std::uint32_t>(one.deferred->largest_bytes)
+                                   : window_bytes(one.message);
+}
+
+// Of the first that is held. A window that the hub has chosen must not cost a client its
+// connection.
+bool has_bytes_for(const Context& c, const ByteWindow& window, const Held& one, MonoMs now) {
+    return window.takes(window_bytes(one), now) ||
+           (window.adapts() && c.rare->held->bytes > c.limits->waiting_bytes_max / 2);
+}
+
+// A client that falls behind needs an inbox before memory runs out. It is asked for at each 16th of
+// the limit, by an acknowledgement of number 0, which a set below level 13 ignores.
+void ask_for_inbox(const Context& c, const Message& message, const Arrival& arrival, Effects& out) {
+    const std::uint64_t behind =
+        c.outbound.unacknowledged_bytes() + (c.rare && c.rare->held ? c.rare->held->bytes : 0);
+    const std::uint64_t step = c.limits->waiting_bytes_max / 16 + 1;
+    if (arrival.lacks_memory ||
+        (behind != 0 && behind % step + sizeof(Held) + window_bytes(message) >= step)) {
+        out.acknowledged.push_back(Effects::Acknowledged{AckRange{c.epoch, 0, 0}, true});
+    }
+}
+
+void send_pubrel(Context& c, std::uint16_t packet_id, mqtt::ReasonCode code, Effects& out) {
+    c.send(mqtt::Pubrel{packet_id, code, {}}, out);
+}
+
+bool is_for_keeping(const Context& c, const SharedBytes& body) {
+    return body.size() > KeptBodies::kCopyMax && c.limits->memory.bodies != nullptr;
+}
+
 }  // namespace
+
+Message kept(const Context& c, Message message) {
+    if (is_for_keeping(c, message.body)) {
+        message.topic = SharedBytes::copy(message.topic.view());
+        message.body = c.limits->memory.bodies->keep(message.body);
+    }
+    return message;
+}
+
+void end_holding(Context& c, Effects& out) {
+    c.rare->held.reset();
+    c.drop_idle_extras();
+    out.queues.room = out.queues.room || c.consumer() != nullptr;
+}
 
 void Outbound::on_delivery(Context& c, const Delivery& delivery, const Message& message,
                            const Arrival& arrival, Effects& out) {
@@ -57,6 +102,9 @@ void Outbound::on_delivery(Context& c, const Delivery& delivery, const Message& 
         hold_place(c, delivery, message, arrival, out)) {
         return;
     }
+    if (arrival.lacks_memory && defer(c, delivery, message, arrival, out)) {
+        return;
+    }
     if (arrival.output_full && delivery.n == 0) {
         trace_loss(c, message.body.view(), "the client does not read what it is sent", out);
     }
@@ -71,7 +119,7 @@ void Outbound::on_delivery(Context& c, const Delivery& delivery, const Message& 
         return;
     }
     if (delivery.n == 0 && !delivery.paced) {
-        ask_for_inbox(c, message, out);
+        ask_for_inbox(c, message, arrival, out);
     }
     if ((!c.rare || c.rare->held == nullptr) && may_send(c, delivery) &&
         byte_window_.takes(window_bytes(message), arrival.now)) {
@@ -90,17 +138,6 @@ void Outbound::on_delivery(Context& c, const Delivery& delivery, const Message& 
     }
 }
 
-// A client that falls behind needs an inbox before memory runs out. It is asked for at each 16th of
-// the limit, by an acknowledgement of number 0, which a set below level 13 ignores.
-void Outbound::ask_for_inbox(const Context& c, const Message& message, Effects& out) const {
-    const std::uint64_t behind =
-        byte_window_.in_flight() + (c.rare && c.rare->held ? c.rare->held->bytes : 0);
-    const std::uint64_t step = c.limits->waiting_bytes_max / 16 + 1;
-    if (behind != 0 && behind % step + sizeof(Held) + window_bytes(message) >= step) {
-        out.acknowledged.push_back(Effects::Acknowledged{AckRange{c.epoch, 0, 0}, true});
-    }
-}
-
 // It does not pass what waits only for the window of bytes, such as an older retained message of
 // its topic. The client has not asked for that window. One of the inbox is never dropped. While
 // the output is full it stays unacknowledged instead, which closes the core's window.
@@ -110,15 +147,21 @@ void Outbound::deliver_qos0(Context& c, const Delivery& delivery, const Message&
         on_drained(c, out);  // Under a flood of QoS 0 the output never runs empty.
     }
     HeldBack* held = c.rare ? c.rare->held.get() : nullptr;
-    const bool waits = held != nullptr && (held->lacks_bytes || held->qos0_count != 0 ||
-                                           delivery.keeps_place || delivery.n != 0);
+    const bool waits =
+        held != nullptr && (held->lacks_bytes || held->qos0_count != 0 ||
+                            held->deferred_bytes != 0 || delivery.keeps_place || delivery.n != 0);
+    // The core counts a notice of dropped messages as told.
+    const bool lacks_memory = arrival.lacks_memory && !delivery.paced &&
+                              !message.topic.view().starts_with("$SYS/session/");
     if (delivery.n == 0 &&
-        (arrival.output_full ||
+        (arrival.output_full || lacks_memory ||
          (waits && !delivery.paced && held->bytes > c.limits->waiting_bytes_max / 4 * 3))) {
         ++c.counters->deliveries_dropped_full;
         ++c.tally.dropped_qos0;
         if (!arrival.output_full) {
-            trace_loss(c, message.body.view(), "the client does not acknowledge what it is sent",
+            trace_loss(c, message.body.view(),
+                       lacks_memory ? "the node has no memory for a client that is so slow"
+                                    : "the client does not acknowledge what it is sent",
                        out);
         }
     } else if (waits) {
@@ -151,18 +194,11 @@ void Outbound::limit_inflight(Context& c, std::uint32_t bytes_max) {
     byte_window_.set(bytes_max != 0 ? bytes_max : unset);
 }
 
-// Of the first that is held. A window that the hub has chosen must not cost a client its
-// connection.
-bool Outbound::has_bytes_for(const Context& c, const Message& message, MonoMs now) const {
-    return byte_window_.takes(window_bytes(message), now) ||
-           (byte_window_.adapts() && c.rare->held->bytes > c.limits->waiting_bytes_max / 2);
-}
-
 MonoMs Outbound::held_deadline(const Context& c) const {
     if (!c.rare || !c.rare->held || !c.rare->held->lacks_bytes) {
         return 0;
     }
-    return byte_window_.opens_at(window_bytes(c.rare->held->deliveries.front().message));
+    return byte_window_.opens_at(window_bytes(c.rare->held->deliveries.front()));
 }
 
 bool Outbound::may_send(const Context& c, const Delivery& delivery) const {
@@ -183,7 +219,10 @@ void Outbound::hold(Context& c, Held one) {
     if (held == nullptr) {
         held = std::make_unique<HeldBack>();
     }
-    held->bytes += one.bytes();
+    if (one.message.body.size() > KeptBodies::kCopyMax) {
+        one.message = kept(c, std::move(one.message));
+    }
+    held->add(one);
     held->deliveries.push_back(std::move(one));
 }
 
@@ -254,10 +293,13 @@ bool Outbound::write_publish(Context& c, const Delivery& delivery, std::uint16_t
         trace_delivery(c, delivery, message, out);
     }
     const std::string_view tail = c.terms.version == Version::k5 ? body.both : body.payload;
-    if (tail.size() <= kCopyMax) {
+    if (tail.size() <= KeptBodies::kCopyMax) {
         out.bytes.append(tail);
     } else {
-        out.pieces.push_back(Effects::Piece{out.bytes.size(), message.body.slice_of(tail)});
+        const SharedBytes whole = is_for_keeping(c, message.body)
+                                      ? c.limits->memory.bodies->keep(message.body)
+                                      : message.body;
+        out.pieces.push_back({out.bytes.size(), whole.slice(whole.size() - tail.size())});
     }
     return true;
 }
@@ -303,10 +345,15 @@ void Outbound::send_held(Context& c, MonoMs now, Effects& out) {
         const bool lacks_id =
             front.source ? shared_window_left(c) == 0 : numbered && !may_send(c, front.delivery);
         const bool lacks_bytes = numbered && !lacks_id && front.kind <= Held::Kind::kPlace &&
-                                 !has_bytes_for(c, front.message, now);
+                                 !has_bytes_for(c, byte_window_, front, now);
         if (lacks_id || lacks_bytes) {
             out.deadline_changed = out.deadline_changed || lacks_bytes;
             held.lacks_bytes = lacks_bytes;
+            return;
+        }
+        if (front.deferred != nullptr) {
+            held.lacks_bytes = false;
+            held.question = std::max(held.question, HeldBack::Question::kDue);
             return;
         }
         if (front.kind == Held::Kind::kPlace) {
@@ -318,12 +365,10 @@ void Outbound::send_held(Context& c, MonoMs now, Effects& out) {
         }
         Held next = std::move(held.deliveries.front());
         held.deliveries.pop_front();
-        held.bytes -= next.bytes();
+        held.subtract(next);
         held.qos0_count -= numbered || next.source ? 0 : 1;
         if (held.deliveries.empty()) {
-            c.rare->held.reset();
-            c.drop_idle_extras();
-            out.queues.room = out.queues.room || c.consumer() != nullptr;
+            end_holding(c, out);
         }
         if (next.source) {
             send_queue_message(c, next, out);
@@ -363,7 +408,12 @@ void Outbound::send_waited(Context& c, const Held& one, MonoMs now, Effects& out
 
 std::size_t Held::bytes() const {
     return sizeof(Held) + unmarked(message.body.view()).size() + message.topic.size() +
-           delivery.subscription_ids.size() * sizeof(std::uint32_t);
+           delivery.subscription_ids.size() * sizeof(std::uint32_t) +
+           (deferred != nullptr ? deferred->bytes : 0);
+}
+
+std::size_t Held::kept_bytes() const {
+    return message.body.size() > KeptBodies::kCopyMax ? unmarked(message.body.view()).size() : 0;
 }
 
 void Outbound::on_puback(Context& c, const mqtt::Puback& packet, Effects& out) {
@@ -452,11 +502,6 @@ void Outbound::on_pubcomp(Context& c, const mqtt::Pubcomp& packet, Effects& out)
         return;
     }
     complete(c, *item, out);
-}
-
-void Outbound::send_pubrel(Context& c, std::uint16_t packet_id, mqtt::ReasonCode code,
-                           Effects& out) {
-    c.send(mqtt::Pubrel{packet_id, code, {}}, out);
 }
 
 void Outbound::on_release(Context& c, const Delivery& delivery, Effects& out) {

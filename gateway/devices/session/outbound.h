@@ -1,5 +1,5 @@
-// What a client is sent, and its acknowledgements. deliver.cc has the packets, and requests.cc the
-// placeholders for command requests (offers.h).
+// What a client is sent, and its acknowledgements. deliver.cc has the packets, requests.cc the
+// placeholders for command requests (offers.h), and waiting.cc those for deferred deliveries.
 #pragma once
 
 #include <cstdint>
@@ -11,11 +11,20 @@
 #include "gateway/devices/mqtt/packet.h"
 #include "gateway/devices/session/byte_window.h"
 #include "gateway/devices/session/in_flight.h"
+#include "gateway/devices/session/kept_bodies.h"
 #include "gateway/devices/session/types.h"
 
 namespace causeway::session {
 
 struct Context;
+
+// The messages that a placeholder stands for, which the core has (waiting.h).
+struct Deferred {
+    std::uint64_t last = 0;  // They have the numbers from that of the placeholder to this one.
+    std::size_t bytes = 0;   // that they would take in memory
+    std::size_t largest_bytes = 0;
+    std::uint64_t hash = 0;  // of the body of a retained message, which has no number
+};
 
 // A delivery that waits until the client's Receive Maximum and the window of bytes allow it, and
 // its packet id is free.
@@ -28,16 +37,35 @@ struct Held {
     // A placeholder for a request (offers.h) becomes kOffer or kVoid when the set answers.
     enum class Kind : std::uint8_t { kMessage, kPlace, kOffer, kVoid };
     Kind kind = Kind::kMessage;
+    bool is_copy = false;                  // Its message is no slice of an entry or a frame.
+    std::unique_ptr<Deferred> deferred{};  // null: the message is here
 
+    // With those that are deferred.
     [[nodiscard]] std::size_t bytes() const;
+    // Those of them that are in KeptBodies.
+    [[nodiscard]] std::size_t kept_bytes() const;
 };
 
 struct HeldBack {
     std::deque<Held> deliveries;
     std::size_t bytes = 0;
+    std::size_t kept_bytes = 0;  // These two are parts of `bytes`.
+    std::size_t deferred_bytes = 0;
     std::size_t qos0_count = 0;  // of subscriptions
     bool lacks_bytes = false;    // the first delivery waits for the ByteWindow
+    // The Reread for the first delivery. kNone: that is not deferred, or could not be sent yet.
+    enum class Question : std::uint8_t { kNone, kDue, kAsked, kFailed };
+    Question question = Question::kNone;
+
+    // These only count the bytes.
+    void add(const Held& one);
+    void subtract(const Held& one);
 };
+
+// Effect: forgets the HeldBack, which is empty.
+void end_holding(Context& c, Effects& out);
+// Returns the message with its body in KeptBodies, if that is large.
+[[nodiscard]] Message kept(const Context& c, Message message);
 
 class Outbound {
 public:
@@ -51,9 +79,12 @@ public:
     void noted(Context& c, std::uint64_t n, ResultCode code, Effects& out);
     // The device's set has answered the query for the first held placeholder (offers.h).
     void offered(Context& c, std::string_view detail, MonoMs now, Effects& out);
+    // The core has answered a Reread. An empty `detail` says that it could not.
+    void reread(Context& c, std::string_view detail, MonoMs now, Effects& out);
     // The output has room again.
     void on_drained(Context& c, Effects& out);
     void limit_inflight(Context& c, std::uint32_t bytes_max);
+    [[nodiscard]] std::uint64_t unacknowledged_bytes() const { return byte_window_.in_flight(); }
     void allow_aliases(std::uint16_t count) { client_alias_maximum_ = count; }
     void end() { in_flight_ = {}; }
 
@@ -81,15 +112,15 @@ private:
                        const Arrival& at, Effects& out);
     // Whether send_numbered() may send the delivery now, provided that none waits before it.
     [[nodiscard]] bool may_send(const Context& c, const Delivery& delivery) const;
-    [[nodiscard]] bool has_bytes_for(const Context& c, const Message& message, MonoMs now) const;
     void send_waited(Context& c, const Held& one, MonoMs now, Effects& out);
-    void send_pubrel(Context& c, std::uint16_t packet_id, mqtt::ReasonCode code, Effects& out);
+    // Holds a placeholder (waiting.h). False: the core has no copy, and nothing was done.
+    bool defer(Context& c, const Delivery& delivery, const Message& message, const Arrival& arrival,
+               Effects& out);
     // Names a known topic by its alias, and gives a new topic one as long as there are any.
     void choose_alias(Context& c, mqtt::PublishHead& head);
     // Holds a placeholder (offers.h). False: it is an ordinary delivery, and nothing was done.
     bool hold_place(Context& c, const Delivery& delivery, const Message& message,
                     const Arrival& arrival, Effects& out);
-    void ask_for_inbox(const Context& c, const Message& message, Effects& out) const;
     void acknowledge(Context& c, std::uint64_t n, Effects& out);
     void complete(Context& c, Outstanding& item, Effects& out);
 

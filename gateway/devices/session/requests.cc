@@ -127,12 +127,12 @@ void Outbound::offered(Context& c, std::string_view detail, MonoMs now, Effects&
     const bool has_room = place.delivery.qos == 0 || may_send(c, place.delivery);
     Offers::Answer answer = c.admission->offers.answered(place.message, detail, now, has_room);
     if (!answer.asks_again) {
-        held.bytes -= place.bytes();
+        held.subtract(place);
         place.kind = answer.request ? Held::Kind::kOffer : Held::Kind::kVoid;
         place.delivery.dup = place.delivery.dup && answer.request &&
                              answer.request->topic.view() == place.message.topic.view();
-        place.message = std::move(answer.request).value_or(Message{});
-        held.bytes += place.bytes();
+        place.message = kept(c, std::move(answer.request).value_or(Message{}));
+        held.add(place);
     }
     send_held(c, std::max(now, place.since), out);
 }

@@ -167,6 +167,10 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
     if (context_.phase != Phase::kOnline) {
         return;
     }
+    if (ticket_of(token) == Ticket::kReread && code != ResultCode::kStale) {  // It may be repeated.
+        context_.outbound.reread(context_, code == ResultCode::kOk ? detail : "", now, out);
+        return;
+    }
     if (code == ResultCode::kDuplicate || code == ResultCode::kDead ||
         code == ResultCode::kResync) {
         // Apply has not said what became of it, so nobody may.
@@ -213,6 +217,7 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
         case Ticket::kBarrier:
         case Ticket::kNextPage:
         case Ticket::kReadable:
+        case Ticket::kReread:
             break;
     }
 }
@@ -262,7 +267,7 @@ void Session::on_home_covered(Effects& out) {
 }
 
 void Session::on_result_lost(std::uint64_t token, bool sent, Effects& out) {
-    if (ticket_of(token) == Ticket::kBarrier) {
+    if (ticket_of(token) == Ticket::kBarrier || ticket_of(token) == Ticket::kReread) {
         on_result(token, ResultCode::kDead, {}, out);
         return;
     }

@@ -19,6 +19,7 @@
 
 #include "gateway/devices/mqtt/decode.h"
 #include "gateway/devices/session/parts.h"
+#include "gateway/devices/session/waiting.h"
 
 namespace causeway::session {
 
@@ -138,7 +139,7 @@ public:
     }
     // The result of one submission will never be known: nothing of it may be answered, so the
     // connection ends; the session at home goes on. Not `sent`: it was not performed. Only a
-    // barrier has nothing to answer, and is over.
+    // barrier and a Reread have nothing to answer, and are over.
     void on_result_lost(std::uint64_t token, bool sent, Effects& out);
     // A message of a queue, leased for this client; never more of them than queue_room().
     void on_queue_message(const LeasedMessage& leased, MonoMs now, Effects& out) {
@@ -187,6 +188,8 @@ public:
     bool ask_next_page(std::size_t unsent_bytes, Effects& out) {
         return context_.turn.ask_next_page(context_, unsent_bytes, out);
     }
+    // Valid until the next event.
+    [[nodiscard]] Waiting waiting() { return Waiting(context_); }
     // The queues it consumes, and how many messages of them it can be sent now.
     [[nodiscard]] std::span<const QueueSubscription> queues() const {
         return session::queues(context_);
@@ -211,9 +214,8 @@ public:
     }
     [[nodiscard]] std::uint64_t epoch() const { return context_.epoch; }
     [[nodiscard]] const std::string& client_id() const { return context_.client_id; }
-    [[nodiscard]] mqtt::Version version() const { return context_.terms.version; }
+    [[nodiscard]] const Terms& terms() const { return context_.terms; }
     [[nodiscard]] const std::string& username() const { return context_.username; }
-    [[nodiscard]] std::uint16_t keep_alive_s() const { return context_.terms.keep_alive_s; }
     [[nodiscard]] const Tally& tally() const { return context_.tally; }
 
 private:

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/seeded_bug.h"
+#include "core/message/readers.h"
 #include "core/message/topic.h"
 #include "core/queue/name.h"
 #include "gateway/devices/session/parts.h"
@@ -34,6 +35,16 @@ GroupId set_that_logs(const Context& c, const mqtt::Publish& publish, const Subm
     return core.home(publish.qos == 2 || core.spread().covers(topic) ? c.client_id : topic);
 }
 
+// A client that owes acknowledgements may be the slow reader itself, so it must go on being read.
+std::uint8_t slowing_version(const Context& c, const mqtt::Publish& publish,
+                             const Submitter& core) {
+    const Submitter::SlowReaders slow = core.slow_readers();
+    const bool waits = !slow.list.empty() && publish.qos != 0 &&
+                       c.outbound.in_flight().size() == 0 &&
+                       any_would_receive(slow.list, c.inbound.topic_of(c, publish));
+    return waits ? slow.version : 0;
+}
+
 }  // namespace
 
 bool Turn::has_its_turn(Context& c, const mqtt::Packet& packet, const Submitter& core,
@@ -48,7 +59,8 @@ bool Turn::has_its_turn(Context& c, const mqtt::Packet& packet, const Submitter&
     if (publish != nullptr) {
         const GroupId set = set_that_logs(c, *publish, core);
         braked_by_ = core.is_braked(standby_ ? core.taker_of(set) : set) ? set : GroupId();
-        if (braked_by_) {
+        slowed_by_ = slowing_version(c, *publish, core);
+        if (braked_by_ || slowed_by_ != 0) {
             return false;
         }
     }
@@ -194,6 +206,9 @@ bool Turn::settle_standby(Context& c, Submitter& core) {
 
 bool Turn::finds_room(const Context& c, const Submitter& core) const {
     if (braked_by_ && core.is_braked(standby_ ? core.taker_of(braked_by_) : braked_by_)) {
+        return false;
+    }
+    if (slowed_by_ != 0 && slowed_by_ == core.slow_readers().version) {
         return false;
     }
     const GroupId home = core.home(c.client_id);

@@ -45,6 +45,7 @@ private:
     std::unique_ptr<UnderWay> under_way_;  // null: the client has had nothing to do with other sets
     GroupId braked_by_;  // the set for which its next packet, a PUBLISH, waits; 0: none
     std::uint16_t barriers_due_ = 0;
+    std::uint8_t slowed_by_ = 0;  // the version of the slow readers for which it waits; 0: none
     bool out_of_turn_ : 1 = false;
     bool crossing_ : 1 = false;    // After a split, some of its commands may be held back.
     bool page_ended_ : 1 = false;  // The next page was not asked for yet.

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <forward_list>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,6 +31,7 @@ struct Catalogue;
 namespace causeway::session {
 
 class AuthMethods;
+class KeptBodies;
 using history::Cause;
 
 // The limits and offers of a listener; shared by its sessions.
@@ -37,7 +39,6 @@ struct Limits {
     std::uint32_t packet_bytes_max = 1U << 20;
     std::uint32_t topic_levels_max = 128;
     std::uint32_t topic_bytes_max = 65'535;
-    std::uint32_t session_expiry_max_s = 7 * 86'400;
     // What we take from a client unanswered. Above it a 5.0 client is closed, others are not read.
     std::uint16_t receive_maximum = 1'024;
     std::uint16_t inflight_max = 1'024;      // what we send to it unanswered, at most
@@ -59,6 +60,10 @@ struct Limits {
     bool close_denied = true;
     const AuthMethods* authentication = nullptr;  // null: no method is known
     shadow::FeaturesOf features_of{};             // null: no product has any
+    struct {
+        KeptBodies* bodies = nullptr;        // null: a body stays where it came in
+        std::function<bool()> may_reread{};  // The core answers Reread; null: it does not.
+    } memory{};
 };
 
 // Where a result belongs; carried through the core as CommandTag::token.
@@ -75,6 +80,7 @@ enum class Ticket : std::uint8_t {
     kReadable,
     kRequest,  // a publish for a shadow or about a command, below QoS 2
     kOffer,    // the question of offers.h
+    kReread,   // the question of waiting.h
 };
 
 // How many commands a result is for: a range of a run has one for each packet id in its detail.
@@ -98,6 +104,7 @@ struct Arrival {
     SetMs set_now = 0;         // the set time of the output
     MonoMs now = 0;            // this machine's
     bool output_full = false;  // the client does not read what it was sent
+    bool lacks_memory = false;  // The driver has none for this client to hold the message in.
 };
 
 // How the connection is to be closed.
@@ -288,6 +295,8 @@ struct Counters {
         std::uint64_t subscriptions = 0;  // filters and queues beyond what a session may have
         std::uint64_t sessions = 0;       // CONNECTs: the core has as many as it may
         std::uint64_t publish_rate = 0;
+        std::uint64_t memory_deferred = 0;  // deliveries (waiting.h)
+        std::uint64_t memory_closed = 0;    // connections
     } limits{};
     // Not permitted.
     struct {

@@ -128,7 +128,8 @@ std::string read_store(const Json& json, node::NodeOptions& out) {
                    "The size of the block cache of the store, which holds the state that "
                    "results from the log.");
     section.number("write_buffer_bytes", out.store_write_buffer_bytes, kMiB, 4096 * kMiB,
-                   "The size of a buffer for unflushed writes. There are up to three buffers.");
+                   "The size of a buffer for unflushed writes. There are up to three buffers. On a "
+                   "disk below 16 GiB, each takes at most a 256th of the disk, or 4 MiB.");
     section.number("disk_reserve_bytes", out.disk_reserve_bytes, 0, kTiB,
                    "With less free space than this, [the disk counts as "
                    "full](../operate/troubleshooting.md#the-disk-is-full) and publishes are "
@@ -257,6 +258,9 @@ Config::Config() {
     // So is an outbox, which may have to bear a day without its receiver.
     node.limits.outbox.messages_max = 1'000'000'000'000;
     node.limits.outbox.bytes_max = node::kByDisk;
+    // One queue has no limit of its own. All together have their share of the disk.
+    node.limits.queue = {.messages_max = 1'000'000'000'000, .bytes_max = std::uint64_t{1} << 50U};
+    node.limits.session_expiry_max_s = kNeverExpires;
     node.limits.streams_bytes_max = node::kByDisk;
     node.limits.cover_bytes_max = node::kByDisk;
     node.limits.parked_bytes_max = node::kByDisk;

@@ -67,6 +67,14 @@ void read_client_limits(Section& section, Config& out) {
                    "limit, and closes it with 0x97 if that takes 60 s. Do not go below 2 MiB: "
                    "the hub sends that much of an inbox at once, so a client with a backlog "
                    "could lose QoS 0 messages or not be read.");
+    section.number("client_memory_bytes_max", shard.memory_bytes_max, 0, kTiB,
+                   "The bytes that may wait in memory for all clients of a node together, and of "
+                   "their partly read packets. 0 means a quarter of the cgroup's memory limit, or "
+                   "of the machine's memory. The loops divide it evenly, and each has at least "
+                   "16 MiB. From half of it on, [slow clients are "
+                   "paced](../operate/capacity.md#memory-for-slow-clients): their messages wait on "
+                   "the disk, QoS 0 is dropped for them, and their large packets are read later. "
+                   "Beyond it, those that lag and hold the most are closed with 0x97.");
     section.under("gateway");
     section.number("connect_timeout_s", client.connect_timeout_s, 1, 3600,
                    "A client that has sent no CONNECT within this time is closed, and so is a "
@@ -135,8 +143,9 @@ void read_session_limits(Section& section, Config& out) {
                    "this one. 0 means no limit.");
     section.under("core");
     section.number("sessions_max", state.sessions_max, 1, 1'000'000'000,
-                   "The sessions in a set. At the limit, a new client is refused with 0x97, but "
-                   "existing sessions are still resumed.");
+                   "The sessions in a set. At the limit, a new client takes the place of an "
+                   "[abandoned session](../devices/mqtt.md#abandoned-sessions), or else is "
+                   "refused with 0x97. Existing sessions are still resumed.");
     section.number("subscriptions_per_session_max", state.subscriptions_per_session_max, 1,
                    1'000'000,
                    "The subscriptions of one session. A further filter is refused with 0x97.");
@@ -148,6 +157,11 @@ void read_session_limits(Section& section, Config& out) {
                    std::numeric_limits<std::uint32_t>::max(),
                    "A longer Session Expiry Interval is shortened to this, and a persistent "
                    "MQTT 3.1.1 session lasts this long. The largest value means forever.");
+    section.number("session_abandoned_after_s", state.session_abandoned_after_s, 1,
+                   std::numeric_limits<std::uint32_t>::max(),
+                   "A session whose client has been absent for this long while the hub ran is "
+                   "[abandoned](../devices/mqtt.md#abandoned-sessions). An alarm names it, and it "
+                   "ends only when sessions or the disk run short.");
     section.under("inboxes");
     section.number("inbox_messages_max", state.inbox.messages_max, 1, 1'000'000'000,
                    "The messages in the inbox (offline queue) of one [persistent "
@@ -167,14 +181,11 @@ void read_session_limits(Section& section, Config& out) {
                    "empty one takes no extra memory. A long one [slows down a "
                    "start](../operate/capacity.md#disks), so set this limit if sessions are "
                    "often abandoned.");
-    section.number("all_inboxes_bytes_max", state.all_inboxes_bytes_max, 0, 1024 * kTiB,
-                   "The bytes of all inboxes in a set. Each inbox may hold 15/16 of what the "
-                   "others leave, so the fullest drop their oldest messages first. Each may "
-                   "always hold 8 MiB, and what [other "
-                   "owners](../concepts/owners.md#who-is-refused) hold counts at 8/9. With 0, "
-                   "the inboxes of a node share a quarter of the [divided disk "
-                   "space](#shares-of-the-disk), and at most 32 GiB. On a disk of 250 GB, that "
-                   "lasts six hours or more at 1,000 messages of 1 KiB a second.");
+    section.number(
+        "all_inboxes_bytes_max", state.all_inboxes_bytes_max, 0, 1024 * kTiB,
+        "The bytes that all inboxes in a set store, where a shared message counts "
+        "once. At the limit, [the largest inbox yields](../concepts/owners.md#full-inboxes). "
+        "With 0, inboxes use [the pool](#shares-of-the-disk).");
 }
 
 void read_storage_limits(Section& section, Config& out) {
@@ -182,18 +193,16 @@ void read_storage_limits(Section& section, Config& out) {
     section.under("disk");
     section.number("streams_bytes_max", state.streams_bytes_max, 0, 1024 * kTiB,
                    "The bytes of a set's partitions of [streams](../apps/streams.md). At the "
-                   "limit, records are refused until retention has freed space. With 0, the "
-                   "streams of a node share a quarter of the divided disk space, with at most "
-                   "32 GiB in one set.");
+                   "limit, records are refused unless others give way. With 0, streams use the "
+                   "pool.");
     section.number("standby_bytes_max", state.cover_bytes_max, 0, 1024 * kTiB,
                    "The bytes that a set holds for another that it [covers as a "
                    "standby](../operate/standby.md). At the limit, it refuses that set's "
-                   "publishes with 0x97 and its sends with 507. With 0, the share of a node is "
-                   "a 16th of the divided disk space, with at most 1 GiB for one set.");
+                   "publishes with 0x97 and its sends with 507. With 0, standbys use the pool.");
     section.number("ways_bytes_max", out.node.disk_plan.ways_bytes_max, 0, 1024 * kTiB,
                    "The bytes of messages in transit to other sets, for all sets of a node "
                    "together. At the limit, a publish that would have to wait for another set "
-                   "is refused with 0x97. 0 means a 16th of the whole disk.");
+                   "is refused with 0x97. With 0, they use the pool.");
     section.under("kafka");
     section.number("kafka_idle_timeout_s", out.kafka_idle_timeout_s, 1, 86'400,
                    "A Kafka connection that has had no request in flight for this long is "
@@ -206,9 +215,10 @@ void read_storage_limits(Section& section, Config& out) {
                    "The bytes of the retained messages in a set. A publish that would exceed "
                    "them is refused with 0x97.");
     section.number("queue_messages_max", state.queue.messages_max, 1, 1'000'000'000'000,
-                   "The messages of one queue in a set. At the limit, a publish that a rule "
-                   "would put into the queue is refused with 0x97, and a send with 507. A "
-                   "[declared queue](../apps/queues.md#declare-a-queue) has its own limits.");
+                   "The messages of one queue in a set, unless the queue has a `max_messages`. "
+                   "At the limit, a publish that a rule would put into the queue is refused with "
+                   "0x97, and a send with 507. By default only the [share of the "
+                   "disk](#shares-of-the-disk) bounds a queue.");
     section.number("queue_bytes_max", state.queue.bytes_max, 1024, 1024 * kTiB,
                    "Like `limits.queue_messages_max`, for the bytes of one queue in a set.");
 }
@@ -222,11 +232,9 @@ void read_outbox_and_record_limits(Section& section, StateLimits& state) {
                    "on the disk, so a long one takes no more memory than a short one.");
     section.number("outbox_bytes_max", state.outbox.bytes_max, 0, 1024 * kTiB,
                    "Like `limits.outbox_messages_max`, for the bytes in an outbox. A delivery "
-                   "counts with its body, topic, key and properties, plus 32 bytes. With 0, the "
-                   "outboxes of a node share a quarter of the [divided disk "
-                   "space](#shares-of-the-disk). None may hold more than is still free of that, "
-                   "but each may always hold 8 MiB. So in a hub with one set, the first sink "
-                   "that is down gets half of the share, and the second a quarter. Any other "
+                   "counts with its body, topic, key and properties, plus 32 bytes. With 0, "
+                   "outboxes use [the pool](#shares-of-the-disk). Each may take 31/32 of what the "
+                   "others leave, and always 8 MiB. Any other "
                    "value applies to each sink in each set, and full outboxes could together "
                    "fill the disk. While [the disk is "
                    "full](../operate/troubleshooting.md#the-disk-is-full), sinks keep "
@@ -248,8 +256,8 @@ void read_rule_limits(Section& section, Config& out) {
     section.number("parked_bytes_max", state.parked_bytes_max, 0, 1024 * kTiB,
                    "The bytes of the parked messages in a set. At the limit, the largest "
                    "[parking queue](../rules/parking.md#how-much-is-kept) drops its oldest "
-                   "messages. With 0, the share of a node is a 32nd of the divided disk space, "
-                   "with at least 8 MiB in each set.");
+                   "messages. With 0, parked messages use the pool, and may always take 8 MiB in "
+                   "each set.");
     section.under("rules");
     section.flag("park_failures", budget.parks,
                  "If true, a message that a rule fails on or that a sink gives up is "
@@ -285,7 +293,6 @@ std::string read_limits(const Json& json, Config& out) {
     read_rule_limits(section, out);
     net::ShardOptions& shard = out.gateway.shard;
     shard.limits.waiting_bytes_max = shard.output_bytes_max;
-    shard.limits.session_expiry_max_s = out.node.limits.session_expiry_max_s;
     return section.done();
 }
 

@@ -16,6 +16,12 @@ void read_backlog_alarms(Section& section, alarms::Options& out) {
     section.number("dead_letters", out.dead_letters, 0, 1'000'000'000,
                    "Raises `dead_letters` or `parked` when one set's part of a queue holds this "
                    "many dead letters or parked messages.");
+    section.seconds("expired_for_s", out.expired_for_ms, 0, 31'536'000,
+                    "Keeps `messages_expired` raised for this long after a message has expired "
+                    "unread.");
+    section.number("abandoned_sessions", out.abandoned_sessions, 0, 10'000,
+                   "Raises `sessions_abandoned` when a set holds this many [abandoned "
+                   "sessions](../devices/mqtt.md#abandoned-sessions).");
     section.number("group_lag_records", out.group_lag_records, 0, 1'000'000'000'000,
                    "Raises `group_lag` when a consumer group is this many records behind, "
                    "summed over its streams.");
@@ -53,6 +59,10 @@ std::string read_alarms(const Json& json, alarms::Options& out) {
     section.number("disk_free_bytes", out.disk_free_bytes, 0, 1ULL << 60,
                    "Raises `disk` when less than this is free beyond "
                    "`store.disk_reserve_bytes`. A full disk raises it even with 0.");
+    section.seconds(
+        "backlog_room_s", out.backlog_room_ms, 0, 365 * 86'400,
+        "Raises `backlog_room` when a quarter of the [room for "
+        "backlogs](#shares-of-the-disk) is used, and the rest will last less than this.");
     section.number("fsync_ms", out.fsync_ms, 0, 600'000,
                    "Raises `fsync_slow` when writing and syncing the log takes this long.");
     section.number("certificate_days", out.certificate_days, 0, 3'650,

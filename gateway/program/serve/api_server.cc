@@ -70,8 +70,9 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
                      "AF_NETLINK to the unit's RestrictAddressFamilies, or set api.auth to required");
     }
     server->stream_watch_ = std::make_unique<streamwatch::Watch>(
-        server->api_->submitter(), server->api_->streams(),
-        node::highest_limits(config.node.limits, disk_plan_of(config)).streams_bytes_max);
+        server->api_->submitter(), server->api_->streams(), [config] {
+            return node::highest_limits(config.node.limits, disk_plan_of(config)).streams_bytes_max;
+        });
     if (config.bootstrap.content) {
         server->bootstrap_ =
             std::make_unique<Bootstrap>(loop, *server->api_, parts, *config.bootstrap.content);

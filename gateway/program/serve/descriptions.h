@@ -46,9 +46,10 @@ leaves it ready, so that apps can still fetch what fills the disk. Nodes must be
 other before they are ready.
 
 Request:
-- `?strict`: With `true`, the node must also reach the leader of every set, which tells you that the
-  next node may be stopped. With `once`, the probe is strict until it has passed once since the
-  start. Use that where one probe must do both jobs, as in a StatefulSet.
+- `?strict`: With `true`, the node must also reach the leader of every set, hold all its replicas
+  and have room on its disk. That tells you that the next node may be stopped. With `once`, the
+  probe is strict until it has passed once since the start, but it excuses a low disk while no other
+  core node has room. Use that where one probe must do both jobs, as in a StatefulSet.
 
 Statuses:
 - 503: The node is not ready. `waits_for` says why.

@@ -1,5 +1,7 @@
 #include "gateway/program/serve/probes.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <memory>
 #include <utility>
 
@@ -41,6 +43,8 @@ std::vector<std::string> hindrances_of(const node::NodeStatus& status, bool atta
     return lines;
 }
 
+enum class Strictness : std::uint8_t { kNone, kOnce, kAlways };
+
 class Probes {
 public:
     Probes(io::Loop& loop, node::Node& node, net::Gateway& gateway, const ApiServer& api,
@@ -73,25 +77,29 @@ public:
             call.responder.respond(ready_answer({why}));
             return;
         }
-        check(strict == "once" ? !was_strictly_ready_ : strict != "false",
+        const bool is_lenient = strict == "once" ? was_strictly_ready_ : strict == "false";
+        check(is_lenient         ? Strictness::kNone
+              : strict == "once" ? Strictness::kOnce
+                                 : Strictness::kAlways,
               [to = std::move(call.responder)](const std::vector<std::string>& lines) mutable {
                   to.respond(ready_answer(lines));
               });
     }
 
-    void check(bool is_strict, TakeHindrances take) {
-        gateway_.status(loop_, [this, is_strict,
+    void check(Strictness strictness, TakeHindrances take) {
+        gateway_.status(loop_, [this, strictness,
                                 take = std::move(take)](const net::ShardStatus& shards) mutable {
             const bool attached = shards.unavailable == 0 && api_.available();
-            node_.status(loop_, [this, is_strict, attached,
+            node_.status(loop_, [this, strictness, attached,
                                  take = std::move(take)](node::NodeStatus status) mutable {
-                judge(std::move(status), attached, is_strict, std::move(take));
+                judge(std::move(status), attached, strictness, std::move(take));
             });
         });
     }
 
 private:
-    void judge(node::NodeStatus status, bool attached, bool strict, TakeHindrances take) {
+    void judge(node::NodeStatus status, bool attached, Strictness strictness, TakeHindrances take) {
+        const bool strict = strictness != Strictness::kNone;
         auto lines = hindrances_of(status, attached || api_.awaits_control_group());
         if (lines.empty() && api_.awaits_control_group()) {
             lines.emplace_back("this node has yet to catch up with the control group");
@@ -101,17 +109,22 @@ private:
         }
         const bool may_excuse = !strict && status.founding.empty() && !status.stands_by &&
                                 !api_.awaits_control_group() && !api_.awaits_bootstrap();
-        if (lines.empty() ? (strict ? was_strictly_ready_ : caught_up_) : !may_excuse) {
+        if (lines.empty() ? !strict && caught_up_ : !may_excuse) {
             take(lines);
             return;
         }
         node_.stored_view(
-            loop_, [this, strict, status = std::move(status), lines = std::move(lines),
+            loop_, [this, strict, strictness, status = std::move(status), lines = std::move(lines),
                     take = std::move(take)](const node::ClusterView& view) mutable {
                 if (lines.empty() || is_as_good_as_any(view, status.sets)) {
-                    lines = !strict && caught_up_ ? std::vector<std::string>()
-                                                  : arrears_of(view, status.peers, strict);
+                    const bool keeps_up = strict ? is_whole_ : caught_up_;
+                    lines = keeps_up ? std::vector<std::string>()
+                                     : arrears_of(view, status.peers, strict);
                     caught_up_ = caught_up_ || lines.empty();
+                    if (strict && lines.empty()) {
+                        lines = lacks_of(view, strictness == Strictness::kOnce);
+                        is_whole_ = lines.empty();
+                    }
                     was_strictly_ready_ = was_strictly_ready_ || (strict && lines.empty());
                 }
                 take(lines);
@@ -126,6 +139,7 @@ private:
     // Once since the start is enough: a replica that lags under load must not cost its clients.
     bool caught_up_ = false;
     bool was_strictly_ready_ = false;
+    bool is_whole_ = false;  // It has caught up since it last lacked a replica or room.
 };
 
 }  // namespace
@@ -144,7 +158,7 @@ CheckReadiness add_probes(io::Loop& loop, api::Routes& routes, node::Node& node,
          "{status! waits_for!:[text]}"},
     });
     // clang-format on
-    return std::bind_front(&Probes::check, probes, false);
+    return std::bind_front(&Probes::check, probes, Strictness::kNone);
 }
 
 io::HttpResponse answer_before_start(const io::HttpRequest& request, const std::string& why) {
@@ -180,6 +194,34 @@ std::vector<std::string> arrears_of(const node::ClusterView& view,
         if (link.out && !link.in && peer != view.model.nodes.end() && peer->second.roles.core) {
             lines.push_back(link.name + " has not found this node yet");
         }
+    }
+    return lines;
+}
+
+std::vector<std::string> lacks_of(const node::ClusterView& view, bool excuses_full_cluster) {
+    std::vector<std::string> lines;
+    for (const auto& [group, members] : view.model.groups) {
+        const node::GroupReport* leader = node::leading(view.reports, group);
+        if (leader == nullptr || control::is_mirror(view.model, group) ||
+            std::ranges::count(leader->voters, view.self) == 0) {
+            continue;
+        }
+        const node::GroupReport* own = node::replica_of(view.reports, view.self, group);
+        const auto seen = std::ranges::find(leader->members, view.self, &node::MemberReport::id);
+        if (own == nullptr || !own->applied || (seen != leader->members.end() && seen->refilled)) {
+            lines.push_back("this node's replica of " + node::group_text(group) +
+                            " is being refilled");
+        }
+    }
+    const bool some_have_room = std::ranges::any_of(view.reports, [&view](const auto& report) {
+        const auto member = view.model.nodes.find(report.first);
+        return member != view.model.nodes.end() && member->second.roles.core &&
+               !report.second.disk_low;
+    });
+    const auto own = view.reports.find(view.self);
+    if (own != view.reports.end() && own->second.disk_low &&
+        (some_have_room || !excuses_full_cluster)) {
+        lines.emplace_back("this node is low on disk space");
     }
     return lines;
 }

@@ -35,6 +35,12 @@ CheckReadiness add_probes(io::Loop& loop, api::Routes& routes, node::Node& node,
                                                   const std::vector<node::PeerLink>& links,
                                                   bool strict = true);
 
+// Why this node is not whole or has no room, a line each. With `excuses_full_cluster`, a low disk
+// is no reason if no other core node has room, because clients must then drain the backlog
+// somewhere. Pure.
+[[nodiscard]] std::vector<std::string> lacks_of(const node::ClusterView& view,
+                                                bool excuses_full_cluster);
+
 // Whether some sets do not serve this node, and yet no other node can be better for clients. Pure.
 [[nodiscard]] bool is_as_good_as_any(const node::ClusterView& view,
                                      const std::vector<node::SetStatus>& sets);

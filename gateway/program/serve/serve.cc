@@ -35,7 +35,6 @@
 #include "gateway/program/serve/auth_setup.h"
 #include "gateway/program/serve/config_watch.h"
 #include "gateway/program/serve/data_folder.h"
-#include "gateway/program/serve/declared_queues.h"
 #include "gateway/program/serve/descriptor_budget.h"
 #include "gateway/program/serve/disk_trouble.h"
 #include "gateway/program/serve/joining.h"
@@ -185,7 +184,7 @@ private:
     std::optional<campus::CampusApi> campus_;
     std::unique_ptr<alarms::Alarms> alarms_;
     std::optional<sealing::Keeper> sealing_;
-    Upkeep upkeep_{config_, router_};
+    Upkeep upkeep_{admin_, config_, router_};
     std::unique_ptr<ApiServer> api_;
     std::optional<KafkaLoops> kafka_;
     io::Timer rules_timer_;
@@ -417,7 +416,7 @@ Result<> Hub::open_gateway() {
 }
 
 void Hub::activate(const std::shared_ptr<const rules::RuleSet>& set, bool own_files) {
-    node_->declare_queues(declared_queues(*set, nullptr));
+    upkeep_.queues().use(*node_, set, nullptr, own_files);
     offer_to_backups(own_files);
     // Sinks first: a delivery the new rules owe finds its sink.
     sinks_.use(set, reach(own_files));
@@ -431,7 +430,7 @@ void Hub::activate(const std::shared_ptr<const rules::RuleSet>& set, bool own_fi
 }
 
 void Hub::try_canary(const std::shared_ptr<const rules::RuleSet>& set, std::uint32_t share) {
-    node_->declare_queues(declared_queues(*router_.active(), set.get()));
+    upkeep_.queues().use(*node_, router_.active(), set, cluster_rules_ == 0);
     sinks_.use(router_.active(), reach(false), set.get());
     router_.try_canary(set, share);
     if (set) {
@@ -507,8 +506,9 @@ std::vector<Standing> Hub::standings() const {
         all.push_back(own_rules_.standing());
     }
     for (const std::vector<Standing>& some :
-         {tls_.standings(), auth_.standings(), link_tls_.standings(), campus_tls_.standings(),
-          api_tls_.standings(), api_ ? api_->standings() : std::vector<Standing>()}) {
+         {upkeep_.queues().standings(), tls_.standings(), auth_.standings(), link_tls_.standings(),
+          campus_tls_.standings(), api_tls_.standings(),
+          api_ ? api_->standings() : std::vector<Standing>()}) {
         all.insert(all.end(), some.begin(), some.end());
     }
     return all;

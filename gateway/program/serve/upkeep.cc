@@ -71,8 +71,8 @@ private:
     std::thread thread_;
 };
 
-Upkeep::Upkeep(const Config& config, const router::RulesRouter& rules)
-    : config_(config), rules_(rules) {}
+Upkeep::Upkeep(io::Loop& admin, const Config& config, router::RulesRouter& rules)
+    : config_(config), rules_(rules), queues_(admin, rules, config.api.enabled) {}
 Upkeep::~Upkeep() { stop(); }
 
 void Upkeep::attach(node::Node& node, api::Api* served, api::Routes& routes) {
@@ -80,6 +80,7 @@ void Upkeep::attach(node::Node& node, api::Api* served, api::Routes& routes) {
         start(node);
         return;
     }
+    queues_.count_with(served->apps());
     rulewatch::add_backfill_routes(routes, served->streams(), rules_);
     upkeep::JobWatcher& lookout = watcher_.emplace(
         served->streams().calls, [this](GroupId) { return config_.node.core && !worker_; },

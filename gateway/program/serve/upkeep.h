@@ -1,5 +1,5 @@
-// The background work of a node: the keeper of quotas, and the thread for the jobs on streams,
-// which is made when some set first has one. Admin loop's thread.
+// The background work of a node: the keeper of quotas, the declared queues, and the thread for the
+// jobs on streams, which is made when some set first has one. Admin loop's thread.
 #pragma once
 
 #include <memory>
@@ -10,6 +10,7 @@
 #include "gateway/admin/usage/keeper.h"
 #include "gateway/admin/usage/node_use.h"
 #include "gateway/program/config/config.h"
+#include "gateway/program/serve/declared_queues.h"
 #include "gateway/routing/router/rules_router.h"
 #include "gateway/streams/jobs/jobs.h"
 
@@ -18,7 +19,7 @@ namespace causeway::root {
 class Upkeep {
 public:
     // `config` and `rules` must outlive this object.
-    Upkeep(const Config& config, const router::RulesRouter& rules);
+    Upkeep(io::Loop& admin, const Config& config, router::RulesRouter& rules);
     ~Upkeep();
     Upkeep(const Upkeep&) = delete;
     Upkeep& operator=(const Upkeep&) = delete;
@@ -36,6 +37,8 @@ public:
     [[nodiscard]] std::string metrics() const {
         return (quotas_ ? quotas_->metrics() : "") + (node_use_ ? node_use_->metrics() : "");
     }
+    [[nodiscard]] DeclaredQueues& queues() { return queues_; }
+    [[nodiscard]] const DeclaredQueues& queues() const { return queues_; }
     // Another rule set is active.
     void on_rules();
     // Effect: the thread has ended. The next leader goes on with its work.
@@ -50,6 +53,7 @@ private:
 
     const Config& config_;
     const router::RulesRouter& rules_;
+    DeclaredQueues queues_;
     std::optional<upkeep::JobWatcher> watcher_;
     std::unique_ptr<Worker> worker_;
     std::optional<usage::Keeper> quotas_;

@@ -195,9 +195,9 @@ Answer:
 - `missing_sets`: The sets that did not answer, which the counts leave out.
 
 # PUT /v1/queues/{queue}
-Creates a queue (201) or replaces its settings (200), and needs the right `manage`. A setting that
-the body does not name gets its default, except for `owner` and the settings that the caller could
-not set. The messages stay. You can send back what a GET gave you.
+Creates a queue (201) or changes its settings (200), and needs the right `manage`. A setting that
+the body leaves out stays as it is. One that it names is replaced as a whole, and `null` stands for
+the default. You can send back what a GET gave you.
 
     PUT /v1/queues/jobs {"max_receive_count": 5, "dead_letter": "failed", "retry_s": [1, 10, 60]}
 
@@ -208,17 +208,20 @@ or admin asks. They stay as they are if you send that back with the same URL. Th
 
 Request:
 - `?allow_similar`: If true, a new name may differ from an existing one only in case.
+- `?confirm`: If true, a shorter `retention_s` or `transaction_timeout_s` may delete messages at
+  once.
 
 Statuses:
-- 409: The queue has another revision, its name differs from another only in case, or an active rule
-  file declares the queue and the request changes a setting that such a file has.
+- 409: The queue has another revision, its name differs from another only in case, or the request
+  changes a setting that an active rule file writes. With the code `would_delete`, the change would
+  delete messages at once, and the error says how many.
 
 # PATCH /v1/queues/{queue}
-Changes only the settings that the body names, and needs the right `manage`. Each is replaced as a
-whole, and `null` stands for the default. Otherwise it is like the PUT.
+Changes a queue as the PUT does, but does not create one.
 
 Request:
 - `?allow_similar`: As for the PUT.
+- `?confirm`: As for the PUT.
 
 # DELETE /v1/queues/{queue}
 Deletes a queue with its messages and transactions, and needs the right `manage`. A later send, rule
@@ -354,8 +357,10 @@ Request:
 - `tags`: Up to 32 tags, of which a message must have one.
 - `binding_keys`: Up to 32 patterns, of which the message's `routing_key` must match one. `*` stands
   for one word between dots, and `#` for any number of words.
+- `?confirm`: If true, a queue may replace an endpoint for which messages wait, which deletes them.
 
 Statuses:
+- 409: With the code `would_delete`, messages wait for the endpoint that is to be replaced.
 - 507: The topic already has 100 subscriptions.
 
 # DELETE /v1/topics/{topic}/subscriptions/{name}

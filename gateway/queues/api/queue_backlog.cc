@@ -51,8 +51,10 @@ std::string page_json(const std::vector<mq::View>& views, std::size_t max) {
     std::map<BrowsePlace, std::pair<GroupId, mq::Held>> merged;
     std::optional<BrowsePlace> next;
     for (const mq::View& view : views) {
+        auto time = view.set_times.begin();
         for (const mq::Held& held : mq::messages_of(view.messages)) {
-            merged[{held.sent_at, rank_of(view).value(), held.n}] = {view.set, held};
+            const SetMs at = time == view.set_times.end() ? held.sent_at : *time++;
+            merged[{at, rank_of(view).value(), held.n}] = {view.set, held};
         }
         const BrowsePlace end{view.cursor.at, rank_of(view).value(), view.cursor.n};
         if (view.more && (!next || end < *next)) {

@@ -1,5 +1,4 @@
 // Queues as objects: describe, create, change and delete.
-#include <array>
 #include <optional>
 #include <utility>
 
@@ -12,28 +11,13 @@
 namespace causeway::api::queue_operations {
 namespace {
 
-constexpr std::array kDeclaredSettings = {"visibility_timeout_s", "retention_s",
-                                          "max_messages",         "max_bytes",
-                                          "dead_letter",          "max_receive_count"};
-
-// Effect: if an active rule file declares the queue, `settings` get what it says.
-bool take_declared(const QueueRequest& request, mq::Settings& settings) {
-    const auto active = request.api.active_rules();
-    const rules::QueueConfig* declared = active ? active->find_queue(request.queue) : nullptr;
-    if (declared != nullptr) {
-        settings.visibility_timeout_s = declared->visibility_timeout_s;
-        settings.retention_s = declared->retention_s;
-        settings.messages_max = declared->max_messages;
-        settings.bytes_max = declared->max_bytes;
-        settings.dead_letter = declared->dead_letter;
-        settings.receive_count_max = declared->max_receive_count;
-    }
-    return declared != nullptr;
+Json declared_settings(const QueueRequest& request) {
+    return declared_json(request.api.active_rules().get(), request.queue);
 }
 
 bool is_declared(const QueueRequest& request) {
-    mq::Settings unused;
-    return take_declared(request, unused);
+    const auto active = request.api.active_rules();
+    return active && active->find_queue(request.queue) != nullptr;
 }
 
 Json definition_json(const QueueRequest& request, const queues::Definition& definition) {
@@ -42,7 +26,11 @@ Json definition_json(const QueueRequest& request, const queues::Definition& defi
     Json json = settings_json(definition, operates ? UrlPath::kShown : UrlPath::kHidden);
     json["name"] = request.queue;
     json["revision"] = definition.revision.number;
-    json["declared"] = is_declared(request) ? Json(kDeclaredSettings) : Json::array();
+    json["declared"] = Json::array();
+    const Json declared = declared_settings(request);
+    for (const auto& item : declared.items()) {
+        json["declared"].push_back(item.key());
+    }
     if (!definition.document.topic.empty()) {
         json["topic"] = definition.document.topic;
     }
@@ -70,7 +58,8 @@ Json counts_json(const mq::Counts& c) {
             {"purged", c.purged}};
 }
 
-// One PUT or PATCH. The edit is repeated when somebody else comes between.
+// One PUT or PATCH, which keeps what it leaves out. The edit is repeated when somebody else comes
+// between.
 struct QueueChange {
     QueueRequestPtr request;
     std::uint64_t expected = kAnyRevision;
@@ -80,25 +69,11 @@ struct QueueChange {
 
     [[nodiscard]] bool creates() const { return held.fault == mq::Fault::kNotFound; }
     [[nodiscard]] bool by_app() const { return request->who.role == access::Role::kApp; }
-    [[nodiscard]] queues::Definition unless_named() const;
     [[nodiscard]] std::optional<Error> check_held() const;
     [[nodiscard]] std::optional<Error> check_wanted(const queues::Definition& wanted) const;
     bool edit(queues::Definition& definition);
     void answer(const queues::Definition& stored) const;
 };
-
-queues::Definition QueueChange::unless_named() const {
-    queues::Definition base = request->http.method == "PUT" ? queues::Definition{} : held;
-    base.document.owner = creates() && by_app() ? request->who.id : held.document.owner;
-    base.document.topic = held.document.topic;
-    base.document.sqs = held.document.sqs;
-    if (by_app()) {
-        base.document.push = held.document.push;
-        base.document.check = held.document.check;
-    }
-    take_declared(*request, base.settings);
-    return base;
-}
 
 // The rights again, for another may have made the queue since this request was let in.
 std::optional<Error> QueueChange::check_held() const {
@@ -125,17 +100,12 @@ std::optional<Error> QueueChange::check_wanted(const queues::Definition& wanted)
     if (!request->problem.empty()) {
         return Error::invalid(request->problem);
     }
-    if (queues::Definition declared = wanted; take_declared(*request, declared.settings)) {
-        const Json is = settings_json(declared);
-        const Json asked = settings_json(wanted);
-        for (const char* key : kDeclaredSettings) {
-            if (is.at(key) != asked.at(key)) {
-                return Error{409, "declared",
-                             sentence({key, " is ", is.at(key).dump(),
-                                       " by an active rule file that declares ", request->queue,
-                                       ": change it there"})};
-            }
-        }
+    const Json declared = declared_settings(*request);
+    if (const std::string key = contradicted_key(declared, held, wanted); !key.empty()) {
+        return Error{409, "declared",
+                     sentence({key, " is ", declared.at(key).dump(),
+                               " by an active rule file that declares ", request->queue,
+                               ": change it there"})};
     }
     const std::string& dead_letter = wanted.settings.dead_letter;
     if (dead_letter == request->queue) {
@@ -160,7 +130,9 @@ bool QueueChange::edit(queues::Definition& definition) {
     held = definition;
     refusal = check_held();
     if (!refusal) {
-        definition = unless_named();
+        if (creates() && by_app()) {
+            definition.document.owner = request->who.id;
+        }
         JsonFields body = request->body();
         read_settings(body, held.document, definition);
         refusal = check_wanted(definition);
@@ -173,6 +145,8 @@ void QueueChange::answer(const queues::Definition& stored) const {
         request->refuse_fault(mq::Fault::kNotFound);
     } else if (refusal) {
         request->refuse(*refusal);
+    } else if (stored.would_delete.any()) {
+        request->refuse(Error::would_delete(stored.would_delete.text(request->queue)));
     } else if (stored.fault == mq::Fault::kTooLarge) {
         request->refuse(
             {413, "too_large",
@@ -221,6 +195,8 @@ void define(const QueueRequestPtr& request) {
     JsonFields body = request->body();
     JsonFields query = request->query();
     const bool any_name = query.switched_on("allow_similar");
+    const auto deleting =
+        query.switched_on("confirm") ? queues::Deleting::kConfirmed : queues::Deleting::kRefused;
     const std::uint64_t read = body.wide("revision", 0, kAnyRevision).value_or(kAnyRevision);
     const auto change = std::make_shared<QueueChange>(
         QueueChange{request, query.wide("revision", 0, kAnyRevision).value_or(read)});
@@ -228,7 +204,7 @@ void define(const QueueRequestPtr& request) {
     if (request->refuse_problem() || (change->by_app() && !request->knows({dead_letter}, define))) {
         return;
     }
-    const auto begin = [change](const std::string& similar) {
+    const auto begin = [change, deleting](const std::string& similar) {
         change->similar = similar;
         change->request->client.catalog.change(
             change->request->queue,
@@ -240,7 +216,7 @@ void define(const QueueRequestPtr& request) {
                 return edited;
             },
             [change](const queues::Definition& stored) { change->answer(stored); },
-            change->request->holder());
+            change->request->holder(), deleting);
     };
     if (request->http.method == "PUT" && !any_name) {
         request->find_similar(begin);

@@ -238,4 +238,45 @@ Json settings_json(queues::Definition definition, UrlPath path) {
     return json;
 }
 
+Json declared_json(const rules::RuleSet* rules, std::string_view queue) {
+    Json json = Json::object();
+    const rules::QueueConfig* declared = rules == nullptr ? nullptr : rules->find_queue(queue);
+    if (declared == nullptr) {
+        return json;
+    }
+    queues::Definition with;
+    const auto take = [&](const char* key, const auto& written, auto& member) {
+        if (written) {
+            member = *written;
+            json[key] = nullptr;
+        }
+    };
+    mq::Settings& settings = with.settings;
+    take("visibility_timeout_s", declared->visibility_timeout_s, settings.visibility_timeout_s);
+    take("retention_s", declared->retention_s, settings.retention_s);
+    take("max_messages", declared->max_messages, settings.messages_max);
+    take("max_bytes", declared->max_bytes, settings.bytes_max);
+    take("dead_letter", declared->dead_letter, settings.dead_letter);
+    take("max_receive_count", declared->max_receive_count, settings.receive_count_max);
+    const Json shown = settings_json(with);
+    for (const auto& item : json.items()) {
+        item.value() = shown.at(item.key());
+    }
+    return json;
+}
+
+// A setting may differ from its declaration without any change, as a retention does that waits for
+// its confirmation.
+std::string contradicted_key(const Json& declared, const queues::Definition& held,
+                             const queues::Definition& wanted) {
+    const Json is = settings_json(held);
+    const Json asked = settings_json(wanted);
+    for (const auto& item : declared.items()) {
+        if (asked.at(item.key()) != item.value() && asked.at(item.key()) != is.at(item.key())) {
+            return item.key();
+        }
+    }
+    return {};
+}
+
 }  // namespace causeway::api

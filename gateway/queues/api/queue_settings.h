@@ -4,11 +4,13 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "gateway/http/json_body.h"
 #include "gateway/http/json_fields.h"
 #include "gateway/queues/client/catalog.h"
+#include "rules/engine/rule_set.h"
 
 namespace causeway::api {
 
@@ -20,6 +22,13 @@ enum class UrlPath : std::uint8_t { kHidden, kShown };
 void read_settings(JsonFields& body, const queues::Document& held, queues::Definition& wanted);
 // The JSON leaves out secrets.
 [[nodiscard]] Json settings_json(queues::Definition definition, UrlPath path = UrlPath::kHidden);
+
+// The settings that a rule file writes for the queue, as settings_json() would show them. The
+// object is empty if `rules` is null or does not declare the queue.
+[[nodiscard]] Json declared_json(const rules::RuleSet* rules, std::string_view queue);
+// The key of a setting in `declared` that a change would give another value; empty: none.
+[[nodiscard]] std::string contradicted_key(const Json& declared, const queues::Definition& held,
+                                           const queues::Definition& wanted);
 
 // The keys of an endpoint in `fields`, which may have others. Hidden secrets are taken from `held`.
 [[nodiscard]] queues::Endpoint read_endpoint(JsonFields& fields,

@@ -165,18 +165,20 @@ bool edit(SqsCall& call, Definition& queue) {
         return false;
     }
     call.changed = changes_of(settings_json(before), settings_json(queue));
-    const auto declarable = [](const mq::Settings& of) {
-        return std::tie(of.visibility_timeout_s, of.retention_s, of.dead_letter,
-                        of.receive_count_max);
-    };
-    return declarable(before.settings) == declarable(queue.settings) ||
+    const auto active = call.api.active_rules ? call.api.active_rules() : nullptr;
+    const Json declared = declared_json(active.get(), call.request.queue);
+    return contradicted_key(declared, before, queue).empty() ||
            !call.failed(check_undeclared(call));
 }
 
 void define(const SqsCallPtr& call) {
     call->api.client.catalog.change(
         call->request.queue, [call](Definition& queue) { return edit(*call, queue); },
-        [call](const Definition& queue) { conclude(*call, queue.fault); },
+        [call](const Definition& queue) {
+            if (!call->failed(sqs::check_deletion(call->request, queue.would_delete))) {
+                conclude(*call, queue.fault);
+            }
+        },
         call->api.authorizer.holder_for(call->who));
 }
 

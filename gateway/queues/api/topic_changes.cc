@@ -175,6 +175,27 @@ void put_subscription(TopicRequest& request, mq::Subscription wanted) {
         std::move(wanted);
 }
 
+// What waits for an endpoint goes with its queue.
+void replace_endpoint(const TopicRequestPtr& request) {
+    if (!has_own_queue(*request) || request->query().switched_on("confirm")) {
+        store_topic(request, erase_own_queue<show_stored_topic>);
+        return;
+    }
+    const std::string own = own_queue(*request);
+    request->client.catalog.describe(own, [request, own](const queues::Description& found) {
+        const queues::Deletion waiting{.messages = found.counts.messages,
+                                       .bytes = found.counts.bytes,
+                                       .unknown = !found.missing.empty()};
+        if (waiting.any()) {
+            request->refuse(Error::would_delete(waiting.text(own)));
+        } else if (waiting.unknown || found.fault == mq::Fault::kUnavailable) {
+            request->refuse(queue_error(mq::Fault::kUnavailable, own));
+        } else {
+            store_topic(request, erase_own_queue<show_stored_topic>);
+        }
+    });
+}
+
 void subscribe_queue(const TopicRequestPtr& request, mq::Subscription wanted) {
     if (!request->knows({wanted.queue}, request->operation)) {
         return;
@@ -188,7 +209,7 @@ void subscribe_queue(const TopicRequestPtr& request, mq::Subscription wanted) {
                            " is for an HTTP subscription; name another, or give a url"));
     } else {
         put_subscription(*request, std::move(wanted));
-        store_topic(request, erase_own_queue<show_stored_topic>);
+        replace_endpoint(request);
     }
 }
 
@@ -236,7 +257,7 @@ void subscribe_endpoint(const TopicRequestPtr& request, mq::Subscription wanted,
                 request->refuse(queue_error(made.fault, own_queue(*request)));
             }
         },
-        request->holder());
+        request->holder(), queues::Deleting::kConfirmed);  // That age parks, and deletes nothing.
 }
 
 }  // namespace

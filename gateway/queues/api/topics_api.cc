@@ -215,7 +215,7 @@ void add_topic_routes(const QueuesApi& api, Routes& routes) {
         {"POST /v1/topics/{topic}/messages", on_topic(queues::kMaySend), for_topic(api, fan_out),
          "Send to a topic", "{uid copies:int duplicate:bool results:[{}]}",
          "{payload encoding:utf8|base64 routing_key messages:[Message] ...}"},
-        {"PUT /v1/topics/{topic}/subscriptions/{name}?revision:int", on_topic(queues::kMayReceive),
+        {"PUT /v1/topics/{topic}/subscriptions/{name}?revision:int confirm:bool", on_topic(queues::kMayReceive),
          for_topic(api, change::subscribe), "Subscribe to a topic", "Topic",
          "{queue url tags:[text] binding_keys:[text] ...}"},
         {"DELETE /v1/topics/{topic}/subscriptions/{name}?revision:int",

@@ -97,6 +97,7 @@ struct Catalog::Change {
     Edit edit;
     Known done;
     std::string holder{};
+    Deleting deleting{};
     Definition definition{};
     int tries = 0;
 
@@ -207,9 +208,10 @@ void Catalog::list(const mq::Query& query, Calls::Seen seen) {
                                std::vector<mq::View> views) mutable { seen(merged(views, max)); });
 }
 
-void Catalog::change(std::string_view queue, Edit edit, Known done, std::string holder) {
+void Catalog::change(std::string_view queue, Edit edit, Known done, std::string holder,
+                     Deleting deleting) {
     try_change(std::make_shared<Change>(
-        Change{std::string(queue), std::move(edit), std::move(done), std::move(holder)}));
+        Change{std::string(queue), std::move(edit), std::move(done), std::move(holder), deleting}));
 }
 
 void Catalog::try_change(const std::shared_ptr<Change>& change) {
@@ -227,9 +229,27 @@ void Catalog::try_change(const std::shared_ptr<Change>& change) {
             } else if (holder.empty() || change->holder.empty()) {
                 holder = change->holder;
             }
-            define(change);
+            define_unless_deleting(change, found.settings);
         } else {
             change->end(mq::Fault::kInvalid);
+        }
+    });
+}
+
+void Catalog::define_unless_deleting(const std::shared_ptr<Change>& change,
+                                     const mq::Settings& held) {
+    const mq::Settings& wanted = change->definition.settings;
+    const Ages ages{wanted.retention_s, wanted.transaction_timeout_s};
+    if (change->deleting == Deleting::kConfirmed || !ages.any_is_shorter(held)) {
+        define(change);
+        return;
+    }
+    count_deletion(calls_, change->queue, ages, kCountWithinMs, [this, change](Deletion counted) {
+        change->definition.would_delete = counted;
+        if (counted.any() || counted.unknown) {
+            change->end(counted.any() ? mq::Fault::kInvalid : mq::Fault::kUnavailable);
+        } else {
+            define(change);
         }
     });
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "gateway/queues/client/calls.h"
+#include "gateway/queues/client/deletion.h"
 #include "gateway/queues/client/document.h"
 
 namespace causeway::queues {
@@ -20,7 +21,11 @@ struct Definition {
     mq::Revision revision;
     mq::Settings settings;  // its `document` and `called` are made from `document` below
     Document document;
+    Deletion would_delete{};  // only of a change that was refused for it
 };
+
+// Whether a change may delete messages at once.
+enum class Deleting : std::uint8_t { kRefused, kConfirmed };
 
 struct Description : Definition {
     SetMs now = 0;
@@ -55,9 +60,11 @@ public:
     void list(const mq::Query& query, Calls::Seen seen);
 
     // Effect: reads, edits and stores the definition, and retries after a concurrent change. `done`
-    // comes when the other sets have followed, or after 2 s. Fault kInvalid: `edit` said false.
+    // comes when the other sets have followed, or after 2 s. Fault kInvalid: `edit` said false,
+    // or the change would delete something, as Definition::would_delete says.
     // A new queue gets `holder`, and any other keeps its own.
-    void change(std::string_view queue, Edit edit, Known done, std::string holder = {});
+    void change(std::string_view queue, Edit edit, Known done, std::string holder = {},
+                Deleting deleting = Deleting::kRefused);
     // Effect: deletes the queue. `done` comes when the other sets have followed, or after 2 s.
     void erase(std::string_view queue, absl::AnyInvocable<void(mq::Fault)> done);
 
@@ -80,6 +87,7 @@ private:
     void keep(const std::string& queue, const Definition& definition, std::uint64_t changes);
     void find_without_home(std::string_view queue, Known known);
     void try_change(const std::shared_ptr<Change>& change);
+    void define_unless_deleting(const std::shared_ptr<Change>& change, const mq::Settings& held);
     void define(const std::shared_ptr<Change>& change);
     // Calls `done` when every set has `revision` or a later one; for 0, when none has the queue.
     void await_sets(const std::string& queue, std::uint64_t revision, MonoMs until,

@@ -12,7 +12,7 @@ namespace {
 using queues::Definition;
 
 constexpr std::string_view kFifoSuffix = ".fifo";
-constexpr std::uint32_t kRetentionS = 345'600;
+constexpr std::uint32_t kRetentionOfAwsS = 345'600;
 
 template <typename Number>
 struct Ranged {
@@ -212,7 +212,6 @@ Or<void> create(const Request& request, const Site& site, Definition& queue) {
                       "FifoQueue is true");
     }
     queue.settings.ordered = fifo;
-    queue.settings.retention_s = kRetentionS;
     queue.settings.message_bytes_max = kMessageBytesMax;
     const Or<void> tagged = add_tags(request.tags, queue.document.labels);
     return tagged ? set_attributes(request, site, queue) : tagged;
@@ -258,6 +257,10 @@ Or<void> check_same(const Request& request, const Site& site, const Definition& 
     if (auto done = set_attributes(request, site, wanted); !done) {
         return done;
     }
+    // Programs name the default of AWS at each start, and expect the queue that has the default.
+    if (queue.settings.retention_s == 0 && wanted.settings.retention_s == kRetentionOfAwsS) {
+        wanted.settings.retention_s = 0;
+    }
     const queues::Texts there = settable(request.queue, site, queue);
     for (const auto& [name, value] : settable(request.queue, site, wanted)) {
         if (there.at(name) != value) {
@@ -266,6 +269,15 @@ Or<void> check_same(const Request& request, const Site& site, const Definition& 
         }
     }
     return {};
+}
+
+Or<void> check_deletion(const Request& request, const queues::Deletion& deletion) {
+    if (!deletion.any()) {
+        return {};
+    }
+    return refuse(kInvalidAttributeValue, "this MessageRetentionPeriod would delete ",
+                  deletion.text(request.queue), " at once, which SQS has no way to confirm: use ",
+                  "`causeway queue update ", request.queue, " --retention DURATION`");
 }
 
 std::string dead_letter_of(const Request& request) {

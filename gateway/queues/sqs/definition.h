@@ -24,6 +24,8 @@ namespace causeway::sqs {
 // For a CreateQueue whose queue exists already. Errors: an attribute of the request differs.
 [[nodiscard]] Or<void> check_same(const Request& request, const Site& site,
                                   const queues::Definition& queue);
+// Errors: the request was not performed, because it would have deleted this at once.
+[[nodiscard]] Or<void> check_deletion(const Request& request, const queues::Deletion& deletion);
 
 // The queue that the request's RedrivePolicy names; empty: none.
 [[nodiscard]] std::string dead_letter_of(const Request& request);

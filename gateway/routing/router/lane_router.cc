@@ -126,6 +126,15 @@ void LaneRouter::try_canary(Set rules, std::uint32_t share) {
     changed_.store(true, std::memory_order_release);
 }
 
+void LaneRouter::confirm_streams(Set rules, std::set<std::string> waiting) {
+    const std::lock_guard lock(mutex_);
+    if (rules != wanted_.confirmed || waiting != wanted_.waiting) {
+        wanted_.confirmed = std::move(rules);
+        wanted_.waiting = std::move(waiting);
+        changed_.store(true, std::memory_order_release);
+    }
+}
+
 std::uint64_t LaneRouter::version() const {
     const std::lock_guard lock(mutex_);
     return wanted_.active ? wanted_.active->version() : 0;
@@ -149,14 +158,6 @@ CanaryCounts LaneRouter::canary_counts() const {
 }
 
 // Without the lock, since only this thread writes the counters. The sets' times may be far apart.
-void LaneRouter::tell_failures(InUse& rules, const rules::MessageView& message) {
-    const auto now = static_cast<MonoMs>(std::chrono::steady_clock::now().time_since_epoch() /
-                                         std::chrono::milliseconds(1));
-    for (FailedRule& one : rules.sampler.pick(evaluation_.failures, rules.counters, message, now)) {
-        tell_(std::move(one));
-    }
-}
-
 void LaneRouter::adopt() const {
     if (!changed_.load(std::memory_order_acquire)) {
         return;
@@ -203,6 +204,7 @@ bool LaneRouter::has_streams() const {
 // A canary adds streams, but changes none of the active set.
 std::vector<std::string> LaneRouter::declarations() const {
     adopt();
+    const std::lock_guard lock(mutex_);
     std::vector<std::string> commands;
     for (const InUse* one : {&using_, &trial_.canary}) {
         if (!one->set) {
@@ -210,8 +212,11 @@ std::vector<std::string> LaneRouter::declarations() const {
         }
         for (const rules::StreamConfig& stream : one->set->streams()) {
             if (one == &using_ || using_.set->find_stream(stream.name) == nullptr) {
-                streaming::encode({}, streaming::Declare{stream.name, stream.settings},
-                                  commands.emplace_back());
+                const bool waits = one == &using_ && (using_.set != wanted_.confirmed ||
+                                                      wanted_.waiting.contains(stream.name));
+                streaming::encode(
+                    {}, streaming::Declare{stream.name, stream.settings, stream.left_out, waits},
+                    commands.emplace_back());
             }
         }
     }
@@ -484,7 +489,12 @@ std::uint64_t LaneRouter::run(InUse& rules, const rules::MessageView& message,
     append_parked(*rules.set, evaluation_, steps_.mark(), outputs);
     steps_.end();
     if (!evaluation_.failures.empty() && tell_) {
-        tell_failures(rules, message);
+        const auto now = static_cast<MonoMs>(std::chrono::steady_clock::now().time_since_epoch() /
+                                             std::chrono::milliseconds(1));
+        for (FailedRule& one :
+             rules.sampler.pick(evaluation_.failures, rules.counters, message, now)) {
+            tell_(std::move(one));
+        }
     }
     return rules.set->version();
 }

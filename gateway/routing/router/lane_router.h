@@ -10,6 +10,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -51,6 +52,9 @@ public:
     // Effect: `rules` evaluates the messages of that share of the clients, chosen by a hash of
     // their ids. Null: the canary ends. Precondition otherwise: a set is active.
     void try_canary(Set rules, std::uint32_t share);
+    // Effect: the streams that this set declares count as confirmed, except those in `waiting`.
+    // Those of any other active set do not (streaming::Declare::unconfirmed).
+    void confirm_streams(Set rules, std::set<std::string> waiting);
     [[nodiscard]] std::uint64_t version() const;
     [[nodiscard]] std::vector<rules::RuleStatistics> statistics() const;
     [[nodiscard]] CanaryCounts canary_counts() const;
@@ -102,7 +106,6 @@ private:
                       const rules::RunAgain* again = nullptr);
     void count(InUse& rules, const rules::MessageView& message, const keyed::Recall* recall,
                const rules::EvalContext& context);
-    void tell_failures(InUse& rules, const rules::MessageView& message);
     void append(const rules::Output& output, SetMs now, std::string& outputs);
     // Effect: appends what the output owes to its sink to body_.
     void append_request(const rules::Output& output, SetMs now);
@@ -134,6 +137,8 @@ private:
         Set canary;
         std::uint32_t share = 0;
         bool activated = false;  // since adopt()
+        Set confirmed;
+        std::set<std::string> waiting;
     } wanted_{};
     // Only the lane's loop writes these, when changed_ says so, and reads them without the lock.
     mutable InUse using_;

@@ -70,6 +70,13 @@ void RulesRouter::try_canary(const Set& rules, std::uint32_t share) {
     }
 }
 
+void RulesRouter::confirm_streams(const Set& rules, const std::set<std::string>& waiting) {
+    const std::lock_guard lock(mutex_);
+    for (LaneRouter& lane : lanes_) {
+        lane.confirm_streams(rules, waiting);
+    }
+}
+
 RulesRouter::Set RulesRouter::active() const {
     const std::lock_guard lock(mutex_);
     return active_;

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <mutex>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -32,6 +33,7 @@ public:
     // The functions below do for all lanes what their namesakes in LaneRouter do for one.
     void activate(const Set& rules);
     void try_canary(const Set& rules, std::uint32_t share);
+    void confirm_streams(const Set& rules, const std::set<std::string>& waiting);
     [[nodiscard]] Set active() const;
     [[nodiscard]] std::vector<rules::RuleStatistics> statistics() const;
     [[nodiscard]] CanaryCounts canary_counts() const;

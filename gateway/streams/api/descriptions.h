@@ -22,27 +22,38 @@ Answer:
   `end` is the offset after its last record. `next` is the offset of the next record, which differs
   only after a restore.
 - `groups`: The consumer groups that read it, each with `name`, `state`, `members` and `lag`.
+  `unread` also counts the partitions in which the group has no offset.
+- `reaches_back_to_ms`: The time from which no partition has lost a record to retention or
+  truncation. It is `null` while the stream is empty.
+- `gives_way`: Whether records that every group has read are deleted when room is needed.
 - `declared`: Whether an active rule file declares the stream.
 - `charged_to`: The owner in whose usage the stream counts, if it has one.
 - `missing_sets`: The sets that did not answer. What they hold is left out.
 
 # PUT /v1/streams/{stream}
-Creates a stream (201) or replaces its settings (200). A setting that the body does not name gets
-its default, except for `partitions`, `partition_by` and the settings that the caller could not set.
-You can send back what a GET gave you. A shorter retention takes effect at once. An app needs the
+Creates a stream (201) or changes it (200). A setting that the body does not name keeps its value,
+and has its default in a new stream. You can send back what a GET gave you. An app needs the
 right to write the stream, and also to read it if it exists.
 
     PUT /v1/streams/plant {"partitions": 8, "captures": ["plant/#"]}
 
+Request:
+- `?confirm`: Makes the change even if it deletes records at once.
+
 Statuses:
-- 409: The stream has another revision, or an active rule file declares it.
+- 409: The stream has another revision, an active rule file declares it, or the change would delete
+  records at once (`would_delete`).
 
 # PATCH /v1/streams/{stream}
 Changes only the settings that the body names. An app needs the rights to read and to write the
 stream.
 
+Request:
+- `?confirm`: Makes the change even if it deletes records at once.
+
 Statuses:
-- 409: The stream has another revision, or an active rule file declares it.
+- 409: The stream has another revision, an active rule file declares it, or the change would delete
+  records at once (`would_delete`).
 
 # DELETE /v1/streams/{stream}
 Deletes a stream with its records. A rule that names it creates it again, with the default settings.

@@ -7,6 +7,7 @@
 #include "gateway/http/json_body.h"
 #include "gateway/http/setting_json.h"
 #include "gateway/streams/api/stream_request.h"
+#include "gateway/streams/client/deletion.h"
 #include "gateway/streams/client/lag.h"
 #include "rules/engine/stream_settings.h"
 
@@ -20,6 +21,9 @@ std::optional<Setting> first_above(std::uint32_t level, streaming::Settings sett
     streaming::Settings usual;
     if (settings.partition_by == streaming::PartitionBy::kPrefix) {
         usual.partition_by = settings.partition_by;  // It is what lower levels do.
+    }
+    if (settings.retention_kind != streaming::RetentionKind::kDefault) {
+        usual.retention_kind = settings.retention_kind;  // Lower levels keep to any retention.
     }
     const Json defaults = json_of_table(table_of(usual));
     for (const Setting& setting : table_of(settings)) {
@@ -46,14 +50,20 @@ bool is_declared(const StreamRequest& request) {
     return active && active->find_stream(request.name) != nullptr;
 }
 
-bool refuse_declared(StreamRequest& request) {
-    const bool declared = is_declared(request);
-    if (declared) {
-        request.refuse({409, "declared",
-                        sentence({"an active rule file declares ", request.name,
-                                  ": change it or take it out there"})});
-    }
-    return declared;
+Error declared_error(const StreamRequest& request) {
+    return {409, "declared",
+            sentence({"an active rule file declares ", request.name,
+                      ": change it or take it out there"})};
+}
+
+// The one change that a declared stream takes is to what its declaration waits to make of it.
+bool contradicts_declaration(const StreamRequest& request, const streaming::Settings& before,
+                             const streaming::Settings& after) {
+    const auto active = request.api.active_rules();
+    const rules::StreamConfig* declared = active ? active->find_stream(request.name) : nullptr;
+    return declared != nullptr &&
+           (after == before ||
+            after != declared_over(before, declared->settings, declared->left_out));
 }
 
 Json definition_json(const StreamRequest& request, const streaming::Definition& stream) {
@@ -71,6 +81,9 @@ Json description_json(const StreamRequest& request, const Survey& survey,
     const streaming::Definition& stream = *request.stream;
     Json json = definition_json(request, stream);
     json["counts"] = json_of(partitions::counts_by_stream(survey)[stream.id]);
+    const SetMs reach = partitions::reach_of(survey);
+    json["reaches_back_to_ms"] = reach == 0 ? Json() : Json(reach);
+    json["gives_way"] = gives_way(stream.settings);
     if (!stream.settings.holder.empty()) {
         json["charged_to"] = stream.settings.holder;
     }
@@ -94,7 +107,8 @@ Json description_json(const StreamRequest& request, const Survey& survey,
             json["groups"].push_back({{"name", group.name},
                                       {"state", name_of(group.phase)},
                                       {"members", group.member_count},
-                                      {"lag", lags.begin()->second}});
+                                      {"lag", lags.begin()->second},
+                                      {"unread", partitions::unread_by(group, survey)}});
         }
     }
     return json;
@@ -109,17 +123,18 @@ void describe_stream(const StreamRequestPtr& request) {
     });
 }
 
-// One PUT or PATCH.
+// One PUT or PATCH. Both keep the settings that they leave out, and only a PUT creates.
 struct StreamChange : std::enable_shared_from_this<StreamChange> {
     StreamRequestPtr request;
     std::string wanted;  // the settings in the body
     std::optional<std::uint64_t> expected;
     std::optional<streaming::Settings> held;  // none: the stream is new
     std::optional<Error> refusal;
+    bool confirmed = false;
 
-    [[nodiscard]] bool replaces() const { return request->route.method == "PUT"; }
     bool edit(streaming::Settings& settings);
     void begin(Fault fault, const StreamPtr& found);
+    void change_unless_deleting(const streaming::Definition& stream);
     void change();
     void answer(Fault fault, const StreamPtr& stored) const;
 };
@@ -130,14 +145,13 @@ bool StreamChange::edit(streaming::Settings& settings) {
         return std::tie(one.captures, one.publish_topic, one.publish_qos);
     };
     const streaming::Settings before = settings;
-    if (replaces()) {
-        settings = {.partitions = before.partitions, .foreign = before.foreign};
-        if (!may_link) {
-            links_of(settings) = links_of(before);
-        }
-    }
-    if (std::string problem = rules::read_stream_settings(wanted, settings); !problem.empty()) {
+    if (held && !access::may_manage_stream(request->who, request->name)) {
+        refusal = request->lacks("manage the stream", request->name);
+    } else if (std::string problem = rules::read_stream_settings(wanted, settings);
+               !problem.empty()) {
         refusal = Error::invalid(std::move(problem));
+    } else if (held ? contradicts_declaration(*request, before, settings) : is_declared(*request)) {
+        refusal = declared_error(*request);
     } else if (held && settings.partitions < before.partitions) {
         refusal = Error::invalid(sentence({"partitions cannot be lowered, and ", request->name,
                                            " has ", std::to_string(before.partitions)}));
@@ -152,7 +166,7 @@ bool StreamChange::edit(streaming::Settings& settings) {
 }
 
 void StreamChange::begin(Fault fault, const StreamPtr& found) {
-    const bool creates = fault == Fault::kNotFound && replaces();
+    const bool creates = fault == Fault::kNotFound && request->route.method == "PUT";
     if (!creates && request->refuse_fault(fault)) {
         return;
     }
@@ -160,8 +174,7 @@ void StreamChange::begin(Fault fault, const StreamPtr& found) {
     if (expected && *expected != (creates ? 0 : found->revision)) {
         request->refuse_fault(Fault::kConflict);
     } else if (!creates) {
-        held = found->settings;
-        change();
+        change_unless_deleting(*found);
     } else if (!edit(settings)) {
         answer(Fault::kInvalid, nullptr);
     } else {
@@ -177,13 +190,33 @@ void StreamChange::begin(Fault fault, const StreamPtr& found) {
     }
 }
 
+void StreamChange::change_unless_deleting(const streaming::Definition& stream) {
+    held = stream.settings;
+    streaming::Settings settings = stream.settings;
+    if (!edit(settings)) {
+        answer(Fault::kInvalid, nullptr);
+        return;
+    }
+    if (confirmed) {
+        change();
+        return;
+    }
+    partitions::count_deletion(
+        request->client.calls, stream, settings,
+        [self = shared_from_this()](const partitions::Deletion& counted) {
+            if (counted.any()) {
+                self->request->refuse(Error::would_delete(counted.text(self->request->name)));
+            } else if (!self->request->refuse_fault(counted.fault)) {
+                self->change();
+            }
+        });
+}
+
 void StreamChange::change() {
     request->client.catalog.change(
         request->name,
         [this](streaming::Settings& settings) {
-            if (!access::may_manage_stream(request->who, request->name)) {
-                refusal = request->lacks("manage the stream", request->name);
-            } else if (expected && held != settings) {  // somebody came between
+            if (expected && held != settings) {  // somebody came between
                 refusal = stream_error(Fault::kConflict, request->name);
             }
             held = settings;
@@ -286,7 +319,8 @@ void define(const StreamRequestPtr& request) {
     const auto change = std::make_shared<StreamChange>();
     const auto in_body = request->body().wide("revision", 0, UINT64_MAX);
     const auto in_query = request->query().wide("revision", 0, UINT64_MAX);
-    if (request->refuse_problem() || refuse_declared(*request)) {
+    change->confirmed = request->query().switched_on("confirm");
+    if (request->refuse_problem()) {
         return;
     }
     const std::string& text = request->http.body;
@@ -295,8 +329,9 @@ void define(const StreamRequestPtr& request) {
         request->refuse(Error::invalid("the body must be a JSON object with settings"));
         return;
     }
-    for (const char* described : {"name", "id", "revision", "created_at_ms", "declared",
-                                  "charged_to", "counts", "offsets", "groups", "missing_sets"}) {
+    for (const char* described :
+         {"name", "id", "revision", "created_at_ms", "declared", "charged_to", "counts", "offsets",
+          "groups", "missing_sets", "reaches_back_to_ms", "gives_way"}) {
         settings.erase(described);
     }
     change->request = request;
@@ -307,7 +342,8 @@ void define(const StreamRequestPtr& request) {
 }
 
 void erase(const StreamRequestPtr& request) {
-    if (refuse_declared(*request)) {
+    if (is_declared(*request)) {
+        request->refuse(declared_error(*request));
         return;
     }
     if (access::may_link_streams(request->who)) {

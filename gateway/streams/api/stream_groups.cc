@@ -76,7 +76,7 @@ Json group_json(const access::Principal& who, const Description& group,
                                        {"committed_at_ms", position.committed_at},
                                        {"start", status->start},
                                        {"end", status->end},
-                                       {"lag", partitions::lag_of(*status, position.offset)}});
+                                       {"lag", streaming::lag_of(*status, position.offset)}});
         }
     }
     return json;

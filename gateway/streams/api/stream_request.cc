@@ -29,7 +29,8 @@ Error stream_error(streaming::Fault fault, std::string_view stream) {
                 507, "full",
                 sentence({"quota exceeded: either the streams of a set are at "
                           "limits.streams_bytes_max, or this one's owner is at its share or quota; "
-                          "shorten their retention, truncate one, or raise the limit or the quota",
+                          "shorten their retention, truncate one, delete groups that no longer "
+                          "read, or raise the limit or the quota",
                           kSeeUsage})};
         case F::kTooLarge:
             return {413, "too_large",

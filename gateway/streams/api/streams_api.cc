@@ -95,6 +95,7 @@ void add_stream_routes(StreamsApi& api, Routes& routes) {
     // clang-format off
     streaming::Settings defaults;
     routes.define("Stream", table_of(defaults), "name id revision:int created_at_ms:int declared:bool "
+        "reaches_back_to_ms:int? gives_way:bool "
         "missing_sets:[int] counts:{appended:int retained:int bytes:int ...} "
         "offsets:[{partition:int start:int end:int ...}] groups:[{name lag:int ...}] ...");
     routes.define("Record", "{partition:0..1023 offset:int timestamp_ms:number key:any key_base64 "
@@ -106,10 +107,10 @@ void add_stream_routes(StreamsApi& api, Routes& routes) {
          "{streams!:[{name! partitions!:int counts!:{}}] missing_sets!:[int]}"},
         {"GET /v1/streams/{stream}", kAnyToken, with(kSeeStream, does::describe),
          "Describe a stream", "Stream"},
-        {"PUT /v1/streams/{stream}?revision:int", kStreamUser, with(kCreateStream, does::define),
-         "Create or replace a stream", "Stream", "Stream"},
-        {"PATCH /v1/streams/{stream}?revision:int", kStreamUser, with(kManageStream, does::define),
-         "Change a stream", "Stream", "Stream"},
+        {"PUT /v1/streams/{stream}?revision:int confirm:bool", kStreamUser,
+         with(kCreateStream, does::define), "Create or replace a stream", "Stream", "Stream"},
+        {"PATCH /v1/streams/{stream}?revision:int confirm:bool", kStreamUser,
+         with(kManageStream, does::define), "Change a stream", "Stream", "Stream"},
         {"DELETE /v1/streams/{stream}", kStreamUser, with(kManageStream, does::erase),
          "Delete a stream", "{deleted!}"},
         {"POST /v1/streams/{stream}/truncate", kStreamUser, with(kManageStream, does::truncate),

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <map>
 
-#include "core/streaming/cursor.h"
 #include "gateway/streams/client/catalog.h"
 #include "gateway/streams/client/groups.h"
 
@@ -28,17 +27,32 @@ namespace causeway::partitions {
     return counts;
 }
 
-// The number of records from `offset` on. Those that compaction has removed may still count.
-[[nodiscard]] inline std::uint64_t lag_of(const streaming::PartitionStatus& partition,
-                                          streaming::Offset offset) {
-    const streaming::Offset from = std::clamp(offset, partition.start, partition.end);
-    std::uint64_t left_out = 0;
-    for (const streaming::Leap& leap : partition.leaps) {
-        left_out +=
-            std::clamp(leap.to, from, partition.end) - std::clamp(leap.from, from, partition.end);
+// The time from which the partitions have all their records; 0: they have none.
+[[nodiscard]] inline SetMs reach_of(const Survey& survey) {
+    SetMs oldest = 0;
+    SetMs whole_from = 0;
+    for (const streaming::PartitionStatus& one : survey.partitions) {
+        if (one.oldest_at != 0 && (oldest == 0 || one.oldest_at < oldest)) {
+            oldest = one.oldest_at;
+        }
+        if (one.counts.expired + one.counts.deleted != 0) {
+            whole_from = std::max(whole_from, one.oldest_at == 0 ? one.newest_at : one.oldest_at);
+        }
     }
-    return std::min(streaming::cursor::offsets_between(from + left_out, partition.end),
-                    partition.counts.retained);
+    return oldest == 0 ? 0 : std::max(oldest, whole_from);
+}
+
+// The records that the group has not read, with all of each partition in which it has no offset.
+[[nodiscard]] inline std::uint64_t unread_by(const group::Description& consumers,
+                                             const Survey& survey) {
+    std::uint64_t unread = 0;
+    for (const streaming::PartitionStatus& one : survey.partitions) {
+        const auto at =
+            std::ranges::lower_bound(consumers.positions, one.id, {}, &group::Position::partition);
+        const bool has_offset = at != consumers.positions.end() && at->partition == one.id;
+        unread += lag_of(one, has_offset ? first_unread(*at) : 0);
+    }
+    return unread;
 }
 
 // Only partitions for which the group has committed count.

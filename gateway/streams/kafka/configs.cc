@@ -159,9 +159,17 @@ std::string default_of(const KnownConfig& config) {
     return config.get != nullptr ? config.get({}) : config.kafka_default;
 }
 
+bool is_age(const KnownConfig& config) { return std::string_view(config.name) == "retention.ms"; }
+
+// Whether the config decides which records are deleted.
+bool guards_records(const KnownConfig& config) {
+    return config.set != nullptr && config.set != set_batch_bytes;
+}
+
 // Nothing: it has its default.
 kafka::NullableString chosen_value(const KnownConfig& config, const Settings& settings) {
-    if (config.get != nullptr && config.get(settings) != default_of(config)) {
+    if (config.get != nullptr && (config.get(settings) != default_of(config) ||
+                                  (is_age(config) && has_written_age(settings)))) {
         return config.get(settings);
     }
     for (const streaming::ForeignSetting& foreign : settings.foreign) {
@@ -176,6 +184,10 @@ void choose_value(const KnownConfig& config, const kafka::NullableString& value,
                   Settings& settings) {
     if (config.set != nullptr) {
         config.set(value.value_or(default_of(config)), settings);
+        if (is_age(config)) {
+            using streaming::RetentionKind;
+            settings.retention_kind = value ? RetentionKind::kWritten : RetentionKind::kDefault;
+        }
         return;
     }
     std::erase_if(settings.foreign,
@@ -282,7 +294,9 @@ Refusal change_configs(const std::vector<kafka::ConfigChange>& changes, Settings
 
 Refusal change_configs(const std::vector<kafka::Config>& configs, Settings& settings) {
     for (const KnownConfig& config : kKnownConfigs) {
-        choose_value(config, std::nullopt, settings);
+        if (!guards_records(config)) {
+            choose_value(config, std::nullopt, settings);
+        }
     }
     std::vector<kafka::ConfigChange> changes;
     changes.reserve(configs.size());

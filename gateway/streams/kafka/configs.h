@@ -19,7 +19,8 @@ using ConfigEntries = std::vector<kafka::DescribeConfigsResponse::Entry>;
 // After a refusal, both overloads of change_configs() leave `settings` partly changed.
 [[nodiscard]] Refusal change_configs(const std::vector<kafka::ConfigChange>& changes,
                                      streaming::Settings& settings);
-// Effect: the configs that are not named get their defaults. What has no name in Kafka stays.
+// Effect: the configs that are not named get their defaults, except those that decide which records
+// are deleted. What has no name in Kafka stays.
 [[nodiscard]] Refusal change_configs(const std::vector<kafka::Config>& configs,
                                      streaming::Settings& settings);
 

@@ -87,6 +87,20 @@ TEST(Pacer, ASlowDiskIsNoQueue) {
     EXPECT_EQ(figures_of(storm.pacer).slowdowns, 0U);
 }
 
+TEST(Pacer, TheWindowFollowsDisksThatAreSaidToBeSlow) {
+    Storm storm;
+    storm.run(5'000, 1, 1'400);
+    EXPECT_EQ(storm.due.size(), 16U);
+    storm.pacer.on_slow_disks(700, storm.now);
+    storm.run(1'900, 1, 1'400);
+    EXPECT_EQ(storm.due.size(), 14U * 16);
+    storm.pacer.on_slow_disks(60'000, storm.now);
+    storm.run(1'900, 1, 1'400);
+    EXPECT_EQ(storm.due.size(), 1'024U);
+    storm.run(5'000, 1, 1'400);
+    EXPECT_EQ(storm.due.size(), 16U) << "nobody has said so lately";
+}
+
 TEST(Pacer, TheNextStormBeginsWithASmallWindow) {
     Storm storm;
     storm.run(500, 1, 2);

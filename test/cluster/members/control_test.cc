@@ -490,8 +490,8 @@ TEST(Control, ANodeThatJoinedDoesNotTrustItsClockAlone) {
     world.node(4).stop();
     ASSERT_TRUE(world.until([&] { return world.agreed(); }));
     world.node(4).start();
-    EXPECT_EQ(world.node(4).lane->view().wall_at_boot_ms, 0U);
-    EXPECT_TRUE(world.until([&] { return world.node(4).lane->view().wall_at_boot_ms != 0; }));
+    EXPECT_EQ(world.node(4).lane->view().wall.at_boot_ms, 0U);
+    EXPECT_TRUE(world.until([&] { return world.node(4).lane->view().wall.at_boot_ms != 0; }));
 }
 
 TEST(Control, AWipedDiskIsNotTheOldNode) {

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "cluster/members/problems.h"
+#include "cluster/members/slow_nodes.h"
 #include "core/base/digits.h"
 #include "core/base/random.h"
 
@@ -319,6 +320,52 @@ TEST(Balance, MovesOneLeadershipWhenAllHasBeenCalm) {
     EXPECT_NE(order->step.node, NodeId(1));
     EXPECT_NE(order->step.group, control::kControlGroup);
     EXPECT_EQ(cluster.at(1'030), std::nullopt) << "one at a time";
+}
+
+TEST(Balance, NothingMovesToASlowDiskOrByItsVote) {
+    const auto order_beside = [](const std::set<NodeId>& slow) {
+        Balanced cluster;
+        cluster.at(10);
+        cluster.at(20);
+        return cluster.balance.next(cluster.model, cluster.reports, 5'000, slow);
+    };
+    EXPECT_EQ(order_beside({NodeId(2)}).value_or(Order{}).step.node, NodeId(3));
+    EXPECT_EQ(order_beside({NodeId(3)}).value_or(Order{}).step.node, NodeId(2));
+    EXPECT_EQ(order_beside({NodeId(1), NodeId(2)}), std::nullopt);
+}
+
+TEST(Balance, ALeaderThatLeavesGoesToASlowDiskOnlyIfItMust) {
+    Balanced cluster;
+    cluster.reports[NodeId(1)].leaving = true;
+    for (const Order& order : off_unfit_leaders(cluster.model, cluster.reports, {NodeId(2)})) {
+        EXPECT_EQ(order.step.node, NodeId(3));
+    }
+    EXPECT_THAT(off_unfit_leaders(cluster.model, cluster.reports, {NodeId(2), NodeId(3)}),
+                SizeIs(5));
+}
+
+TEST(SlowNodes, ANodeIsSlowUntilItHasWrittenQuicklyForAWhile) {
+    Cluster cluster(3, 1);
+    SlowNodes nodes(1'000);
+    NodeReport& second = cluster.reports[NodeId(2)];
+    const auto is_slow_after = [&](std::uint64_t writes, std::uint64_t each_ms, MonoMs now) {
+        second.log_writes.count += writes;
+        second.log_writes.us += writes * each_ms * 1'000;
+        return nodes.next(cluster.reports, now) == std::set{NodeId(2)};
+    };
+    EXPECT_FALSE(is_slow_after(100, 400, 10)) << "it is not known when these were written";
+    EXPECT_FALSE(is_slow_after(5, 99, 500));
+    EXPECT_TRUE(is_slow_after(1, 400, 1'000));
+    EXPECT_TRUE(is_slow_after(50, 1, 2'000));
+    EXPECT_FALSE(is_slow_after(0, 0, 2'001));
+    EXPECT_TRUE(is_slow_after(1, 400, 3'000));
+    EXPECT_TRUE(is_slow_after(0, 0, 13'000)) << "it has not shown that it has recovered";
+    EXPECT_FALSE(is_slow_after(0, 0, 13'001));
+    ++second.boot;
+    second.log_writes = {};
+    EXPECT_FALSE(is_slow_after(3, 1, 14'000));
+    second.log_stalls = true;
+    EXPECT_TRUE(is_slow_after(0, 0, 15'000));
 }
 
 TEST(Balance, ADifferenceOfOneIsNoReason) {

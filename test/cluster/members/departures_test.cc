@@ -31,6 +31,7 @@ struct LeftNode final : DeparturePorts {
         CoreOptions options;
         options.self = NodeId(1);
         options.sets = {kMoved};
+        options.slots = SlotMap::even(kMoved, 1);
         test::TestNode& ports = world.node(1);
         lane.emplace(options, 0, NodeView{.clock = ports, .router = rules, .ports = ports}, ports);
         departures.emplace(*lane, *this);
@@ -61,6 +62,7 @@ struct LeftNode final : DeparturePorts {
             meanwhile();
             Reports reports;
             reports[NodeId(2)].groups = {leader};
+            reports[NodeId(1)].room_bytes = room_bytes;
             departures->on_reports(reports);
         }
     }
@@ -82,6 +84,17 @@ struct LeftNode final : DeparturePorts {
         group.step(
             {NodeId(3), NodeId(1), Term(6), raft::VoteRequest{Index(last), Term(4), false, true}});
         return group.replica().status().vote == NodeId(3);
+    }
+    // Node 1 votes, and the first chunk of a snapshot of 1,000 bytes arrives.
+    void be_sent_a_snapshot() {
+        model.groups[kMoved].voters = leader.voters = {NodeId(1), NodeId(2), NodeId(3)};
+        leader.bytes = 1'000;
+        leader.members = {{NodeId(1), Index(40), false, true, true},
+                          {NodeId(2), Index(90), true, false, true},
+                          {NodeId(3), Index(90), true, false, true}};
+        wire::SnapshotChunk chunk{kMoved, {Index(80), Term(5), {}}, 1, 0, false, {}};
+        chunk.meta.configuration.voters = {NodeId(1), NodeId(2), NodeId(3)};
+        lane->find_set(kMoved)->snapshots().take(NodeId(2), chunk);
     }
     bool holds() { return lane->find_set(kMoved) != nullptr; }
 
@@ -115,6 +128,7 @@ struct LeftNode final : DeparturePorts {
     std::map<GroupId, wal::GroupSummary> log;
     bool has_state = true;
     bool disk_full = false;
+    std::uint64_t room_bytes = 1'200;
     std::deque<std::function<void()>> disk;
     control::Model model;
     GroupReport leader;
@@ -217,6 +231,58 @@ TEST(Departures, NothingIsErasedWhileThereIsADoubt) {
         called.lane->find_set(kMoved)->step({NodeId(2), NodeId(1), Term(5), raft::Heartbeat{}});
     });
     EXPECT_TRUE(called.holds());
+}
+
+TEST(Departures, AVoterMakesRoomForASnapshotAndKeepsItsVoteThroughACrashAtAnyStep) {
+    for (int steps = 1; steps <= 4; ++steps) {
+        SCOPED_TRACE(steps);
+        LeftNode node;
+        node.be_sent_a_snapshot();
+        node.look();
+        node.finish(steps);
+        node.boot();
+        node.look();
+        node.finish();
+        EXPECT_FALSE(node.holds() || node.has_state || node.log.contains(kMoved));
+        node.come_back();
+        EXPECT_EQ(
+            node.departures->welcome(kMoved)->configurations.at(0).configuration.voters.size(), 3U);
+        EXPECT_FALSE(node.votes_for(39));
+        EXPECT_TRUE(node.votes_for(40));
+    }
+}
+
+TEST(Departures, AVoterKeepsItsTableWhileThereIsADoubt) {
+    const std::vector<std::function<void(LeftNode&)>> doubts{
+        [](LeftNode& node) { node.room_bytes = 1'250; },
+        [](LeftNode& node) { node.leader.leads = false; },
+        [](LeftNode& node) { node.leader.settled = false; },
+        [](LeftNode& node) { node.leader.term = Term(6); },
+        [](LeftNode& node) { node.leader.members[0].refilled = false; },
+        [](LeftNode& node) { node.leader.members[2].heard = false; },
+        [](LeftNode& node) { node.leader.members[2].caught_up = false; },
+        [](LeftNode& node) { node.leader.members[2].match = Index(40); },
+        [](LeftNode& node) { node.leader.voters.pop_back(); }};
+    for (const auto& doubt : doubts) {
+        LeftNode node;
+        node.be_sent_a_snapshot();
+        doubt(node);
+        node.look();
+        EXPECT_TRUE(node.holds()) << &doubt - doubts.data();
+    }
+}
+
+TEST(Departures, ASnapshotThatDidFitCostsTheTableOnlyWhenItsChunksWait) {
+    LeftNode node;
+    node.room_bytes = 2'000;
+    node.be_sent_a_snapshot();
+    node.look();
+    node.room_bytes = 1'100;
+    node.look();
+    EXPECT_TRUE(node.holds());
+    node.lane->view().snapshot_room.takes_chunks = false;
+    node.look();
+    EXPECT_FALSE(node.holds());
 }
 
 TEST(Departures, AReplicaComesBackOnlyWhenItsOldStateIsGone) {

@@ -216,6 +216,8 @@ TEST_F(CoreTest, AResultFromBeforeAHandOverThatFailedIsNobodysAnswer) {
     const Term term = group.replica().term();
     log_hangs_ = true;
     ask(wire::OpenStream{kSet, 0, 1});
+    run(10);
+    ASSERT_TRUE(lane->find_set(kSet)->replica().hand_over());
     const auto run_until = [&](bool serving) {
         for (int i = 0; i < 1'000 && group.serving() != serving; ++i) {
             run(10);
@@ -246,7 +248,7 @@ TEST_F(CoreTest, LongWorkWaitsForCrowdedLinksButNotForLong) {
         replica::Applied applied;
         applied.group = kSet;
         applied.index = group.replica().applied();
-        applied.has_work = true;
+        applied.work.any = true;
         lane->on_applied(applied);
     };
     const Index before = steps();
@@ -280,8 +282,8 @@ TEST_F(CoreTest, WorkThatSendsGatewaysNothingWaitsForNoLink) {
         replica::Applied applied;
         applied.group = kSet;
         applied.index = group.replica().applied();
-        applied.has_work = true;
-        applied.has_quiet_work = true;
+        applied.work.any = true;
+        applied.work.quiet = true;
         lane->on_applied(applied);
     };
     crowded_ = true;

@@ -54,7 +54,9 @@ protected:
         replica.raft.id = options_.self;
         lane->add_set(replica, log_.start(Index{}), log_, *machine);
         if (time != 0) {
-            lane->find_set(kSet)->replica().observe_time(time, now_);
+            replica::Applied applied;
+            applied.time = time;
+            lane->find_set(kSet)->on_applied(applied);
         }
         state_.emplace(kSet, std::move(machine), *this, replica::RingLimits{});
     }
@@ -154,7 +156,7 @@ protected:
     }
     // What the set's time would begin with, against a clock that is right; nullopt: not known.
     std::optional<std::int64_t> time() {
-        const std::uint64_t at_boot = lane->view().wall_at_boot_ms;
+        const std::uint64_t at_boot = lane->view().wall.at_boot_ms;
         if (at_boot == 0) {
             return std::nullopt;
         }

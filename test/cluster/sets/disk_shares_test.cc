@@ -1,8 +1,9 @@
-// The shares of the disk fit it together, however the sets use them.
+// All backlogs fit the disk together, however the sets use it, and each can use what is free.
 #include "cluster/sets/disk_shares.h"
 
 #include <gtest/gtest.h>
 
+#include "cluster/sets/disk_forecast.h"
 #include "core/message/level.h"
 #include "test/cluster/sets/core_world.h"
 
@@ -15,7 +16,7 @@ StateLimits by_default(std::uint32_t level = kLevel) {
     StateLimits limits;
     limits.level = level;
     limits.inbox.bytes_max = limits.all_inboxes_bytes_max = limits.outbox.bytes_max = kByDisk;
-    limits.streams_bytes_max = limits.cover_bytes_max = kByDisk;
+    limits.streams_bytes_max = limits.cover_bytes_max = limits.parked_bytes_max = kByDisk;
     limits.peer.bytes_max = limits.peer.messages_max = kByDisk;
     return limits;
 }
@@ -45,6 +46,7 @@ struct Disk {
         const StateLimits& limits = log(set);
         add(used(set).inboxes, limits.all_inboxes_bytes_max);
         add(used(set).streams, limits.streams_bytes_max);
+        add(used(set).queues, limits.queues_bytes_max);
         add(used(set).ways, limits.peer.bytes_max);
         for (const int n : {1, 2, 3}) {
             used(set).outboxes += add(each[{set, n}].outboxes, limits.outbox.bytes_max);
@@ -77,19 +79,99 @@ TEST(DiskShares, AllFitTogetherWhetherTheSetsFillAtOnceOrInTurn) {
     }
 }
 
-TEST(DiskShares, OneOfManySetsUsesWhatTheOthersLeaveAndStarvesNone) {
-    Disk disk(256 * kGiB, 16);
-    EXPECT_GE(disk.log(1).all_inboxes_bytes_max, 24 * kGiB);
-    EXPECT_GE(disk.log(1).peer.bytes_max, 12 * kGiB);
-    disk.used(1).inboxes = disk.used(1).ways = 40 * kGiB;
-    EXPECT_EQ(disk.log(2).all_inboxes_bytes_max, 512 * kMiB);
-    EXPECT_EQ(disk.log(2).peer.bytes_max, 256 * kMiB);
+TEST(DiskShares, EachKindAloneGetsMostOfTheRoom) {
+    for (const std::uint64_t bytes : {2 * kGiB, 20 * kGiB, 4'000 * kGiB}) {
+        Disk disk(bytes, 16);
+        const StateLimits& limits = disk.log(1);
+        for (const std::uint64_t limit :
+             {limits.all_inboxes_bytes_max, limits.outbox.bytes_max, limits.streams_bytes_max,
+              limits.queues_bytes_max, limits.cover_bytes_max, limits.parked_bytes_max,
+              limits.peer.bytes_max}) {
+            EXPECT_GE(limit, (bytes - disk.plan.kept_bytes) / 100 * 74) << bytes;
+        }
+    }
+}
+
+TEST(DiskShares, AFullKindLeavesAReserveAndYieldsAsTheOthersGrow) {
+    Disk disk(64 * kGiB, 1);
+    const std::uint64_t pool = disk.used(1).queues = disk.log(1).queues_bytes_max;
+    EXPECT_GE(disk.log(1).streams_bytes_max, pool / 10);
+    disk.used(1).streams = disk.log(1).streams_bytes_max;
+    EXPECT_LT(disk.log(1).queues_bytes_max, pool - pool / 12);
+    EXPECT_GE(disk.log(1).all_inboxes_bytes_max, pool / 70);
 }
 
 TEST(DiskShares, AFullOutboxLeavesRoomForTheOtherSinks) {
     Disk disk(256 * kGiB, 1);
     disk.used(1).outboxes = disk.log(1).outbox.bytes_max;
-    EXPECT_GE(disk.log(1).outbox.bytes_max, 29 * kGiB);
+    EXPECT_GE(disk.log(1).outbox.bytes_max, 6 * kGiB);
+}
+
+TEST(DiskShares, NoInboxDropsForAnotherKind) {
+    Disk disk(64 * kGiB, 1);
+    disk.log(1);
+    disk.used(1).inboxes = 20 * kGiB;
+    disk.used(1).outboxes = 34 * kGiB;
+    EXPECT_GT(disk.log(1).all_inboxes_bytes_max, 20 * kGiB);
+    EXPECT_FALSE(disk.log(1).inboxes_yield);
+    disk.used(1).inboxes = disk.used(1).outboxes + 1;
+    EXPECT_TRUE(disk.log(1).inboxes_yield);
+}
+
+TEST(DiskShares, TheSetWithTheLargestInboxesMakesWayForAnother) {
+    Disk disk(64 * kGiB, 2);
+    const std::uint64_t pool = disk.used(1).inboxes = disk.log(1).all_inboxes_bytes_max;
+    for (int tick = 0; tick < 100 && disk.used(2).inboxes < pool / 3; ++tick) {
+        disk.used(2).inboxes = disk.log(2).all_inboxes_bytes_max;
+        EXPECT_FALSE(disk.log(2).inboxes_yield);
+        EXPECT_TRUE(disk.log(1).inboxes_yield);
+        disk.used(1).inboxes = std::min(disk.used(1).inboxes, disk.logged[1].all_inboxes_bytes_max);
+    }
+    EXPECT_GE(disk.used(2).inboxes, pool / 3);
+}
+
+TEST(DiskShares, SpareRecordsTakeNothingFromOthersAndGiveWay) {
+    Disk disk(64 * kGiB, 2);
+    const std::uint64_t pool = disk.log(1).streams_bytes_max;
+    disk.used(1) = {.streams = pool, .spare = pool};
+    EXPECT_EQ(disk.log(1).streams_bytes_max, pool);
+    EXPECT_EQ(disk.log(2).queues_bytes_max, pool);
+    disk.used(2).queues = pool / 4 * 3;
+    EXPECT_NEAR(disk.log(1).streams_bytes_max, pool / 4, pool / 50);
+}
+
+TEST(DiskShares, ADiskThatOthersHaveFilledHoldsBackOnlyWhatCanRefuse) {
+    Disk disk(64 * kGiB, 1);
+    disk.plan.scarce_bytes = kGiB;
+    const StateLimits& limits = disk.log(1);
+    EXPECT_EQ(limits.queues_bytes_max, kGiB);
+    EXPECT_EQ(limits.streams_bytes_max, kGiB);
+    EXPECT_GT(limits.all_inboxes_bytes_max, 40 * kGiB);
+}
+
+TEST(DiskShares, OrdinaryTrafficChangesNoLimit) {
+    Disk disk(2 * kGiB, 3);
+    const StateLimits idle = disk.log(1);
+    disk.used(1) = {.inboxes = 9'000, .outboxes = 500, .streams = 900, .ways = 70, .spare = 800};
+    disk.used(2).queues = kMiB;
+    EXPECT_EQ(disk.log(1), idle);
+}
+
+TEST(DiskForecast, TheRoomLastsByTheGrowthOfTheLastTwoMinutes) {
+    DiskForecast forecast;
+    MonoMs now = 0;
+    state::DiskBytes held{.queues = 100 * kMiB};
+    const auto pass = [&](int seconds, std::uint64_t bytes_a_second, std::uint64_t free_bytes) {
+        for (int i = 0; i < seconds; ++i) {
+            held.queues += bytes_a_second;
+            forecast.look(held, 1'000 * kMiB, free_bytes, now += 1'000);
+        }
+        return forecast.room().lasts_ms;
+    };
+    EXPECT_EQ(pass(600, 0, kGiB), std::nullopt);
+    EXPECT_NEAR(pass(200, kMiB, kGiB).value_or(0), 700'000, 1);
+    EXPECT_NEAR(pass(1, kMiB, 10 * kMiB).value_or(0), 10'000, 1);
+    EXPECT_EQ(pass(130, 0, kGiB), std::nullopt);
 }
 
 TEST(DiskShares, BelowTheLevelTheLimitsAreThoseOfTheOlderProgram) {
@@ -105,30 +187,17 @@ TEST(DiskShares, BelowTheLevelTheLimitsAreThoseOfTheOlderProgram) {
     EXPECT_EQ(limits.peer.messages_max, 100'000U);
 }
 
-TEST(DiskShares, AnUpgradeLeavesRoomAboveWhatIsOverItsShareUntilThatDrains) {
-    Disk disk(64 * kGiB, 4);
-    disk.plan.founding_sets = 1;
-    disk.log(1, by_default(kLevelOfBackpressure - 1));
-    disk.used(2).inboxes = 15 * kGiB;
-    disk.used(1) = {.inboxes = 8 * kGiB, .streams = 24 * kGiB};
-    EXPECT_EQ(disk.log(1).all_inboxes_bytes_max, 9 * kGiB);
-    EXPECT_EQ(disk.log(1).streams_bytes_max, 27 * kGiB);
-    disk.used(1).inboxes = 9 * kGiB;
-    EXPECT_EQ(disk.log(1).all_inboxes_bytes_max, 9 * kGiB);
-    disk.used(1).inboxes = 0;
-    EXPECT_LT(disk.log(1).all_inboxes_bytes_max, kGiB);
-}
-
 TEST(DiskShares, TheCopyThatASplitMakesTakesNothingFromTheParent) {
     Disk disk(256 * kGiB, 1);
+    const std::uint64_t alone = disk.log(1).all_inboxes_bytes_max;
     disk.used(1).inboxes = 20 * kGiB;
     disk.sets[GroupId(2)] = {.used = disk.used(1), .copied = true};
-    EXPECT_EQ(disk.log(1).all_inboxes_bytes_max, 28 * kGiB);
+    EXPECT_EQ(disk.log(1).all_inboxes_bytes_max, alone);
 }
 
 TEST(DiskShares, WhatIsConfiguredStays) {
     Disk disk(kGiB, 4);
-    const StateLimits given{.level = kLevel};
+    const StateLimits given{.level = kLevel, .queues_bytes_max = kMiB};
     EXPECT_EQ(disk.log(1, given), given);
 }
 
@@ -141,7 +210,7 @@ TEST_F(LoggedShares, TheLeaderLogsThemFromTheLevelOnAndWhenTheyChange) {
     EXPECT_EQ(state_->machine().limits().peer.bytes_max, 256 * kMiB);
     lane->view().level = kLevel;
     run(100);
-    EXPECT_EQ(state_->machine().limits().peer.bytes_max, 4 * kGiB);
+    EXPECT_EQ(state_->machine().limits().peer.bytes_max, 50 * kGiB);
     applied_.clear();
     for (std::uint64_t more = 0; more < 10; ++more) {
         lane->find_set(kSet)->on_disk().allowed.ways = kGiB + more * kMiB;

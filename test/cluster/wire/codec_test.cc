@@ -131,6 +131,7 @@ TEST(Codec, WhatALaterVersionAddedIsIgnored) {
             opened->spread = {"a/b"};
         } else if (auto* news = std::get_if<StreamNews>(&frame)) {
             news->outputs.spread = "a/b";
+            news->outputs.slow_readers = "readers";
         }
         const Encoded whole = encoded(frame);
         const auto longer = SharedBytes::copy(std::string(whole.body.view()) + "new fields");

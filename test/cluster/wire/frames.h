@@ -75,6 +75,7 @@ inline auto fields(const RecordsChanged& f) { return std::tie(f.set, f.index, f.
 inline auto fields(const FetchEntries& f) {
     return std::tie(f.parent, f.child, f.after, f.followed);
 }
+inline auto fields(const SlowEntries& f) { return std::tie(f.set, f.delay_ms); }
 inline auto fields(const ParentEntries& f) {
     std::vector<std::string_view> entries(f.entries.size());
     std::ranges::transform(f.entries, entries.begin(), &SharedBytes::view);
@@ -187,6 +188,8 @@ public:
                                      id<Index>(),
                                      static_cast<ParentEntries::Source>(random_.below(4)),
                                      {bytes(), bytes()}};
+            case 20:
+                return SlowEntries{id<GroupId>(), number()};
             default:
                 return Reply{number(), coin(), text()};
         }

@@ -7,7 +7,7 @@ target_link_libraries(test_core_raft_network PUBLIC core_raft)
 causeway_test(core_raft_property_test OPTIMIZED SOURCES property_test.cc DEPS test_core_raft_network)
 causeway_test(core_raft_script_test SOURCES script_test.cc DEPS test_core_raft_network)
 causeway_test(core_raft_test
-  SOURCES configuration_test.cc log_test.cc progress_test.cc raft_test.cc DEPS test_core_raft_network)
+  SOURCES configuration_test.cc log_test.cc progress_test.cc raft_test.cc slow_disks_test.cc DEPS test_core_raft_network)
 
 # The machine once more with the planted bugs of core/base/seeded_bug.h, for the test of the tests.
 get_target_property(raft_sources core_raft causeway_sources)

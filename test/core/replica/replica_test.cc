@@ -55,6 +55,7 @@ protected:
         if (const auto* vote = std::get_if<raft::VoteResponse>(&message.body)) {
             granted_ += vote->granted ? 1 : 0;
         }
+        transfers_ += std::holds_alternative<raft::TimeoutNow>(message.body) ? 1 : 0;
     }
     void send_snapshot(GroupId, raft::Message) override {}
     void install(GroupId, const raft::SnapshotMeta&) override {}
@@ -96,6 +97,7 @@ protected:
     int pre_votes_ = 0;
     int votes_ = 0;
     int granted_ = 0;
+    int transfers_ = 0;
 };
 
 TEST_F(ReplicaTest, AFollowerTellsOfATracedMessageOnlyAfterItsFsync) {
@@ -211,29 +213,35 @@ TEST_F(ReplicaTest, WhileSnapshotChunksComeItDoesNotStand) {
     EXPECT_GT(pre_votes_, 0);
 }
 
-TEST_F(ReplicaTest, ALeaderWhoseLogFinishesNothingSaysSo) {
+TEST_F(ReplicaTest, ALeaderWhoseLogFinishesNothingHandsOver) {
     replica_->drain();
     lead();
-    sync();
-    wait(20);
-    sync();
-    wait(150);
-    EXPECT_FALSE(replica_->log_stalls()) << "nothing is under way";
-    // A leader that heard nobody steps down and stands again: the vote for itself is not durable.
-    const std::uint64_t before = appended_;
-    wait(300);
-    hear({.pre = true, .granted = true}, Term(replica_->term().value() + 1));
-    ASSERT_GT(appended_, before);
-    wait(99);
-    EXPECT_FALSE(replica_->log_stalls());
-    wait(2);
-    EXPECT_TRUE(replica_->log_stalls());
+    const auto confirm = [this](unsigned ticks) {
+        for (; ticks != 0; --ticks) {
+            for (const NodeId from : {NodeId(2), NodeId(3)}) {
+                replica_->step({from, NodeId(1), replica_->term(),
+                                raft::AppendResponse{.index = appended_index_}});
+            }
+            wait(1);
+        }
+    };
+    confirm(99);
+    EXPECT_EQ(transfers_, 0);
+    confirm(3);
+    EXPECT_EQ(transfers_, 1);
+}
+
+TEST_F(ReplicaTest, WhileItsVoteIsNotDurableItDoesNotStandAgain) {
+    replica_->drain();
+    replica_->on_applied(Index(kEntries));
+    wait();
+    hear({.pre = true, .granted = true}, Term(2));
     const int asked = pre_votes_;
     wait(300);
-    EXPECT_EQ(pre_votes_, asked) << "it stands while its log stalls";
+    EXPECT_EQ(pre_votes_, asked);
+    sync();
     sync();
     wait();
-    EXPECT_FALSE(replica_->log_stalls());
     EXPECT_GT(pre_votes_, asked);
 }
 

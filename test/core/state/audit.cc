@@ -98,15 +98,22 @@ Found read_tables(Kv& kv, const std::set<std::uint64_t>& trash) {
         std::string record;
         found.damaged += kv.get(key_of(Table::kRecord, device), record) ? 0 : 1;
     }
+    // A message that a gap has put off stays listed at the later time, even when it is gone.
+    Meta meta;
+    std::string stored;
+    const bool had_gap = kv.get(key_of(Table::kMeta), stored) && decode(stored, meta) &&
+                         meta.calendar.downtime_since(0) != 0;
     std::size_t listed = 0;
     scan_table(kv, Table::kRetainedDue, [&](std::string_view key, std::string_view) {
         if (key.size() > 1) {  // else the time of the next look
-            ++listed;
-            found.damaged += found.expiring.contains(std::string(key.substr(9))) ? 0 : 1;
+            const bool expires = found.expiring.contains(std::string(key.substr(9)));
+            listed += expires ? 1 : 0;
+            found.damaged += expires || had_gap ? 0 : 1;
         }
         return true;
     });
-    found.damaged += listed == found.expiring.size() ? 0 : 1;
+    found.damaged +=
+        listed == found.expiring.size() || (had_gap && listed > found.expiring.size()) ? 0 : 1;
     return found;
 }
 

@@ -209,7 +209,8 @@ TEST_P(Owners, ARetainedWillIsItsDevices) {
     EXPECT_EQ(holding_in(rig, "red", Budget::kRetainedMessages).largest, "d1");
 }
 
-TEST_P(Owners, StaleInboxesTakeNothingFromAnotherUsers) {
+TEST_P(Owners, AtLevel21StaleInboxesTakeNothingFromAnotherUsers) {
+    limits.level = kLevelOfOnePool - 1;
     limits.inbox = {1'000, 1U << 30};
     limits.all_inboxes_bytes_max = 144U << 20;
     rig.limits(limits);
@@ -365,6 +366,7 @@ protected:
         }
         streaming::Settings settings;
         settings.partitions = 1;
+        settings.retention_ms.reset();
         settings.holder = holder;
         sets.run(sets.home(stream), streaming::Command(streaming::Define{stream, 0, settings}));
         sets.pump();

@@ -282,7 +282,7 @@ TEST_P(SplitParts, OnlyTheHalfThatIsFullRefuses) {
     StateLimits limits;
     limits.streams_bytes_max = 10;
     limit(limits);
-    define();
+    define({.retention_ms = std::nullopt});
     sets.pump();
     append(kParent, 1, 0);
     sets.split(kParent);

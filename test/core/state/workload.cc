@@ -252,6 +252,8 @@ void Workload::declare(std::string& out) {
         static_cast<std::uint32_t>(random_.chance(1, 2) ? 0 : 1 + random_.below(40));
     command.receive_count_max = static_cast<std::uint32_t>(random_.below(4));
     command.dead_letter = random_.chance(1, 3) ? std::string_view{} : any(kQueues);
+    command.left_out.retention = command.retention_s == 0 && now_ % 2 == 0;
+    command.unconfirmed = now_ % 3 == 0;
     encode(header(0), command, out);
 }
 
@@ -365,6 +367,8 @@ void Workload::limits(std::string& out) {
     command.peer.unfolded_filters_max = 0;
     if (!large_) {
         command.sessions_max = 4 + random_.below(4);
+        command.session_abandoned_after_s = static_cast<std::uint32_t>(1 + now_ % 7);
+        command.all_inboxes_bytes_max = now_ % 3 == 0 ? 200 : command.all_inboxes_bytes_max;
         command.subscriptions_per_session_max = 2 + random_.below(4);
         command.inbox.messages_max = 2 + random_.below(10);
         command.retained.messages_max = 1 + random_.below(4);

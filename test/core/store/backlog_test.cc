@@ -15,12 +15,12 @@
 namespace causeway::store {
 namespace {
 
-// Adds up the files that were written only to be replaced.
+// Adds up the files that were written only to be replaced. While it is full it takes no new file.
 class DeletedFiles final : public rocksdb::FileSystemWrapper {
 public:
     DeletedFiles(const std::shared_ptr<rocksdb::FileSystem>& below,
-                 std::atomic<std::uint64_t>& bytes)
-        : FileSystemWrapper(below), bytes_(bytes) {}
+                 std::atomic<std::uint64_t>& bytes, const std::atomic<bool>& full)
+        : FileSystemWrapper(below), bytes_(bytes), full_(full) {}
     [[nodiscard]] const char* Name() const override { return "DeletedFiles"; }
 
     rocksdb::IOStatus DeleteFile(const std::string& name, const rocksdb::IOOptions& options,
@@ -31,9 +31,16 @@ public:
         }
         return target()->DeleteFile(name, options, debug);
     }
+    rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
+                                      std::unique_ptr<rocksdb::FSWritableFile>* file,
+                                      rocksdb::IODebugContext* debug) override {
+        return full_ ? rocksdb::IOStatus::NoSpace()
+                     : target()->NewWritableFile(name, options, file, debug);
+    }
 
 private:
     std::atomic<std::uint64_t>& bytes_;
+    const std::atomic<bool>& full_;
 };
 
 class Backlog : public testing::Test {
@@ -50,7 +57,7 @@ protected:
         options.file_bytes = kFileBytes;
         options.reclaim_interval_ms = reclaim_interval_ms;
         options.layer = [this](const auto& below) {
-            return std::make_shared<DeletedFiles>(below, deleted_bytes_);
+            return std::make_shared<DeletedFiles>(below, deleted_bytes_, full_);
         };
         store_ = Store::open(dir_.path(), options).value();
         kv_ = store_->kv(GroupId(1));
@@ -101,6 +108,9 @@ protected:
     }
     void flush_and_await(auto holds) {
         ASSERT_TRUE(store_->flush());
+        await(holds);
+    }
+    void await(auto holds) {
         for (int i = 0; !holds(store_->status()); ++i) {
             ASSERT_LT(i, 60'000) << store_->status().files_bytes << " bytes in files";
             std::this_thread::sleep_for(std::chrono::milliseconds(2));
@@ -113,7 +123,21 @@ protected:
         flush_and_await([&](const StoreStatus& status) { return status.files_bytes <= bytes; });
     }
 
+    // The set is sent a table that has only these blocks of queue 2.
+    std::unique_ptr<state::SnapshotInstaller> receive(std::uint64_t blocks) {
+        auto installer = store_->snapshot_installer(GroupId(1));
+        for (std::uint64_t block = 0; block < blocks; ++block) {
+            std::string chunk;
+            state::ChunkWriter writer(chunk, block, state::kChunkBytesMax);
+            writer.add(block_key(2, block), row_of(2, block));
+            writer.seal();
+            EXPECT_TRUE(installer->add(chunk));
+        }
+        return installer;
+    }
+
     TempDir dir_;
+    std::atomic<bool> full_ = false;
     std::atomic<std::uint64_t> deleted_bytes_ = 0;
     std::unique_ptr<Store> store_;
     std::unique_ptr<state::Kv> kv_;
@@ -161,6 +185,77 @@ TEST_F(Backlog, GivesItsSpaceBackWhenASnapshotOfItEnds) {
     EXPECT_GT(store_->status().files_bytes, 50 * kRowBytes);
     reader.reset();
     expect_to_shrink_to(kFileBytes / 4);
+}
+
+TEST_F(Backlog, ThatNoSnapshotSeesGivesItsSpaceBackMeanwhile) {
+    start();
+    commit();
+    const auto reader = store_->snapshot_reader(GroupId(1));
+    send(1, 0, 400);
+    settle();
+    drain(1, 0, 400);
+    expect_to_shrink_to(kFileBytes / 4);
+}
+
+TEST_F(Backlog, OfAnInboxGivesItsSpaceBack) {
+    start();
+    for (std::uint64_t body = 0; body < 400; ++body) {
+        kv_->put(state::key_of(state::Table::kBody, body), row_of(1, body));
+        commit();
+    }
+    settle();
+    for (std::uint64_t body = 0; body < 400; ++body) {
+        kv_->erase(state::key_of(state::Table::kBody, body));
+    }
+    commit();
+    expect_to_shrink_to(kFileBytes / 4);
+}
+
+TEST_F(Backlog, ThatIsReplacedGoesAtOnceButNotFromUnderItsReader) {
+    start(kNeverMs);
+    send(1, 0, 1600);
+    settle();
+    kv_.reset();
+    auto reader = store_->snapshot_reader(GroupId(1));
+    ASSERT_TRUE(receive(400)->finish(Index(2'000), "later"));
+    receive(400).reset();
+    settle();
+    std::uint64_t read_bytes = 0;
+    std::string chunk;
+    for (bool more = true; more; read_bytes += chunk.size()) {
+        more = reader->next(chunk, state::kChunkBytesMax);
+    }
+    EXPECT_GT(read_bytes, 1600 * kRowBytes);
+    reader.reset();
+    ASSERT_TRUE(receive(400)->finish(Index(3'000), "later still"));
+    expect_to_shrink_to(400 * kRowBytes + kFileBytes);
+    kv_ = store_->kv(GroupId(1));
+    expect_whole(2, 0, 400);
+}
+
+TEST_F(Backlog, ThatHasNotArrivedWholeGoesEvenOnAFullDisk) {
+    start(kNeverMs);
+    send(1, 0, 100);
+    auto installer = receive(3200);
+    settle();
+    full_ = true;
+    installer.reset();
+    await([](const StoreStatus& status) { return status.files_bytes < 800 * kRowBytes; });
+    expect_whole(1, 0, 100);
+    full_ = false;
+}
+
+TEST_F(Backlog, OfAFreedSetGoesEvenOnAFullDisk) {
+    start(kNeverMs);
+    send(1, 0, 3200);
+    settle();
+    kv_.reset();
+    full_ = true;
+    std::thread freeing([this] { (void)store_->free_group(GroupId(1)); });
+    await([](const StoreStatus& status) { return status.files_bytes < 800 * kRowBytes; });
+    full_ = false;
+    store_->stop_waiting();
+    freeing.join();
 }
 
 }  // namespace

@@ -4,12 +4,12 @@ set(simulator app.cc checker.cc device.cc device_packets.cc faults.cc gateway.cc
     control_check.cc node_control.cc node_start.cc operator.cc settled.cc world.cc
     node_mail.cc outboxes.cc settings.cc slot_watch.cc split_check.cc split_faults.cc
     campus_check.cc campus_link.cc campuses.cc node_campus.cc cover_faults.cc ordered_sender.cc
-    bounds.cc node_volume.cc slow_ways.cc spreads.cc spread_outputs.cc
+    bounds.cc node_room.cc node_volume.cc slow_ways.cc spreads.cc spread_outputs.cc
     ../history/delivery_check.cc ../history/register_check.cc)
 # One compilation: most of its time goes into headers.
 set_source_files_properties(${simulator} PROPERTIES UNITY_GROUP simulator)
-set(apps floods.cc mistakes.cc one_broker.cc probe.cc rounds.cc spread_rounds.cc queue_apps.cc queue_requests.cc
-    stream_apps.cc stream_consumer.cc stream_producer.cc stream_requests.cc)
+set(apps clock_steps.cc floods.cc mistakes.cc one_broker.cc probe.cc rounds.cc spread_rounds.cc queue_apps.cc queue_requests.cc
+    stream_apps.cc stream_consumer.cc stream_producer.cc stream_requests.cc slow_disks.cc)
 set_source_files_properties(${apps} PROPERTIES UNITY_GROUP apps)
 set(shadow_apps coap_device.cc shadow_apps.cc shadow_device.cc shadow_notes.cc ../history/shadow_check.cc)
 set_source_files_properties(${shadow_apps} PROPERTIES UNITY_GROUP shadow_apps)
@@ -129,6 +129,9 @@ endforeach()
 foreach(bug any_lease_acknowledges forget_deduplication key_freed_by_retry sends_without_receipt
         forget_decision fan_out_in_part redrive_into_full rewind_for_everybody)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --queues --bug ${bug} --seeds 300)
+endforeach()
+foreach(bug correction_ages wrong_clock_ages)
+  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --light --bug ${bug} --seeds 2000)
 endforeach()
 foreach(bug timer_not_set_again observe_what_is_repeated redrive_forgets_original)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --rules --bug ${bug} --seeds 300)

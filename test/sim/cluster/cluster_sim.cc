@@ -125,6 +125,8 @@ constexpr struct {
     {"fan_out_in_part", SeededBug::kFanOutInPart, {"queue lost"}},
     {"redrive_into_full", SeededBug::kRedriveIntoFull, {"queue lost"}},
     {"rewind_for_everybody", SeededBug::kRewindForEverybody, {"queue returned"}},
+    {"correction_ages", SeededBug::kCorrectionAges, {"INV-age"}},
+    {"wrong_clock_ages", SeededBug::kWrongClockAges, {"INV-age"}},
     {"timer_not_set_again", SeededBug::kTimerNotSetAgain, {"INV-rule-state"}},
     {"redrive_forgets_original", SeededBug::kRedriveForgetsOriginal, {"INV-parking"}},
     {"observe_what_is_repeated", SeededBug::kObserveWhatIsRepeated, {"INV-rule-state"}},

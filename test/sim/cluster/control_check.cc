@@ -122,6 +122,21 @@ void ControlCheck::erases(NodeId node, GroupId set) {
     }
 }
 
+// A voter may have been removed since the leader spoke, so half of them are enough here.
+void ControlCheck::makes_room(NodeId node, GroupId set) {
+    ++totals.replicas_erased_for_room;
+    world_.note(absl::StrCat("node ", node.value(), " makes room in set ", set.value()));
+    refilled_[{node, set}] = logs_.applied_end(set);
+    const auto& voters = logs_.members(set).voters;
+    const auto further = std::ranges::count_if(voters, [&](NodeId voter) {
+        return voter != node && logs_.durable_end(voter, set) > logs_.durable_end(node, set);
+    });
+    if (2 * further < std::ssize(voters)) {
+        world_.fail(absl::StrCat("INV-copies-kept: node ", node.value(), " erases set ",
+                                 set.value(), ", which no majority holds without it"));
+    }
+}
+
 void ControlCheck::check_voters(GroupId group, const raft::Configuration& members) {
     if (record_is_ahead(group)) {
         return;
@@ -197,7 +212,10 @@ void ControlCheck::starts(NodeId node, GroupId group, const raft::Raft& raft) {
         *std::prev(logs_.configurations(group).upper_bound(raft.log().commit()));
     // No entry tells a new replica who the founders were.
     const bool untold = since == Index{} && raft.configuration().voters.empty();
-    if (!untold && raft.log().commit() <= logs_.applied_end(group) &&
+    // One that has made room remembers the members that it last knew.
+    const auto refilled = refilled_.find({node, group});
+    const bool remembers = refilled != refilled_.end() && raft.log().commit() < refilled->second;
+    if (!untold && !remembers && raft.log().commit() <= logs_.applied_end(group) &&
         raft.configuration() != members) {
         world_.fail(absl::StrCat("INV-true-members: node ", node.value(), " starts set ",
                                  group.value(), " with others than its log had at ",

@@ -24,6 +24,7 @@ struct ControlTotals {
     std::uint64_t voters_added = 0;
     std::uint64_t voters_removed = 0;
     std::uint64_t replicas_erased = 0;
+    std::uint64_t replicas_erased_for_room = 0;
 };
 
 class ControlCheck {
@@ -42,6 +43,8 @@ public:
     void starts(NodeId node, GroupId group, const raft::Raft& raft);
     // A node begins to free its replica.
     void erases(NodeId node, GroupId set);
+    // The same for a replica that stays, and is to be refilled.
+    void makes_room(NodeId node, GroupId set);
     // A data directory takes no program below this level any more.
     void marked(NodeId node, std::uint32_t level) { marks_[node] = level; }
 
@@ -66,6 +69,8 @@ private:
     control::Machine machine_;
     std::deque<Applied> applied_{1};  // by index
     std::set<NodeId> removed_;
+    // The replicas that have made room, with how far their set had come by then.
+    std::map<std::pair<NodeId, GroupId>, Index> refilled_;
     std::map<NodeId, std::uint32_t> marks_;
     std::size_t voters_min_ = 0;  // that an operator has ever left room for
 };

@@ -271,6 +271,17 @@ void Faults::transfer() {
 }
 
 void Faults::slow_disk() {
+    if (world_.random.chance(1, 3)) {
+        ++totals.all_disks_slow;
+        const TimeUs sync = world_.delay(100 * kMs, 2 * kSecond);
+        const TimeUs lasts = world_.delay(kSecond, 8 * kSecond);
+        world_.note("all disks are slow");
+        for (SimNode* each : nodes_) {
+            each->slow_disk(world_.random.between(sync / 2, sync));
+            world_.after(lasts, [each] { each->slow_disk(0); });
+        }
+        return;
+    }
     SimNode& node = any_node();
     node.slow_disk(world_.delay(5 * kMs, 1500 * kMs));
     world_.after(world_.delay(100 * kMs, 4 * kSecond), [&node] { node.slow_disk(0); });

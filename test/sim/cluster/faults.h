@@ -18,6 +18,8 @@ struct FaultTotals {
     std::uint64_t freezes = 0;
     std::uint64_t transfers = 0;
     std::uint64_t clock_jumps = 0;
+    std::uint64_t all_disks_slow = 0;
+    std::uint64_t slow_disks_judged = 0;  // runs
     std::uint64_t full_disks = 0;
     std::uint64_t damages = 0;              // a bit of a log
     std::uint64_t crashes_in_transfer = 0;  // of a snapshot, on either side

@@ -260,6 +260,7 @@ void SimNode::maintain() {
     later(kMaintenance, [this] { maintain(); });
     watch_disk();
     keep_level_mark();
+    watch_room();
     watch_departures();
     const bool over_limit = process_->log->status().over_limit;
     totals.slow_ways.count_if(over_limit, SlowWay::kLogOverLimit);
@@ -298,7 +299,7 @@ void SimNode::watch_disk() {
     log.log = process_->log->status();
     log.stalled = process_->stalled;
     (void)process_->disk_watch->look(*disk_->free_bytes(), log, world_.now() / 1000);
-    process_->core->set_disk_low(process_->disk_watch->low(), process_->disk_watch->scarce());
+    process_->core->set_disk_low(process_->disk_watch->low());
 }
 
 void SimNode::fill_disk(bool full) {
@@ -378,8 +379,21 @@ void SimNode::begin_commit() {
         process_->committing.push_back(std::move(append));
     }
     process_->to_append.clear();
-    later(disk_extra_ + world_.delay(settings_.sync_min, settings_.sync_max),
-          [this] { finish_commit(); });
+    after_sync([this, began = world_.now()] {
+        log_writes_ = {log_writes_.count + 1, log_writes_.us + (world_.now() - began)};
+        finish_commit();
+    });
+}
+
+void SimNode::after_sync(Action then, TimeUs waited) {
+    if (waited >= disk_extra_) {
+        later(world_.delay(settings_.sync_min, settings_.sync_max), std::move(then));
+        return;
+    }
+    const TimeUs step = std::min(disk_extra_ - waited, 50 * kMs);
+    later(step, [this, then = std::move(then), waited = waited + step]() mutable {
+        after_sync(std::move(then), waited);
+    });
 }
 
 // Stages and commits all that is under way; after kNoSpace it goes on where it was.

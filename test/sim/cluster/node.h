@@ -16,6 +16,7 @@
 
 #include "cluster/members/admission.h"
 #include "cluster/members/departures.h"
+#include "cluster/members/transfer_pace.h"
 #include "cluster/sets/core.h"
 #include "cluster/sets/disk_watch.h"
 #include "cluster/sets/recovery.h"
@@ -27,6 +28,7 @@
 #include "test/sim/cluster/gateway.h"
 #include "test/sim/cluster/network.h"
 #include "test/sim/cluster/slow_ways.h"
+#include "test/sim/cluster/small_disks.h"
 #include "test/sim/cluster/split_check.h"
 #include "test/sim/cluster/world.h"
 #include "test/sim/disk/sim_disk.h"
@@ -57,6 +59,7 @@ struct NodeSettings {
     std::uint64_t streams_bytes_max = StateLimits{}.streams_bytes_max;
     std::uint64_t cover_bytes_max = StateLimits{}.cover_bytes_max;
     std::uint64_t unfolded_filters_max = 0;
+    std::shared_ptr<SmallDisks> small_disks;  // null: tables take no room
     // Only in a run with streams, where each lane has rules of its own.
     std::function<std::unique_ptr<Router>()> stream_rules;
     MonoMs round_ms = 500;  // as in ControlOptions, and the next two
@@ -90,6 +93,7 @@ struct NodeTotals {
     std::uint64_t stalls = 0;                   // commits that waited for space
     std::uint64_t damaged_stops = 0;            // starts refused: a record is damaged
     std::uint64_t strangers_refused = 0;
+    std::uint64_t paced_for_snapshots = 0;
     SlowWays slow_ways;
 };
 
@@ -245,6 +249,7 @@ public:
     void save_control(node::ControlImage image) override;
     void control_changed(const node::SharedModel& model) override;
     void open_group(GroupId group, bool to_vote) override;
+    void measure(node::NodeReport& report) override;
     void note(const std::string& line) override;
     void reply(std::uint64_t connection, const wire::Reply& reply) override;
 
@@ -296,6 +301,7 @@ private:
     struct Held {
         std::unique_ptr<state::SnapshotReader> snapshot;
         std::unique_ptr<state::SnapshotInstaller> installer;
+        std::uint64_t logged_before = 0;  // the bytes that the node had logged before `snapshot`
     };
     // The last entry that a leader has named as committed, and after how many ticks.
     struct Told {
@@ -345,6 +351,8 @@ private:
         std::size_t staged = 0;  // the first so many of them are in the log's hands
         bool stalled = false;    // for lack of space
         std::optional<node::DiskWatch> disk_watch;
+        node::TransferPace pace;
+        bool chunk_refused = false;  // for lack of room, since the last look
         bool turn_pending = false;
         Lane appended;
         Lane for_core;
@@ -405,10 +413,20 @@ private:
     void on_call(const node::Greeting& from, const wire::Call& call, Replied replied);
     void compact(replica::Replica& replica, Index limit, std::uint64_t kept);
     void watch_departures();
+    // node_room.cc
+    [[nodiscard]] bool takes_room(GroupId set) const;
+    void note_size(GroupId set);
+    [[nodiscard]] std::uint64_t free_room() const;
+    bool has_room_for(GroupId set, std::uint64_t bytes);
+    bool needs_an_operator(const node::SetReplica& held);
+    void watch_room();
+
     void end_turn();
     void turn();
     void tick();
     void maintain();
+    // Effect: `then` happens after an fsync. A slow one ends soon after the disk has recovered.
+    void after_sync(Action then, TimeUs waited = 0);
     void begin_commit();
     void finish_commit();
     Commit commit_staged();
@@ -468,6 +486,7 @@ private:
     std::uint64_t rate_ = 1000;
     std::int64_t wall_offset_ms_ = 0;
     TimeUs disk_extra_ = 0;
+    node::NodeReport::LogWrites log_writes_;
     bool disk_full_ = false;
     std::optional<Damage> damage_;
     std::optional<Volume> unmounted_;

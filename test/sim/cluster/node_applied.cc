@@ -141,6 +141,8 @@ void SimNode::step(SnapshotStep step) {
 void SimNode::read_table(GroupId of, GroupId reader) {
     const MemoryKv& kv = kvs_.at(of);
     note_table(of);
+    note_size(of);
+    process_->held[reader].logged_before = process_->log->status().bytes_written;
     process_->held[reader].snapshot = std::make_unique<MemorySnapshotReader>(kv);
     tell_exchange(reader,
                   [applied = kv.applied()](auto& exchange) { exchange.on_opened(applied); });
@@ -196,7 +198,8 @@ void SimNode::add_snapshot(GroupId group, replica::TransferId transfer, std::uin
                            const SharedBytes& bytes) {
     ask(group, [this, group, transfer, number, bytes] {
         Held& held = process_->held[group];
-        const bool added = held.installer && held.installer->add(bytes.view()).has_value();
+        const bool added = held.installer && has_room_for(group, bytes.size()) &&
+                           held.installer->add(bytes.view()).has_value();
         tell_exchange(group, [transfer, number, added](auto& exchange) {
             exchange.on_added(transfer, number, added);
         });

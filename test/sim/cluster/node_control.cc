@@ -15,20 +15,19 @@ namespace causeway::sim {
 
 void SimNode::save_control(node::ControlImage image) {
     const bool created = !model().cluster_id.empty();
-    later(disk_extra_ + world_.delay(settings_.sync_min, settings_.sync_max),
-          [this, created, image = std::move(image)] {
-              if (!node::store_control(*files_, node::encode(image))) {
-                  later(kSecond, [this, image] { save_control(image); });
-                  return;
-              }
-              remembers_cluster_ = created;
-              to_core([this, applied = image.applied, own = image.replica](node::Core&) {
-                  process_->control->on_saved(applied, own);
-              });
-              if (!image.origin.empty()) {
-                  step(SnapshotStep::kInstalled);
-              }
-          });
+    after_sync([this, created, image = std::move(image)] {
+        if (!node::store_control(*files_, node::encode(image))) {
+            later(kSecond, [this, image] { save_control(image); });
+            return;
+        }
+        remembers_cluster_ = created;
+        to_core([this, applied = image.applied, own = image.replica](node::Core&) {
+            process_->control->on_saved(applied, own);
+        });
+        if (!image.origin.empty()) {
+            step(SnapshotStep::kInstalled);
+        }
+    });
 }
 
 void SimNode::control_changed(const node::SharedModel& model) {
@@ -121,7 +120,8 @@ void SimNode::record(wal::Batch batch, std::function<void()> done) {
 }
 
 void SimNode::close_set(GroupId set) {
-    control_check_.erases(id_, set);
+    lane_of(set).departures->stays(set) ? control_check_.makes_room(id_, set)
+                                        : control_check_.erases(id_, set);
     process_->told_of.erase(set);
     ask(set, [this, set] {
         process_->held.erase(set);

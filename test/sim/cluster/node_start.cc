@@ -185,6 +185,7 @@ void SimNode::begin_process() {
     ++life_.incarnation;
     ++totals.starts;
     boot_ += 1 + world_.random.below(3);
+    log_writes_ = {};
     process_ = std::make_unique<Process>();
     process_->disk_watch.emplace(settings_.bounds.log.segment_bytes,
                                  settings_.bounds.log.segment_bytes);
@@ -222,6 +223,9 @@ void SimNode::begin_process() {
 void SimNode::give_up() {
     crash(true);
     given_up_ = true;
+    if (settings_.small_disks) {
+        settings_.small_disks->given_up.insert(id_);
+    }
     world_.note(absl::StrCat("node ", id_.value(), " is given up"));
 }
 

@@ -10,6 +10,7 @@
 #include "core/state/table/tables.h"
 #include "test/sim/cluster/app.h"
 #include "test/sim/cluster/campuses.h"
+#include "test/sim/cluster/clock_steps.h"
 #include "test/sim/cluster/floods.h"
 #include "test/sim/cluster/mistakes.h"
 #include "test/sim/cluster/one_broker.h"
@@ -22,6 +23,7 @@
 #include "test/sim/cluster/settings.h"
 #include "test/sim/cluster/settled.h"
 #include "test/sim/cluster/shadow_apps.h"
+#include "test/sim/cluster/slow_disks.h"
 #include "test/sim/cluster/split_faults.h"
 #include "test/sim/cluster/spread_outputs.h"
 #include "test/sim/cluster/spread_rounds.h"
@@ -93,6 +95,7 @@ private:
     void make_devices();
     void heal();
     void expect_leaders();
+    void expect_returns();
     void expect_one_broker();
     void expect_floods();
     void expect_drained();
@@ -209,7 +212,9 @@ void ClusterRun::make_devices() {
         queue_apps_ = std::make_unique<QueueApps>(world_, *this);
     }
     if (options_.workload == Workload::kStreams) {
-        stream_apps_ = std::make_unique<StreamApps>(world_, *this, at_->checker);
+        stream_apps_ = std::make_unique<StreamApps>(
+            world_, *this, at_->checker,
+            settings_.streams_bytes_max != StateLimits{}.streams_bytes_max);
         settings_.stream_rules = [this] { return stream_apps_->make_router(); };
     }
     if (options_.workload == Workload::kShadows) {
@@ -312,6 +317,17 @@ void ClusterRun::expect_leaders() {
                        ? ""
                        : "set " + std::to_string(set.value()) + " has no leader in time";
         });
+    }
+}
+
+// The judges that follow read the state of any voter, so none may make room from here on.
+void ClusterRun::expect_returns() {
+    if (settings_.small_disks) {
+        expect("INV-returns", kSettledWithin, [this] {
+            finish_upgrade();
+            return not_returned(at_->around, at_->nodes);
+        });
+        settings_.small_disks->enlarge_all();
     }
 }
 
@@ -697,6 +713,7 @@ void ClusterRun::collect(RunTotals& totals) {
     totals.log = at_->checker.totals;
     totals.devices = device_totals_;
     totals.faults = at_->faults.totals;
+    totals.control.replicas_erased_for_room = at_->control_check.totals.replicas_erased_for_room;
     totals.queue = queue_.totals;
     totals.requests = queue_apps_ ? queue_apps_->requests().totals() : RequestTotals{};
     totals.streams = stream_apps_ ? stream_apps_->totals() : StreamTotals{};
@@ -826,6 +843,15 @@ void ClusterRun::expect_campuses() {
 }
 
 void ClusterRun::judge() {
+    const bool plain =
+        !options_.splits && !options_.campus && !options_.covers && !spreads_ &&
+        (options_.workload == Workload::kFull || options_.workload == Workload::kLight);
+    // With a window of one entry or one CONNECT, a slow disk could not keep up with anything.
+    const bool wide = !settings_.bounds.narrow &&
+                      settings_.bounds.streams.pacer.window_max == node::PacerOptions{}.window_max;
+    if (world_.failure.empty() && plain && wide) {
+        SlowDisks(founded_, *this).judge();
+    }
     if (world_.failure.empty() && options_.workload == Workload::kFloods) {
         expect_floods();
     }
@@ -895,6 +921,7 @@ RunResult ClusterRun::run() {
     }
     if (world_.failure.empty()) {
         expect_leaders();
+        expect_returns();
         if (spreads_) {
             expect_spread();
         }
@@ -906,6 +933,10 @@ RunResult ClusterRun::run() {
     if (!went_back) {
         judge();
     }
+    if (world_.failure.empty() && options_.seed % 5 == 2 && !campuses_ &&
+        has_level(kLevelOfTwoTimes)) {
+        ClockSteps(founded_, *this).run();
+    }
     collect(totals_);
     RunResult result;
     result.failure = world_.failure;
@@ -913,7 +944,8 @@ RunResult ClusterRun::run() {
     std::ostringstream text;
     text << settings_.founders << " founders, " << settings_.sets << " sets, " << devices_.size()
          << " devices, " << settings_.bounds.text() << ", ways "
-         << settings_.narrow.peer_messages_max << " or " << settings_.narrow.peer_bytes_max;
+         << settings_.narrow.peer_messages_max << " or " << settings_.narrow.peer_bytes_max
+         << (settings_.small_disks ? ", small disks" : "");
     result.settings = text.str();
     result.trace.assign(world_.trace.begin(), world_.trace.end());
     return result;

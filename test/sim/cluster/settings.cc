@@ -91,6 +91,14 @@ void draw_spreading(Random& random, NodeSettings& settings) {
     }
 }
 
+// Short logs make every absence end with a snapshot.
+void draw_small_disks(std::uint64_t seed, NodeSettings& settings) {
+    if (Random dice(seed * 0x9E37'79B9U + 86); settings.founders > 1 && dice.chance(1, 3)) {
+        settings.small_disks = std::make_shared<SmallDisks>(dice.next());
+        settings.bounds.kept_entries = std::min(settings.bounds.kept_entries, dice.below(32));
+    }
+}
+
 bool begins_at_older_level(const RunOptions& options) {
     return options.seed % (options.splits ? 8 : 4) == 0 && !options.campus && !options.covers;
 }
@@ -155,6 +163,9 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     }
     if (options.campus) {
         draw_campuses(random, options.workload, settings);
+    }
+    if (!options.campus && !options.covers) {
+        draw_small_disks(options.seed, settings);
     }
     if (options.covers) {
         draw_covers(random, settings);

@@ -112,6 +112,28 @@ std::string unsettled(const Surroundings& around, const Faults::Nodes& nodes) {
     return misplaced(truth, around.checker);
 }
 
+std::string not_returned(const Surroundings& around, const Faults::Nodes& nodes) {
+    for (const GroupId set : around.sets()) {
+        Index compacted;
+        for (SimNode* node : nodes) {
+            const replica::Replica* replica = node->replica_of(set);
+            compacted = std::max(compacted, replica ? replica->raft().log().compacted() : Index{});
+        }
+        for (SimNode* node : nodes) {
+            const replica::Replica* replica = node->replica_of(set);
+            const auto receives = [set](const node::SetReplica* held) {
+                return held->id() == set && held->snapshots().receives();
+            };
+            if (around.checker.members(set).has_voter(node->id()) &&
+                (replica == nullptr || replica->applied() < compacted ||
+                 std::ranges::any_of(node->sets(), receives))) {
+                return absl::StrCat("node ", node->id().value(), " does not get set ", set.value());
+            }
+        }
+    }
+    return "";
+}
+
 std::string shut_brake(const Faults::Nodes& nodes) {
     for (SimNode* node : nodes) {
         if (!node->alive()) {

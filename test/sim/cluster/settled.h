@@ -18,6 +18,8 @@ std::string unsettled(const Surroundings& around, const Faults::Nodes& nodes);
 
 // A line for each node and replica, for whoever has to find out why.
 std::string describe_replicas(const Surroundings& around, const Faults::Nodes& nodes);
+// A voter lacks its replica, or is being sent a snapshot or needs one.
+std::string not_returned(const Surroundings& around, const Faults::Nodes& nodes);
 // A leader or a gateway that brakes publishers. Empty: there is none.
 std::string shut_brake(const Faults::Nodes& nodes);
 // What a set has dropped although it was acknowledged. Empty: nothing. Queues are left out where

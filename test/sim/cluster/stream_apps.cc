@@ -47,7 +47,7 @@ private:
     std::uint32_t level_ = 0;
 };
 
-StreamApps::StreamApps(World& world, Fleet& fleet, ClusterChecker& logs)
+StreamApps::StreamApps(World& world, Fleet& fleet, ClusterChecker& logs, bool short_of_room)
     : requests_(world, fleet), world_(world), names_{"journal", "keyed",  "scratch",
                                                      "brief",   "ledger", "table"} {
     Random& random = world.random;
@@ -58,6 +58,10 @@ StreamApps::StreamApps(World& world, Fleet& fleet, ClusterChecker& logs)
     }
     (random.chance(1, 3) ? settings_[kBrief].retention_bytes : settings_[kBrief].retention_ms) =
         random.between(100, 1'000);
+    requests_.short_of_room = short_of_room;
+    for (const Role role : {kJournal, kLedger}) {
+        settings_[role].retention_kind = streaming::RetentionKind::kWritten;
+    }
     settings_[kBrief].captures = {"d/p0/t0"};
     settings_[kTable].deletes = false;
     settings_[kTable].compacts = true;
@@ -235,7 +239,8 @@ void StreamApps::note_publishes() {
     for (const auto& [id, publish] : all) {
         for (const Role role : {kJournal, kKeyed, kScratch, kBrief}) {
             StreamHistory::Write write = publish;
-            write.owed = role <= kKeyed && !unrouted_.contains(id);
+            write.owed =
+                role <= (requests_.short_of_room ? kJournal : kKeyed) && !unrouted_.contains(id);
             // Where its first copy may never have been seen, a repeat passes for a late one.
             write.flow = write.owed || write.once ? write.flow : "";
             requests_.history.writes[{names_[role], id}] = write;

@@ -16,8 +16,8 @@ namespace causeway::sim {
 
 class StreamApps {
 public:
-    // Effect: they begin.
-    StreamApps(World& world, Fleet& fleet, ClusterChecker& logs);
+    // Effect: they begin. `short_of_room`: see StreamRequests.
+    StreamApps(World& world, Fleet& fleet, ClusterChecker& logs, bool short_of_room);
 
     // The rules of one lane. It must not be used after this has ended.
     [[nodiscard]] std::unique_ptr<Router> make_router();

@@ -25,8 +25,9 @@ void StreamRequests::learn(const partitions::StreamPtr& stream) {
         return;
     }
     const streaming::Settings& settings = stream->settings;
-    const bool expires =
-        settings.retention_bytes || settings.retention_ms != streaming::Settings{}.retention_ms;
+    const bool expires = settings.retention_bytes ||
+                         settings.retention_ms != streaming::kDefaultRetentionMs ||
+                         (short_of_room && gives_way(settings));
     history.streams[stream->id] = {stream->name, stream->id / kSlots, expires, settings.compacts};
     partitions::StreamPtr& known = known_[stream->name];
     if (!known || known->revision < stream->revision) {

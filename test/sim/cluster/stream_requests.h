@@ -52,7 +52,8 @@ public:
     Fleet& fleet;
     StreamHistory history;
     StreamTotals totals;
-    bool finishing = false;  // nothing new is begun
+    bool finishing = false;      // nothing new is begun
+    bool short_of_room = false;  // so the records of a stream with the default retention give way
 
 private:
     void note_fetched(StreamHistory::Read read, const streaming::Fetched& fetched);

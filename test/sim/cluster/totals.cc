@@ -94,6 +94,8 @@ std::string RunTotals::text() const {
         << faults.clock_jumps << " clock jumps, " << faults.full_disks << " full disks ("
         << nodes.stalls << " stalls), " << faults.damages << " damaged logs, "
         << faults.programs_put_back << " programs put back\n"
+        << faults.all_disks_slow << " times all disks slow, " << faults.slow_disks_judged
+        << " runs judged on slow disks\n"
         << faults.long_outages << " long outages, " << faults.majorities_unmounted
         << " majorities without volumes, " << faults.batches_lost << " last batches lost ("
         << log.refusals_after_loss << " refusals told a leader)\n"
@@ -126,7 +128,9 @@ std::string RunTotals::text() const {
         << control.voters_removed << " removed, " << control.replicas_erased << " replicas erased ("
         << faults.crashes_in_erasure << " crashes in it), " << control.rule_versions
         << " rule versions, " << control.level_rises << " level rises, " << relayed
-        << " relayed links, " << devices.floods << " floods\n";
+        << " relayed links, " << devices.floods << " floods\n"
+        << "small disks: " << control.replicas_erased_for_room << " replicas made room, "
+        << nodes.paced_for_snapshots << " times paced for a snapshot\n";
     for (std::size_t i = 0; i < kSlowWayNames.size(); ++i) {
         out << (i == 0 ? "slow ways: " : ", ") << nodes.slow_ways.taken[i] << " "
             << kSlowWayNames[i];
@@ -233,8 +237,10 @@ std::string RunTotals::too_few(Workload workload) const {
         at_least("voters added", control.voters_added, 40);
         at_least("voters removed", control.voters_removed, 40);
         at_least("replicas erased", control.replicas_erased, 5);
+        at_least("replicas that made room", control.replicas_erased_for_room, 3);
         at_least("rule versions", control.rule_versions, 50);
         at_least("level rises", control.level_rises, 5);
+        at_least("times all disks were slow", faults.all_disks_slow, 2);
         at_least("long outages", faults.long_outages, 10);
         at_least("majorities without volumes", faults.majorities_unmounted, 10);
         at_least("last batches lost", faults.batches_lost, 5);

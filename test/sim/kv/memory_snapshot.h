@@ -61,6 +61,7 @@ public:
         staged_.clear();
         sequence_ = {};
     }
+    [[nodiscard]] const MemoryKv::Table& staged() const { return staged_; }
 
 private:
     MemoryKv& kv_;

@@ -61,6 +61,7 @@ void add_definition_verbs(const Family& family) {
         if (kind == "queue") {
             queues::Definition defaults;
             add_setting_flags(verb, table_of(defaults));
+            verb.asks();
         }
         verb.option("--owner", "owner", kText, "Who has all rights, such as token:0a1b2c3d4e5f");
         verb.option("--grant", "rights", kGrants, "Set somebody's rights: send,receive,manage");
@@ -200,6 +201,7 @@ void add_topic_verbs(const Family& topic) {
     add_definition_verbs(topic);
     const Verb joining = topic.add("subscribe", "Create or replace a subscription", subscribe);
     joining.id("NAME", "Name of the subscription")->required();
+    joining.asks();
     joining.option("--queue", "queue", kWord, "The queue that gets the copies");
     joining.option("--url", "url", kWord, "Or the HTTP endpoint that does");
     joining.option("--tag", "tags", kItems, "Only messages with one of these tags");

@@ -86,9 +86,13 @@ int create(const Call& call) {
     if (settings.is_null()) {
         return 2;
     }
-    const HttpAnswer answer = send_request(
+    const auto sent = send_confirming(
         "PUT", call.url(call.allow_similar ? "?revision=0&allow_similar" : "?revision=0"),
-        settings.dump());
+        settings.dump(), call.yes);
+    if (!sent) {
+        return sent.error();
+    }
+    const HttpAnswer& answer = *sent;
     const Json told = Json::parse(answer.body, nullptr, false);
     const std::string code = told.is_object() ? told.value("code", "") : "";
     const std::string what = call.kind + " " + call.name;
@@ -138,7 +142,7 @@ int update(const Call& call) {
         }
     }
     change.emplace("revision", before.at("revision"));
-    return call.report(call.ask(topic ? "PUT" : "PATCH", "", change),
+    return call.change(topic ? "PUT" : "PATCH", "", change,
                        "updated " + call.kind + " " + call.name);
 }
 
@@ -211,7 +215,7 @@ int subscribe(const Call& call) {
         std::cerr << "say where the copies go, with either --queue or --url\n";
         return 2;
     }
-    return call.report(call.ask("PUT", "/subscriptions/" + escape_url(call.id), subscription),
+    return call.change("PUT", "/subscriptions/" + escape_url(call.id), subscription,
                        "subscribed " + call.id + " to topic " + call.name);
 }
 

@@ -41,6 +41,11 @@ std::string span_text(const Json& span) {
 }
 
 void print_settings(Json stream) {
+    // Only a written age ends the newest record of a key.
+    if (stream.value("compact", false) && stream.value("retention_kind", "written") != "written" &&
+        stream.at("retention_ms") == streaming::kDefaultRetentionMs) {
+        stream["retention_ms"] = nullptr;
+    }
     streaming::Settings defaults;
     std::vector<std::string> names;
     for (const Setting& setting : table_of(defaults)) {
@@ -101,14 +106,13 @@ int change_stream(const Call& call) {
     if (change.is_object() && change.empty()) {
         std::cerr << "name something to change; --help lists the settings\n";
     }
-    return change.empty()
-               ? 2
-               : call.report(call.ask("PATCH", "", change), "changed stream " + call.name);
+    return change.empty() ? 2 : call.change("PATCH", "", change, "changed stream " + call.name);
 }
 
 int show_stream(const Call& call) {
     return show(call, [&call](const Json& stream) {
-        print_facts("Stream " + call.name, stream, {"created_at_ms"});
+        print_facts("Stream " + call.name, stream,
+                    {"created_at_ms", "reaches_back_to_ms", "gives_way"});
         print_facts("Records", stream.at("counts"),
                     {"retained", "bytes", "appended", "expired", "compacted", "deleted"});
         print_settings(stream);
@@ -126,7 +130,7 @@ int show_stream(const Call& call) {
         for (Json& group : groups) {
             group["group"] = group.at("name");
         }
-        print_any(groups, {"group", "state", "members", "lag"});
+        print_any(groups, {"group", "state", "members", "lag", "unread"});
     });
 }
 

@@ -103,8 +103,11 @@ void add_stream_verbs(const Family& stream) {
         "Exit code: 0 done; 1 no record, or you said no; 2 the request failed.");
     stream.add("list", "Every stream with its numbers", list_streams);
     add_settings(stream.add("create", "Make a stream", queue_cli::create));
-    add_settings(stream.add("set", "Change the settings that you name", change_stream));
-    stream.add("show", "Its settings, partitions and consumer groups", show_stream);
+    const Verb setting = stream.add("set", "Change the settings that you name", change_stream);
+    add_settings(setting);
+    setting.asks();
+    stream.add("show", "Its settings, partitions and consumer groups", show_stream)
+        .app->alias("describe");
     add_record_verbs(stream);
     const Verb cutting =
         stream.add("truncate", "Remove the oldest records, or all", truncate_stream);

@@ -11,6 +11,7 @@
 
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/display.h"
+#include "gateway/program/cli/shared/queue_call.h"
 
 namespace causeway::root {
 namespace {
@@ -22,6 +23,7 @@ struct CanaryArguments {
     bool promote = false;
     bool withdraw = false;
     bool json = false;
+    bool yes = false;
 };
 
 std::optional<double> percent_of(std::string_view text) {
@@ -85,8 +87,10 @@ int steer_canary(const CanaryArguments& arguments) {
             return 2;
         }
         const nlohmann::json body{{"version", canary["version"]}};
-        if (ask_api("POST", arguments.api + "/v1/rules/activate", body.dump()).is_null()) {
-            return 2;
+        const auto answer = queue_cli::send_confirming("POST", arguments.api + "/v1/rules/activate",
+                                                       body.dump(), arguments.yes);
+        if (!answer || !good(*answer)) {
+            return answer ? 2 : answer.error();
         }
         canary.update({{"state", "promoted"}, {"reason", ""}});
         canary.erase("rules");
@@ -163,6 +167,8 @@ void add_rules_canary_command(CLI::App& rules, int& exit_code) {
     add_api(command, arguments->api, arguments->json);
     CLI::Option* promote =
         command->add_flag("--promote", arguments->promote, "Activate it for all now");
+    command->add_flag("-y,--yes", arguments->yes, "Do not ask if that deletes something at once")
+        ->needs(promote);
     command->add_flag("--withdraw", arguments->withdraw, "Go back to the active version")
         ->excludes(promote);
     command->callback([arguments, &exit_code] { exit_code = steer_canary(*arguments); });

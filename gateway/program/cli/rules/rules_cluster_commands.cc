@@ -24,6 +24,7 @@
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/display.h"
 #include "gateway/program/cli/shared/http_client.h"
+#include "gateway/program/cli/shared/queue_call.h"
 #include "gateway/program/cli/shared/table.h"
 #include "gateway/program/config/rules_directory.h"
 
@@ -44,6 +45,7 @@ struct RulesClusterArguments {
     std::string rule;
     std::uint32_t failures = 5;
     bool json = false;
+    bool yes = false;
     CanaryOptions canary;
 };
 
@@ -90,7 +92,9 @@ int wait_for(const RulesClusterArguments& arguments, std::uint64_t version) {
 
 int send(const RulesClusterArguments& arguments, const std::string& path, const Json& body,
          bool put) {
-    const auto answer = json_or_failure(request(arguments.api + path, body.dump(), put));
+    const auto answer = queue_cli::send_confirming(put ? "PUT" : "POST", arguments.api + path,
+                                                   body.dump(), arguments.yes)
+                            .and_then(json_or_failure);
     if (!answer) {
         return answer.error();
     }
@@ -422,7 +426,12 @@ void add_rules_cluster_commands(CLI::App& rules, int& exit_code) {
     add_canary_options(*applying, arguments->canary);
     CLI::App* activating = add("activate", "Make a kept version the active one", activate);
     activating->add_option("VERSION", arguments->version, "Its number")->required();
-    add("rollback", "Make the version before the active one active again", rollback);
+    for (CLI::App* command :
+         {applying, activating,
+          add("rollback", "Make the version before the active one active again", rollback)}) {
+        command->add_flag("-y,--yes", arguments->yes,
+                          "Do not ask if a declaration deletes something at once");
+    }
     CLI::App* listing = add("versions", "List the kept versions", versions);
     CLI::App* showing = add(
         "status", "What each node evaluates, what rules counted, and their last failures", status);

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <iostream>
 
 #include "core/io/text_file.h"
@@ -89,6 +90,38 @@ int Call::confirm(const std::string& what) const {
     }
     std::cerr << "nothing was done\n";
     return 1;
+}
+
+tl::expected<HttpAnswer, int> send_confirming(const std::string& method, const std::string& url,
+                                              const std::string& body, bool yes) {
+    const HttpAnswer answer = send_request(method, url, body);
+    const Json told = Json::parse(answer.body, nullptr, false);
+    if (!told.is_object() || told.value("code", "") != "would_delete") {
+        return answer;
+    }
+    std::string what = told.value("error", "");
+    what.resize(std::min(what.size(), what.rfind(';')));
+    what.erase(0, std::min(what.size(), what.find("delete")));
+    Call asking;
+    asking.yes = yes;
+    if (const int refused = asking.confirm(what); refused != 0) {
+        return tl::unexpected(refused);
+    }
+    if (yes) {
+        std::cerr << "This will " << what << ".\n";
+    }
+    const char* joint = url.find('?') == std::string::npos ? "?" : "&";
+    return send_request(method, url + joint + "confirm=true", body);
+}
+
+int Call::change(const std::string& method, const std::string& path, const Json& content,
+                 const std::string& sentence) const {
+    const auto answer = send_confirming(method, url(path), content.dump(), yes);
+    if (!answer) {
+        return answer.error();
+    }
+    const auto text = good(*answer);
+    return report(text ? Json::parse(*text) : Json(), sentence);
 }
 
 void warn_of_missing_sets(const Json& answer) {

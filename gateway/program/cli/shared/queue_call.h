@@ -47,6 +47,9 @@ struct Call {
     // Sends a request and returns the answer. Null when it failed, and stderr says why.
     [[nodiscard]] Json ask(const std::string& method, const std::string& path,
                            const Json& content = {}) const;
+    // As report(ask()), but by send_confirming().
+    [[nodiscard]] int change(const std::string& method, const std::string& path,
+                             const Json& content, const std::string& sentence) const;
     // The members named `list` of all pages of a GET. Null when it failed, and stderr says why.
     [[nodiscard]] Json ask_pages(const std::string& path, const std::string& list) const;
     // `settings` with `body` laid over it. Null when it failed, and stderr says why.
@@ -56,6 +59,12 @@ struct Call {
     // Effect: asks at the terminal whether to do `what`, unless --yes was given. 0: go on.
     [[nodiscard]] int confirm(const std::string& what) const;
 };
+
+// Sends a request. If the hub answers that it would delete something at once, this says how much
+// and asks, unless `yes`, and then sends it again as confirmed. The error is the exit code.
+[[nodiscard]] tl::expected<HttpAnswer, int> send_confirming(const std::string& method,
+                                                            const std::string& url,
+                                                            const std::string& body, bool yes);
 
 void warn_of_missing_sets(const Json& answer);
 

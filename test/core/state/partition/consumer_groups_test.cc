@@ -236,7 +236,21 @@ TEST_P(ConsumerGroup, OnlyAnEmptyOneIsErasedAndLeavesNoRow) {
     EXPECT_EQ(rows(), 0);
 }
 
-TEST_P(ConsumerGroup, OffsetsOutliveTheLastMemberByAWeek) {
+TEST_P(ConsumerGroup, OffsetsStayAsLongAsTheirStream) {
+    rig.run(0, streaming::Command(streaming::Define{"s", 0, {}}));
+    const auto found = read<streaming::View>(streaming::record_key_of(streaming::FindStream{"s"}));
+    ask(cg::Commit{{{{found.definitions.at(0).id, 0}, 1}}});
+    serve_ms(30 * kDayMs);
+    EXPECT_EQ(group().positions.size(), 1U);
+    rig.run(0, streaming::Command(streaming::Delete{"s"}));
+    serve_ms(kDayMs / 24);
+    EXPECT_EQ(rows(), 0);
+}
+
+TEST_P(ConsumerGroup, BelowLevel22OffsetsOutliveTheLastMemberByAWeek) {
+    StateLimits limits;
+    limits.level = kLevelOfWrittenAges - 1;
+    rig.limits(limits);
     rig.run(0, streaming::Command(streaming::Define{"s", 0, {}}));
     const auto found = read<streaming::View>(streaming::record_key_of(streaming::FindStream{"s"}));
     const streaming::Id id = found.definitions.at(0).id;
@@ -332,6 +346,22 @@ TEST_P(LargeGroups, ASetHasALimitOfGroupsAndListsThemInPages) {
         count += last.groups.size();
     }
     EXPECT_EQ(count, cg::kGroupsMax);
+}
+
+TEST_P(LargeGroups, TheLongestUnusedGroupEndsForANewOneAfterAWeek) {
+    const cg::Commit one{{{{7, 0}, 1}}};
+    ask(one, "second");
+    ask(one, "first");
+    rig.pass_ms(1);
+    ask(one, "second");
+    ask_many(cg::kGroupsMax, [&](const std::string& name) { return cg::Command{name, one}; });
+    rig.pass_ms(7 * kDayMs - 2);
+    EXPECT_EQ(ask(one, "new").refusal, kOffsetsFull);
+    rig.pass_ms(kDayMs);
+    EXPECT_EQ(ask(one, "new").refusal, kNone);
+    ASSERT_EQ(rig.out().losses.rows.size(), 1U);
+    EXPECT_EQ(rig.out().losses.rows[0].whose, "first");
+    EXPECT_EQ(ask(cg::ReadOffsets{}, "second").positions.size(), 1U);
 }
 
 }  // namespace causeway::state::consumer_groups_test

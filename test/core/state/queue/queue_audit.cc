@@ -115,7 +115,8 @@ private:
         Meta meta;
         std::string record;
         need(kv_.get(key_of(Table::kMeta), record) && decode(record, meta), "the set has no time");
-        need(due_ == 0 || (part_.timer_at != 0 && part_.timer_at <= std::max(due_, meta.time)),
+        const SetMs due = std::max(meta.calendar.end_of(0, due_), meta.time);
+        need(due_ == 0 || (part_.timer_at != 0 && part_.timer_at <= due),
              "something is due before its timer");
     }
 

@@ -203,7 +203,9 @@ TEST(SharedBodies, ABacklogOfSmallMessagesTakesNoMemory) {
     Context context{.kv = kv, .meta = {}, .timers = {}, .layout = {}};
     Items items(context);
     for (std::uint64_t id = 1; id <= Items::kSmallBodiesMax; ++id) {
-        items.count_body(id);
+        Item item;
+        item.body_id = id;
+        items.count_body(item);
     }
     const std::string body = make_body("", std::string(200, 'x'));
     const ItemMessage message{"t", "device", body};

@@ -60,9 +60,9 @@ TEST_P(Room, ALoweredLimitIsReachedInBoundedParts) {
 }
 
 // Who has little keeps it, whatever others have left behind.
-TEST_P(Room, OneInboxTakesNearlyAllOfTheBoundAndMakesWayForOthers) {
+TEST_P(Room, AtLevel21OneInboxTakesNearlyAllOfTheBoundAndMakesWayForOthers) {
     StateLimits limits;
-    limits.level = kLevel;
+    limits.level = kLevelOfOnePool - 1;
     limits.inbox.bytes_max = 100 * kMiB;
     limits.all_inboxes_bytes_max = 24 * kMiB;
     rig.limits(limits);

@@ -57,6 +57,22 @@ TEST_F(Conditions, Disk) {
     EXPECT_EQ(found(), "disk/n1!");
 }
 
+TEST_F(Conditions, TheRoomForBacklogs) {
+    node::BacklogRoom& room = vitals.backlogs;
+    room.held = {.inboxes = 1U << 20, .outboxes = 99U << 20};
+    room.held_bytes = 100U << 20;
+    room.lasts_ms = 3 * 3'600'000;
+    facts.wall_s = 0;
+    EXPECT_EQ(with(room.left_bytes, 400U << 20), "");
+    EXPECT_EQ(with(room.left_bytes, 300U << 20), "backlog_room/n1");
+    EXPECT_EQ(cause(),
+              "The room for backlogs on n1 will last about 3 hours, until 1970-01-01T03:00Z. "
+              "Backlogs hold 100 MiB, of which 99 MiB are in outboxes, and 300 MiB are left.");
+    room.lasts_ms = 25 * 3'600'000;
+    EXPECT_EQ(found(), "");
+    EXPECT_EQ(with(room.left_bytes, 0), "backlog_room/n1!");
+}
+
 TEST_F(Conditions, InboxesAndWays) {
     EXPECT_EQ(with(facts.inboxes_full_percent["a/b"], 98), "inbox_full/a%2Fb!");
     EXPECT_EQ(with(facts.inboxes_full_percent["a/b"], 50), "inbox_full/a%2Fb");

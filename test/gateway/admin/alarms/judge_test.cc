@@ -190,7 +190,7 @@ TEST_F(Judging, TheLargestBookFitsItsDocument) {
     EXPECT_EQ(book.raised.size(), kKinds + (kKinds - single.size()) * kOfOneKindMax);
     EXPECT_TRUE(book.raised.contains("queue_old/*"));
     EXPECT_EQ(book.cleared.size(), kClearedMax);
-    EXPECT_LE(text_of(book, kLevel).size(), control::kAlarmBookBytesMax / 2)
+    EXPECT_LE(text_of(book, kLevel).size(), control::kAlarmBookBytesMax / 4 * 3)
         << "room for more kinds";
     EXPECT_EQ(book_of(text_of(book, kLevel)), book);
     while (book.raised.size() > 150) {

@@ -93,7 +93,7 @@ TEST_F(SetLosses, BelowLevel13OnlyTheLogIsTold) {
 }
 
 TEST_F(SetLosses, TheSurveyWarnsAtHalfOfAShare) {
-    limits.all_inboxes_bytes_max = (10ULL << 20) / 15 * 16;  // One inbox alone may hold 10 MiB.
+    limits.all_inboxes_bytes_max = 10U << 20;
     limits.peer.bytes_max = 2U << 20;
     begin(kLevel);
     publish(1, 4, 1U << 20);

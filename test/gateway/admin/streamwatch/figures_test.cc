@@ -13,14 +13,14 @@ TEST(Lag, CountsOnlyRecordsThatAreThere) {
     partition.start = 10;
     partition.end = 30;
     partition.counts.retained = 20;
-    EXPECT_EQ(partitions::lag_of(partition, 0), 20U);
-    EXPECT_EQ(partitions::lag_of(partition, 25), 5U);
-    EXPECT_EQ(partitions::lag_of(partition, UINT64_MAX), 0U);
+    EXPECT_EQ(streaming::lag_of(partition, 0), 20U);
+    EXPECT_EQ(streaming::lag_of(partition, 25), 5U);
+    EXPECT_EQ(streaming::lag_of(partition, UINT64_MAX), 0U);
     partition.end += 2 * kGap;
-    EXPECT_EQ(partitions::lag_of(partition, 25), 5U);
-    EXPECT_EQ(partitions::lag_of(partition, 30), 0U);
+    EXPECT_EQ(streaming::lag_of(partition, 25), 5U);
+    EXPECT_EQ(streaming::lag_of(partition, 30), 0U);
     partition.counts.retained = 3;
-    EXPECT_EQ(partitions::lag_of(partition, 25), 3U);
+    EXPECT_EQ(streaming::lag_of(partition, 25), 3U);
 }
 
 TEST(Figures, OnlyTheLargestGetSeries) {

@@ -5,5 +5,6 @@ causeway_test(gateway_authentication_test
   SOURCES authentication_test.cc client.cc local_core.cc lookups_test.cc
   DEPS gateway_server core_state certs OpenSSL::SSL)
 causeway_test(gateway_queue_consumers_test SOURCES queue_consumers_test.cc DEPS gateway_server)
+causeway_test(gateway_memory_rules_test SOURCES memory_rules_test.cc DEPS gateway_server)
 causeway_test(gateway_paused_line_test SOURCES paused_line_test.cc DEPS gateway_server)
 causeway_test(gateway_seen_reports_test SOURCES seen_reports_test.cc DEPS gateway_server)

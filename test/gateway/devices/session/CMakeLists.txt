@@ -5,7 +5,7 @@ target_include_directories(test_gateway_session_device PUBLIC ${PROJECT_SOURCE_D
 target_link_libraries(test_gateway_session_device PUBLIC gateway_session)
 
 causeway_test(gateway_session_test SECONDS 10
-  SOURCES authenticate_test.cc byte_window_test.cc connect_test.cc deliver_test.cc end_test.cc permissions_test.cc publish_test.cc queues_test.cc runs_test.cc steps_test.cc subscribe_test.cc
+  SOURCES authenticate_test.cc byte_window_test.cc connect_test.cc deliver_test.cc end_test.cc permissions_test.cc publish_test.cc queues_test.cc runs_test.cc steps_test.cc subscribe_test.cc waiting_test.cc
   DEPS test_gateway_session_device)
 causeway_test(gateway_session_property_test OPTIMIZED
   SOURCES property_test.cc DEPS test_gateway_session_device)

@@ -151,7 +151,13 @@ void Device::deliver(std::string_view topic, std::uint8_t qos, std::uint64_t n,
 }
 
 void Device::deliver(const Delivery& delivery, const Message& message) {
-    session.on_delivery(delivery, message, Arrival{set_now, now, output_full}, effects_);
+    session.on_delivery(delivery, message, Arrival{set_now, now, output_full, lacks_memory},
+                        effects_);
+    settle();
+}
+
+void Device::reread(std::size_t bytes) {
+    session.waiting().reread(bytes, effects_);
     settle();
 }
 
@@ -273,12 +279,12 @@ void Device::settle() {
     std::string out = joined(effects_);
     CW_CHECK(!was_over || (out.empty() && effects_.end == End::kNone), "an effect after the end");
     while (!out.empty()) {
-        const auto result =
-            mqtt::decode(out, {.version = session.version(), .sender = mqtt::Sender::kServer});
+        const auto result = mqtt::decode(
+            out, {.version = session.terms().version, .sender = mqtt::Sender::kServer});
         const auto* decoded = std::get_if<mqtt::Decoded>(&result);
         CW_CHECK(decoded != nullptr, "the client was sent what is no packet");
         Sent packet{out.substr(0, decoded->consumed), mqtt::Pingresp{}};
-        version = session.version();
+        version = session.terms().version;
         redecode(packet);
         out.erase(0, decoded->consumed);
         sent.push_back(std::move(packet));

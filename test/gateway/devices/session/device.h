@@ -91,6 +91,7 @@ public:
     void read_again();               // ... and is
     void closed();
     void shutdown(mqtt::ReasonCode code);
+    void reread(std::size_t bytes);  // it has memory for what is deferred
     void not_read();  // the driver did not, until now
     void refuse(const mqtt::Connect& packet, mqtt::ReasonCode code, std::uint32_t retry_after_s);
     void policy(std::shared_ptr<const auth::Policy> policy);
@@ -125,6 +126,7 @@ public:
     bool core_available = true;
     bool commands_sent = true;  // those asked: false: they wait for somebody to lead
     bool output_full = false;
+    bool lacks_memory = false;
 
     std::deque<Sent> sent;
     std::deque<Asked> asked;

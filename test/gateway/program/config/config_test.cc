@@ -194,13 +194,14 @@ TEST(Config, LimitsOfTheInboxesKeepTheirMeaning) {
 
 TEST(Config, SharesFollowTheDiskUnlessTheyAreConfigured) {
     constexpr std::uint64_t kDisk = 16ULL << 30;
-    // The log, the reserve and the ways leave 14,080 MiB.
+    // The log and the reserve leave 15,104 MiB.
     const StateLimits limits = state_limits_on(kDisk, Config());
-    EXPECT_EQ(limits.peer.bytes_max, kDisk / 16);
-    EXPECT_EQ(limits.all_inboxes_bytes_max >> 20U, 3'520U);
-    EXPECT_EQ(limits.streams_bytes_max >> 20U, 3'520U);
-    EXPECT_EQ(limits.outbox.bytes_max >> 20U, 1'760U);
-    EXPECT_EQ(limits.cover_bytes_max >> 20U, 440U);
+    EXPECT_EQ(limits.peer.bytes_max >> 20U, 11'776U);
+    EXPECT_EQ(limits.all_inboxes_bytes_max >> 20U, 11'776U);
+    EXPECT_EQ(limits.streams_bytes_max >> 20U, 11'776U);
+    EXPECT_EQ(limits.queues_bytes_max >> 20U, 11'776U);
+    EXPECT_EQ(limits.outbox.bytes_max >> 20U, 11'392U);
+    EXPECT_EQ(limits.cover_bytes_max >> 20U, 11'392U);
     EXPECT_GT(std::min(limits.inbox.bytes_max, limits.peer.messages_max), kDisk);
     const auto given = parse_config("f", R"({
         "listeners": [{"bind": "127.0.0.1:0", "anonymous": true}],

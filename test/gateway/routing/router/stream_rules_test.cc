@@ -6,6 +6,7 @@
 #include "core/message/body.h"
 #include "core/streaming/command.h"
 #include "core/streaming/mqtt_record.h"
+#include "core/streaming/settings.h"
 #include "gateway/routing/router/lane_router.h"
 #include "rules/engine/stream_settings.h"
 #include "test/cluster/sets/core_world.h"
@@ -145,8 +146,11 @@ TEST(StreamAction, PropertiesCountAgainstTheBudget) {
 
 TEST(StreamDeclaration, ACanaryOnlyAdds) {
     const auto declare = [](std::string_view name, std::uint32_t partitions) {
+        const std::uint32_t all = (1U << streaming::kDeclaredKeys.size()) - 1;
+        const streaming::Declare declared{
+            name, {.partitions = partitions}, partitions == 4 ? all : all - 1, name == "a"};
         std::string command;
-        streaming::encode({}, streaming::Declare{name, {.partitions = partitions}}, command);
+        streaming::encode({}, declared, command);
         return command;
     };
     router::LaneRouter lane("n1", 1);
@@ -185,7 +189,24 @@ TEST(StreamSettings, ChangeOnlyWhatIsNamedAndOnlyIfAllIsRight) {
          {R"({"partitions": 9, "compact": 1})", R"({"stream": "a"})", "[]", "{"}) {
         EXPECT_NE(rules::read_stream_settings(wrong, settings), "") << wrong;
     }
-    EXPECT_EQ(settings, (streaming::Settings{.partitions = 7, .retention_ms = std::nullopt}));
+    EXPECT_EQ(settings,
+              (streaming::Settings{.partitions = 7,
+                                   .retention_ms = std::nullopt,
+                                   .retention_kind = streaming::RetentionKind::kWritten}));
+}
+
+TEST(StreamSettings, AWeekIsWrittenIfItIsNamedWithoutItsKind) {
+    const auto gives_way_after = [](const char* first, const char* second) {
+        streaming::Settings settings{.retention_kind = streaming::RetentionKind::kDefault};
+        EXPECT_EQ(rules::read_stream_settings(first, settings), "");
+        EXPECT_EQ(rules::read_stream_settings(second, settings), "");
+        return gives_way(settings);
+    };
+    EXPECT_TRUE(
+        gives_way_after("{}", R"({"retention_ms": 604800000, "retention_kind": "default"})"));
+    EXPECT_FALSE(gives_way_after("{}", R"({"retention_ms": 604800000})"));
+    EXPECT_FALSE(gives_way_after("{}", R"({"retention_ms": 5, "retention_kind": "default"})"));
+    EXPECT_TRUE(gives_way_after(R"({"retention_ms": null})", R"({"retention_kind": "default"})"));
 }
 
 TEST(Captures, GiveEachStreamOneRecordBesideTheRules) {

@@ -18,12 +18,15 @@ TEST(KafkaConfigs, EachReachesItsSettingAndLeavesTheHubsOwnAlone) {
                           {"max.message.bytes", "4"},
                           {"segment.ms", "5"}};
     EXPECT_EQ(change_configs(configs, settings).error, kafka::Error::kNone);
-    EXPECT_EQ(
-        settings,
-        (streaming::Settings{
-            9, false, true, std::nullopt, 1, 2, 3, 4, {"a/#"}, "b", 1, {{"segment.ms", "5"}}}));
+    streaming::Settings wanted{9, false, true,    std::nullopt, 1, 2,
+                               3, 4,     {"a/#"}, "b",          1, {{"segment.ms", "5"}}};
+    wanted.retention_kind = streaming::RetentionKind::kWritten;
+    EXPECT_EQ(settings, wanted);
+
     EXPECT_EQ(change_configs(Configs{}, settings).error, kafka::Error::kNone);
-    EXPECT_EQ(settings, own);
+    wanted.batch_bytes_max = own.batch_bytes_max;
+    wanted.foreign.clear();
+    EXPECT_EQ(settings, wanted) << "what is left out deletes no record";
 }
 
 TEST(KafkaConfigs, AllThatIsDescribedCanBeSet) {
@@ -34,7 +37,7 @@ TEST(KafkaConfigs, AllThatIsDescribedCanBeSet) {
     streaming::Settings settings;
     EXPECT_EQ(change_configs(described, settings).message, std::nullopt);
     settings.foreign.clear();
-    EXPECT_EQ(settings, streaming::Settings{});
+    EXPECT_EQ(settings, streaming::Settings{.retention_kind = streaming::RetentionKind::kWritten});
 }
 
 TEST(KafkaConfigs, ARefusalNamesItsConfig) {

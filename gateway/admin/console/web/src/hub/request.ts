@@ -5,7 +5,7 @@ export class Refusal extends Error {
   /** `status` is 0 if there was no answer. */
   constructor(
     readonly status: number,
-    readonly body: { error?: string; version?: number },
+    readonly body: { error?: string; code?: string; version?: number },
   ) {
     super(body.error ?? `The node answered with status ${status}.`);
   }

@@ -40,6 +40,7 @@ export const STREAM_SETTINGS: Setting[] = [
   ["delete","Delete by age and size","flag","",""],
   ["compact","Compact by key","flag","",""],
   ["retention_ms","Retention","ms","no limit",""],
+  ["retention_kind","Kind of retention","text","default, until a retention is written",""],
   ["retention_bytes","Size of a partition","bytes","no limit",""],
   ["compaction_lag_ms","Compact after","ms","",""],
   ["tombstone_retention_ms","Keep tombstones","ms","",""],

@@ -2,7 +2,7 @@
 // when the row that opened them changes or goes.
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
-import { messageOf } from "../hub/request";
+import { Refusal, messageOf } from "../hub/request";
 import { Store, useStore } from "../store";
 import { type Field, type Values, Form } from "./form";
 import { Text, shown } from "./text";
@@ -33,6 +33,25 @@ export function tell(text: string): void {
 
 /** Says what was done, or opens the dialog that comes next. */
 export const show = (outcome: string | Question) => (typeof outcome === "string" ? tell(outcome) : asked.set(outcome));
+
+/** Calls `run` with `path`. If the hub answers that this would delete at once, it asks, and runs it again as confirmed. */
+export async function confirming(
+  path: string,
+  run: (path: string) => Promise<string | Question>,
+): Promise<string | Question> {
+  try {
+    return await run(path);
+  } catch (problem) {
+    if (!(problem instanceof Refusal) || problem.body.code !== "would_delete") throw problem;
+    return {
+      title: "Delete at once?",
+      body: `${problem.message.replace(/^this/, "This").replace(/;[^;]*$/, "")}, and cannot be undone.`,
+      submit: "Delete",
+      danger: true,
+      run: () => run(`${path}${path.includes("?") ? "&" : "?"}confirm=true`),
+    };
+  }
+}
 
 /** A button that opens a dialog. `ask` may first fetch what the dialog has to say. */
 export function Action({

@@ -35,6 +35,7 @@ function placeOf({ kind, subject, node }: Alarm): string {
     outbox_full: "#/sinks",
     group_lag: "#/groups",
     streams_full: "#/streams",
+    backlog_room: "#/usage",
     budget_full: "#/usage",
     quota_full: "#/usage",
     rule_suspended: "#/rules",

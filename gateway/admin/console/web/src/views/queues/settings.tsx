@@ -3,7 +3,18 @@ import { change } from "../../hub/request";
 import { type Setting, QUEUE_SETTINGS } from "../../hub/settings";
 import { go } from "../../route";
 import { bytes, duration } from "../../text/format";
-import { type Field, type Question, type Values, Action, Card, Facts, Notice, jsonOf, listOf } from "../../ui";
+import {
+  type Field,
+  type Question,
+  type Values,
+  Action,
+  Card,
+  Facts,
+  Notice,
+  confirming,
+  jsonOf,
+  listOf,
+} from "../../ui";
 import { type Queue, linkOf, mayOn, pathOf } from "./model";
 
 const HINTS: Record<string, string> = {
@@ -81,8 +92,8 @@ const edit = (queue: Queue, group: string, settings: Setting[]): Question => ({
   submit: "Save",
   fields: settings.map((setting) => fieldOf(setting, queue)),
   run: (values) =>
-    change("PATCH", `${pathOf(queue.name)}?revision=${queue.revision}`, changesOf(settings, values, queue)).then(
-      () => "Saved.",
+    confirming(`${pathOf(queue.name)}?revision=${queue.revision}`, (path) =>
+      change("PATCH", path, changesOf(settings, values, queue)).then(() => "Saved."),
     ),
 });
 
@@ -91,7 +102,7 @@ export function Settings({ queue }: { queue: Queue }) {
     <>
       <Notice>
         {queue.declared.length > 0 &&
-          "A rule file declares this queue. The settings that it has can only be changed there."}
+          "A rule file declares this queue. The settings that it writes can only be changed there."}
       </Notice>
       <div class="columns">
         {GROUPS.map((group) => (

@@ -4,7 +4,7 @@ import { change, request } from "../../hub/request";
 import { go } from "../../route";
 import { Store } from "../../store";
 import { count } from "../../text/format";
-import { type Field, type Question, Facts, Notice, numberOf } from "../../ui";
+import { type Field, type Question, Facts, Notice, confirming, numberOf } from "../../ui";
 import { activateBy } from "./activation";
 import { Diff } from "./diff";
 import { type Canary, type Check, type RuleFile, type RuleSets, CANARY_PATH, activeFiles } from "./model";
@@ -86,8 +86,10 @@ export async function review(edited: Draft): Promise<Question> {
     wide: true,
     body: changes,
     fields: [COMMENT],
-    run: async ({ comment }) =>
-      leave(await activateBy("PUT", "/v1/rules", { files: edited.files, comment, base: active })),
+    run: ({ comment }) =>
+      confirming("/v1/rules", async (path) =>
+        leave(await activateBy("PUT", path, { files: edited.files, comment, base: active })),
+      ),
   };
 }
 
@@ -117,13 +119,15 @@ export async function reviewCanary(edited: Draft): Promise<Question> {
     async run({ comment, for_s, min_messages, manual, ...given }) {
       const percent = Number(given.percent?.replace(",", ".").replace("%", ""));
       if (!(percent >= 0.01 && percent <= 100)) throw new Error("The share is a number from 0.01 to 100.");
-      const { canary } = await change<{ canary: Canary }>("PUT", "/v1/rules", {
-        files: edited.files,
-        comment,
-        base: active,
-        canary: { percent, for_s: numberOf(for_s), min_messages: numberOf(min_messages), manual: !!manual },
+      return confirming("/v1/rules", async (path) => {
+        const { canary } = await change<{ canary: Canary }>("PUT", path, {
+          files: edited.files,
+          comment,
+          base: active,
+          canary: { percent, for_s: numberOf(for_s), min_messages: numberOf(min_messages), manual: !!manual },
+        });
+        return leave(`Version ${canary.version} is tried on ${canary.percent} % of the clients.`);
       });
-      return leave(`Version ${canary.version} is tried on ${canary.percent} % of the clients.`);
     },
   };
 }

@@ -2,7 +2,7 @@
 import { type Refusal, request } from "../../hub/request";
 import { count } from "../../text/format";
 import { type Path, type Span, isObject, parse, textOf, withText } from "../../text/json";
-import { type Question, Notice, objectOf } from "../../ui";
+import { type Question, Notice, confirming, objectOf } from "../../ui";
 import { activateBy } from "./activation";
 import { Diff } from "./diff";
 import { check, draft } from "./draft";
@@ -112,16 +112,15 @@ export async function activateEntry({ kind, name, edit, comment, done }: EntryCh
   }
   const { errors, tests } = await check(files);
   if (errors.length) throw failure(errors);
-  async function run() {
-    const outcome = await activateBy("PUT", "/v1/rules", { files, comment, base: sets.active }).catch(
-      (problem: Refusal) => {
-        const { errors } = problem.body as { errors?: Diagnostic[] };
-        throw errors?.length ? failure(errors) : problem;
-      },
-    );
+  async function put(path: string) {
+    const outcome = await activateBy("PUT", path, { files, comment, base: sets.active }).catch((problem: Refusal) => {
+      const { errors } = problem.body as { errors?: Diagnostic[] };
+      throw errors?.length ? failure(errors) : problem;
+    });
     done?.();
     return outcome;
   }
+  const run = () => confirming("/v1/rules", put);
   const warnings = [
     !sets.active && "This makes the first version of the rules. From then on, no node reads its rules_dir any more.",
     canary.state === "running" && canary.base === sets.active && `This ends the canary of version ${canary.version}.`,

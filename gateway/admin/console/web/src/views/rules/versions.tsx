@@ -1,7 +1,7 @@
 import { request } from "../../hub/request";
 import { may } from "../../hub/session";
 import { withQuery } from "../../route";
-import { type Question, Action, Badge, Card, Table, Time } from "../../ui";
+import { type Question, Action, Badge, Card, Table, Time, confirming } from "../../ui";
 import { activateBy } from "./activation";
 import { Diff } from "./diff";
 import { type RuleSets, type Version, activeFiles } from "./model";
@@ -12,7 +12,7 @@ export async function activate({ version, files }: Version): Promise<Question> {
     title: `Go from version ${now.active} to ${version}?`,
     wide: true,
     body: <Diff before={activeFiles(now)} after={files} />,
-    run: () => activateBy("POST", "/v1/rules/activate", { version }),
+    run: () => confirming("/v1/rules/activate", (path) => activateBy("POST", path, { version })),
   };
 }
 

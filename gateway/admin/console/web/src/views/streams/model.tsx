@@ -18,6 +18,8 @@ export interface Stream {
   name: string;
   revision: number;
   declared: boolean;
+  gives_way: boolean;
+  reaches_back_to_ms: number | null;
   counts: Counts;
   offsets: (Record<"partition" | "set" | "start" | "end" | "oldest_at_ms", number> & { counts: Counts })[];
   groups: GroupRow[];

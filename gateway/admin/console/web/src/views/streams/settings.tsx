@@ -3,16 +3,20 @@ import { may } from "../../hub/session";
 import { STREAM_SETTINGS } from "../../hub/settings";
 import { go } from "../../route";
 import { bytes, duration } from "../../text/format";
-import { type Field, type Question, type Values, Action, Card, Facts } from "../../ui";
+import { type Field, type Question, type Values, Action, Card, Facts, confirming } from "../../ui";
 import { type Stream, linkOf, pathOf } from "./model";
 
 const NO_LIMIT = "no limit";
+const WORDS: Record<string, string> = {
+  partition_by: "publisher, topic or prefix",
+  retention_kind: "default or written",
+};
 
 const FIELDS: Field[] = STREAM_SETTINGS.map(([name, label, kind, unset]) => ({
   name,
   label,
   type: kind === "flag" ? "checkbox" : kind === "lines" ? "lines" : kind === "text" ? undefined : "number",
-  example: name === "partition_by" ? "publisher, topic or prefix" : unset || undefined,
+  example: WORDS[name] ?? (unset || undefined),
   hint: name === "captures" ? "One topic filter a line." : undefined,
 }));
 
@@ -72,8 +76,10 @@ function edit(stream: Stream): Question {
     submit: "Save",
     fields,
     run: (values) =>
-      change("PATCH", pathOf(stream.name), { ...edited(fields, values), revision: stream.revision }).then(
-        () => "The settings are saved.",
+      confirming(pathOf(stream.name), (path) =>
+        change("PATCH", path, { ...edited(fields, values), revision: stream.revision }).then(
+          () => "The settings are saved.",
+        ),
       ),
   };
 }

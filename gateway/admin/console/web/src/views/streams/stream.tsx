@@ -41,7 +41,7 @@ const remove = ({ name, counts }: Stream): Question => ({
   },
 });
 
-function Summary({ name, counts, publish_topic, groups, offsets }: Stream) {
+function Summary({ name, counts, publish_topic, groups, offsets, gives_way, reaches_back_to_ms }: Stream) {
   const { data } = useWatch<Record<"published" | "behind" | "unfit" | "missed", number>>(
     !!publish_topic && may("read") && `${pathOf(name)}/publishing`,
   );
@@ -52,6 +52,7 @@ function Summary({ name, counts, publish_topic, groups, offsets }: Stream) {
         of={{
           Records: counts.retained,
           Size: bytes(counts.bytes),
+          "Reaches back to": reaches_back_to_ms && <Time ms={reaches_back_to_ms} />,
           Appended: counts.appended,
           Expired: counts.expired,
           Compacted: counts.compacted || null,
@@ -61,6 +62,7 @@ function Summary({ name, counts, publish_topic, groups, offsets }: Stream) {
           "Not published": data && data.unfit + data.missed,
         }}
       />
+      {gives_way && <p>No retention is written, so records that every group has read give way when room is needed.</p>}
       <Card title="Consumer groups">
         <GroupTable groups={groups} />
       </Card>

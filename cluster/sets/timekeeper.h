@@ -1,0 +1,69 @@
+// Keeps the date of one set on the clock that most nodes agree on, and tells a gap from a
+// correction (docs/decisions/0084-date-and-age.md). A replica that has seen the set's date agree
+// with that clock knows from its boot clock how much time has passed since, so any difference is a
+// correction. One that has not must take a clock that is ahead for time that has passed.
+// Deterministic; its lane's loop only.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "core/base/calendar.h"
+#include "core/message/clock.h"
+
+namespace causeway::node {
+
+// What a node's clocks show at one moment.
+struct ClockReading {
+    MonoMs mono_ms = 0;
+    DateMs agreed = 0;           // 0: no majority agrees
+    std::uint64_t error_ms = 0;  // how far the clocks that agree are from it
+};
+
+// What operators are told of a set's time. All is 0 while all is well.
+struct TimeTrouble {
+    std::int64_t ahead_ms = 0;     // of the agreed clock, where the date could not follow it
+    std::uint64_t doubted_ms = 0;  // a gap for which deletions still wait
+    std::int64_t stepped_ms = 0;   // the date was corrected by so much a short while ago
+};
+
+class Timekeeper {
+public:
+    // A difference must be this large beyond the clocks' error, and last this long.
+    static constexpr std::uint64_t kDiffersMs = 2'000;
+    static constexpr MonoMs kLastsMs = 3'000;
+
+    explicit Timekeeper(MonoMs started_at) : started_at_(started_at) {}
+
+    // Whether a leader has a time to stamp entries with.
+    [[nodiscard]] bool knows_time(const ClockReading& clock) const;
+    // Effect: notes the set's state as apply has left it.
+    void observe(SetMs time, const Calendar& calendar, std::uint32_t level,
+                 const ClockReading& clock);
+    [[nodiscard]] const Calendar& calendar() const { return calendar_; }
+
+    // The set time by this node's clocks, for a leader's first stamp; 0: they do not tell it.
+    [[nodiscard]] SetMs estimate(const ClockReading& clock) const;
+    // These take the leader's stamp, and return what it must propose before anything else.
+    [[nodiscard]] std::optional<SetClock> begin_to_lead(SetMs now, const ClockReading& clock);
+    [[nodiscard]] std::optional<SetClock> tick(SetMs now, const ClockReading& clock);
+    // The date at the leader's stamp, with the corrections that it has proposed.
+    [[nodiscard]] DateMs date(SetMs now) const { return now + offset_; }
+    [[nodiscard]] TimeTrouble trouble(SetMs now, const ClockReading& clock) const;
+
+private:
+    [[nodiscard]] bool keeps_calendar() const { return level_ >= kLevelOfTwoTimes; }
+    SetClock propose(SetMs now, SetMs stopped_at);
+
+    MonoMs started_at_;
+    Calendar calendar_;
+    std::uint32_t level_ = 0;
+    SetMs time_ = 0;
+    SetMs proposed_at_ = 0;
+    std::uint64_t offset_ = 0;
+    // Set time minus the boot clock, as of the last entry that was seen when it was new.
+    std::optional<std::uint64_t> time_at_boot_;
+    std::optional<MonoMs> differs_since_;
+};
+
+}  // namespace causeway::node

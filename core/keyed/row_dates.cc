@@ -1,0 +1,61 @@
+#include "core/keyed/row_dates.h"
+
+#include <algorithm>
+
+#include "core/keyed/key.h"
+
+namespace causeway::keyed {
+namespace {
+
+// `by` is in two's complement. A time stays above 0, which stands for none.
+void move_time(SetMs& time, std::uint64_t by) {
+    if (time != 0) {
+        time = static_cast<SetMs>(std::max<std::int64_t>(static_cast<std::int64_t>(time + by), 1));
+    }
+}
+
+void move_times(Row& row, std::uint64_t by, std::uint64_t once_per_by) {
+    move_time(row.at, by);
+    move_time(row.let_through_at, once_per_by);
+    move_time(row.once_per_kept_until, once_per_by);
+    for (Cell& cell : row.cells) {
+        if (cell.since && !row.own_time) {
+            move_time(*cell.since, by);
+        }
+        for (Pane& pane : cell.panes) {
+            if (row.window.hop == 0) {
+                move_time(pane.end, by);
+                move_time(pane.summary.first_at, by);
+                move_time(pane.summary.last_at, by);
+            }
+        }
+    }
+}
+
+}  // namespace
+
+void to_dates(Row& row, const Calendar& calendar) {
+    if (!calendar.changes.empty()) {
+        move_times(row, calendar.offset() + calendar.void_since(row.at), calendar.offset());
+    }
+}
+
+std::string with_dates(std::string_view row, const Calendar& calendar) {
+    Row read;
+    if (calendar.changes.empty() || !decode(row, read)) {
+        return std::string(row);
+    }
+    to_dates(read, calendar);
+    std::string bytes;
+    encode(read, bytes);
+    return bytes;
+}
+
+void to_set_times(Row& row, SetMs last_message_at, const Calendar& calendar) {
+    if (!calendar.changes.empty()) {
+        move_times(row, -(calendar.offset() + calendar.void_since(last_message_at)),
+                   -calendar.offset());
+    }
+}
+
+}  // namespace causeway::keyed

@@ -1,0 +1,16 @@
+// A stored row has set times for its periods, so that a correction of the clock ages nothing, and
+// dates for the bounds of its windows. key.cc works with dates alone, and converts a row when it
+// reads and writes it. Pure; any thread.
+#pragma once
+
+#include "core/base/calendar.h"
+#include "core/keyed/model.h"
+
+namespace causeway::keyed {
+
+// Effect: each set time of the row becomes the date that lies as long before the present one.
+void to_dates(Row& row, const Calendar& calendar);
+// The reverse, for a row whose last message has this set time.
+void to_set_times(Row& row, SetMs last_message_at, const Calendar& calendar);
+
+}  // namespace causeway::keyed

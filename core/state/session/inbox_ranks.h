@@ -1,0 +1,52 @@
+// The inboxes of each owner in the order of their sizes, so that the largest is found without a
+// scan. SessionTable keeps it; apply thread only.
+//
+// Invariant: the order follows from the table alone, so a replica that was restarted decides like
+// one that was not.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include <absl/container/btree_set.h>
+#include <absl/functional/function_ref.h>
+
+#include "core/state/table/session.h"
+
+namespace causeway::state {
+
+class InboxRanks {
+public:
+    // A smaller inbox has no rank, so a message to a whole fleet costs nothing here.
+    static constexpr std::uint64_t kRankedBytesMin = 16U << 10;
+
+    // Call when the bytes of the session's inbox have changed, and after remove().
+    void update(Session& session) {
+        if (session.inbox->rank != 0 || session.inbox->bytes >= kRankedBytesMin) {
+            move(session);
+        }
+    }
+    // Call before the session gets another holder.
+    void remove(Session& session);
+
+    // Visits the owner's ranked inboxes, the largest first, until the visitor returns false.
+    void visit(std::string_view owner, absl::FunctionRef<bool(Session&)> visitor) const;
+
+    // The fewest bytes that have the rank of `bytes`. They are less by 16 KiB or a 64th at most.
+    [[nodiscard]] static std::uint64_t floor_of(std::uint64_t bytes);
+
+private:
+    struct Entry {
+        std::string_view owner;
+        std::uint16_t rank = 0;
+        Session* session = nullptr;  // Null stands before all sessions of the rank.
+
+        bool operator<(const Entry& other) const;
+    };
+
+    void move(Session& session);
+
+    absl::btree_set<Entry> entries_;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,26 @@
+#include "core/state/table/expiries.h"
+
+#include <algorithm>
+
+namespace causeway::state {
+
+void Expiries::add(Expiry cause, std::string_view whose, std::uint64_t count, SetMs now) {
+    constexpr std::size_t kWhoseBytesMax = 128;
+    constexpr SetMs kCountedForMs = 86'400'000;
+    whose = whose.substr(0, kWhoseBytesMax);
+    const bool has_own_row = cause == Expiry::kRetention || cause == Expiry::kStream;
+    auto row = std::ranges::find_if(rows, [&](const ExpiryRow& one) {
+        return one.cause == cause && (!has_own_row || one.whose == whose);
+    });
+    if (row == rows.end()) {
+        if (rows.size() == kRowsMax) {
+            rows.erase(std::ranges::min_element(rows, {}, &ExpiryRow::last_at));
+        }
+        row = rows.insert(rows.end(), {cause});
+    }
+    row->whose = whose;
+    row->count = count + (row->last_at + kCountedForMs > now ? row->count : 0);
+    row->last_at = now;
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,15 @@
+// The words of the alarms `messages_expired` and `sessions_abandoned`. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "core/state/table/queue_survey.h"
+
+namespace causeway::alarms {
+
+[[nodiscard]] std::string expiry_subject(const state::ExpiryRow& row);
+[[nodiscard]] std::string expiry_text(const state::ExpiryRow& row);
+[[nodiscard]] std::string abandoned_text(std::uint64_t set, const state::AbandonedFigures& figures);
+
+}  // namespace causeway::alarms
