@@ -1,6 +1,7 @@
 #include "cluster/campus/content.h"
 
 #include "cluster/control/campus.h"
+#include "cluster/control/folder_rules.h"
 #include "core/base/hash.h"
 
 namespace causeway::campus {
@@ -27,6 +28,10 @@ std::deque<control::Adopt> adoptions(const control::Model& own, const control::M
     const auto add = [&all](const control::Command& command) {
         all.push_back({control::encode(command)});
     };
+    if (first.active_rules == 0 && own.active_rules != 0 &&
+        own.level >= control::kLevelOfFolderRules) {
+        add(control::ActivateRules{0});
+    }
     bool replaced = false;
     for (const control::RuleVersion& rules : first.rules) {
         const control::RuleVersion* held = control::find_rules(own, rules.version);

@@ -6,6 +6,7 @@
 #include <absl/strings/str_cat.h>
 
 #include "cluster/control/campus.h"
+#include "cluster/control/folder_rules.h"
 #include "core/base/check.h"
 
 namespace causeway::campus {
@@ -173,7 +174,8 @@ std::string misfit(const control::Model& model, const Heartbeat& other) {
         return StrCat("the sets here have split otherwise than those of ", other.name, ": ",
                       kBeginEmpty, ", and run `causeway campus follow`");
     }
-    if (other.has_own_rules && model.active_rules != 0) {
+    if (other.has_own_rules && model.active_rules != 0 &&
+        model.level < control::kLevelOfFolderRules) {
         return StrCat("the nodes of ", other.name,
                       " read their own rules, and these no longer do: ",
                       "run `causeway rules apply` there, or ", kBeginEmpty);

@@ -10,7 +10,8 @@ namespace causeway::node {
 // The set refuses only what was sent before the loop knew of a refusal. So the session must learn
 // of it at once, or it would go on publishing behind it (INV-refusal-order).
 bool AnswerOrder::queue(const CommandTag& tag, ResultCode code, std::string_view detail) {
-    if (code != ResultCode::kOk && code != ResultCode::kNoSubscribers) {
+    if (code != ResultCode::kOk && code != ResultCode::kNoSubscribers &&
+        code != ResultCode::kRejected) {
         return false;
     }
     const auto line = lines_.find(Crossing::connection_of(tag));

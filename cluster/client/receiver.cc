@@ -19,6 +19,11 @@ void await_range(LoopStream& stream, std::uint64_t seq, LoopStream::Later later,
     }
 }
 
+// What follows the packet ids in the answer to a range of publishes.
+std::string_view reason_of(ResultCode code, const CommandResult& result) {
+    return code == ResultCode::kRejected ? std::string_view{result.detail} : std::string_view{};
+}
+
 }  // namespace
 
 LoopStream* Receiver::find(GroupId set, wire::Attachment attachment) {
@@ -164,6 +169,7 @@ bool Receiver::answer(LoopStream& stream, const CommandResult& result) {
     if (stream.commands.waiting().front().packet_id != 0) {
         packet_ids_.clear();
         stream.commands.pop_range(range_of(result), packet_ids_);
+        packet_ids_.append(reason_of(code, result));
         if (code == ResultCode::kLater) {
             await_range(stream, result.seq, {tag, loop_.now_}, packet_ids_, publishes_);
         } else {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cluster/control/campus.h"
+#include "cluster/control/folder_rules.h"
 #include "cluster/control/growth.h"
 #include "core/base/check.h"
 #include "core/base/seeded_bug.h"
@@ -480,7 +481,8 @@ Outcome Machine::on(const ResealRules& command) {
 }
 
 Outcome Machine::on(const ActivateRules& command) {
-    if (find_rules(model_, command.version) == nullptr) {
+    const bool to_folders = command.version == 0 && model_.level >= kLevelOfFolderRules;
+    if (!to_folders && find_rules(model_, command.version) == nullptr) {
         return refuse(Code::kUnknownVersion);
     }
     model_.active_rules = command.version;

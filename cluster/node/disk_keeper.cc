@@ -24,6 +24,16 @@ void release(const std::vector<std::pair<replica::Replica*, Index>>& kept, const
     }
 }
 
+// Whether the log must keep nothing for replicas that are away: it is beyond its bound, or it is
+// large while the disk is close to refusing publishes.
+bool log_must_shrink(DataDirectory& data) {
+    const wal::LogStatus log = data.writer().status().log;
+    const NodeOptions& options = data.options();
+    return log.over_limit ||
+           (log.used_bytes > options.log.bytes_max / 4 &&
+            data.log_disk().free_bytes().value_or(UINT64_MAX) < 2 * options.disk_reserve_bytes);
+}
+
 SetsOnDisk sets_on_disk(Lane& lane) {
     SetsOnDisk sets;
     for (const auto& [id, held] : lane.sets()) {
@@ -187,7 +197,7 @@ void DiskKeeper::flush(MonoMs now) {
     const bool has_grown = std::exchange(growing_, growing) && !growing;
     const bool due = has_grown || logged >= options.flush.bytes ||
                      now - flushed_at_ >= options.flush.interval_s * 1000ULL ||
-                     data_.writer().status().log.over_limit;
+                     log_must_shrink(data_);
     if (!due || logged == 0) {
         return;
     }
@@ -206,7 +216,7 @@ void DiskKeeper::compact_flushed(Lane& lane, GroupId set) const {
     const Index flushed = lanes_.host_of(set).tables().flushed(set);
     std::uint64_t upto = std::min({flushed, replica.applied(), own.compaction_limit()}).value();
     // A replica that was away for a while is given entries rather than the whole state.
-    const bool keeps = data_.has_links() && !data_.writer().status().log.over_limit;
+    const bool keeps = data_.has_links() && !log_must_shrink(data_);
     upto -= std::min(upto, keeps ? data_.options().kept_entries : 0);
     upto = std::min(upto, backups_.compaction_limit(own, lane.view().disk_low).value());
     // The machine drops its cache first, then the log forgets.

@@ -217,6 +217,9 @@ void Node::watch_rules(io::Loop& loop, absl::AnyInvocable<void(control::RuleVers
             if (rules != nullptr && told != std::pair(rules->version, rules->at_ms)) {
                 told = {rules->version, rules->at_ms};
                 tell(*rules);
+            } else if (rules == nullptr && !model->cluster_id.empty() && told.first != 0) {
+                told = {};
+                tell(control::RuleVersion{});
             }
         });
 }

@@ -287,7 +287,7 @@ public:
     void transfer(io::Loop& loop, GroupId set, NodeId to, absl::AnyInvocable<void(Answer)> take);
 
     // Effect: `take` is called on `loop` with the rule version the cluster has active, now if there
-    // is one and whenever it is another.
+    // is one and whenever it is another. Version 0 says that the nodes return to their own files.
     void watch_rules(io::Loop& loop, absl::AnyInvocable<void(control::RuleVersion)> take);
     // Effect: `take` is called on `loop` with the documents of the cluster, now and whenever one is
     // changed; what this node knew when it stopped is known at once, also without a leader. Many

@@ -255,7 +255,7 @@ void take_standby_leaders(const Core& core, Vitals& vitals) {
     }
 }
 
-constexpr auto times_of = [](Lane& lane) {
+std::vector<TimeTrouble> times_of(Lane& lane) {
     std::vector<TimeTrouble> times;
     for (const auto& [id, held] : lane.sets()) {
         if (held->serving()) {
@@ -263,7 +263,17 @@ constexpr auto times_of = [](Lane& lane) {
         }
     }
     return times;
-};
+}
+
+void add_times(Core& core, Vitals vitals, absl::AnyInvocable<void(Vitals)> take) {
+    core.ask_lanes([](Lane& lane) { return times_of(lane); },
+                   [vitals = std::move(vitals), take = std::move(take)](const auto& lanes) mutable {
+                       for (const std::vector<TimeTrouble>& times : lanes) {
+                           vitals.times.insert(vitals.times.end(), times.begin(), times.end());
+                       }
+                       take(std::move(vitals));
+                   });
+}
 
 void take_links(const link::Status& links, Vitals& vitals) {
     for (const link::PeerStatus& peer : links.peers) {
@@ -319,13 +329,7 @@ void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
         vitals.disk_free_bytes = disk_.watch().free_bytes();
         vitals.disk_reserve_bytes = data_.options().disk_reserve_bytes;
         vitals.log = data_.writer().status();
-        host_.core().ask_lanes(times_of, [vitals = std::move(vitals),
-                                          take = std::move(take)](const auto& lanes) mutable {
-            for (const std::vector<TimeTrouble>& times : lanes) {
-                vitals.times.insert(vitals.times.end(), times.begin(), times.end());
-            }
-            take(std::move(vitals));
-        });
+        add_times(host_.core(), std::move(vitals), std::move(take));
     });
 }
 

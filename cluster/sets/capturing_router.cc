@@ -55,10 +55,10 @@ bool CapturingRouter::interested(std::string_view topic) const {
     return captured || rules_.interested(topic);
 }
 
-std::uint64_t CapturingRouter::route(const Publish& publish, SetMs now, std::string& outputs) {
+void CapturingRouter::capture(std::string_view topic, std::string& outputs) {
     matched_.clear();
     if (streams_) {
-        streams_->match(publish.topic, [this](const Taker& one) { matched_.push_back(one); });
+        streams_->match(topic, [this](const Taker& one) { matched_.push_back(one); });
     }
     std::ranges::sort(matched_);
     RouteOutput output;
@@ -70,10 +70,29 @@ std::uint64_t CapturingRouter::route(const Publish& publish, SetMs now, std::str
         output.retain = taker.only_declared;  // the record then waits for the stream's definition
         append_route_output(output, outputs);
     }
+}
+
+void CapturingRouter::capture_released(std::string_view topic, std::string& outputs) {
+    ByteReader in(outputs);
+    for (RouteOutput output; next_route_output(in, output);) {
+        if (output.kind == RouteKind::kRepublish && output.key == kReleasedKey) {
+            return capture(topic, outputs);
+        }
+    }
+}
+
+std::uint64_t CapturingRouter::route(const Publish& publish, SetMs now, std::string& outputs) {
+    const std::size_t begin = outputs.size();
+    capture(publish.topic, outputs);
+    const std::size_t end = outputs.size();
     // Whoever calls for a topic that no stream captures has asked interested() already.
     const bool wanted =
         matched_.empty() || is_marked(publish.body) || rules_.interested(publish.topic);
-    return wanted ? rules_.route(publish, now, outputs) : 0;
+    const std::uint64_t version = wanted ? rules_.route(publish, now, outputs) : 0;
+    if (is_rejected(std::string_view{outputs}.substr(end))) {
+        outputs.erase(begin, end - begin);
+    }
+    return version;
 }
 
 }  // namespace causeway::node

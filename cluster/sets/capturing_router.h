@@ -26,6 +26,9 @@ public:
     // added to the cost of a message.
     [[nodiscard]] Router& in_charge() { return streams_ ? *this : rules_; }
 
+    // Effect: if the outputs of a redrive let a rejected message through, its captures join them.
+    void capture_released(std::string_view topic, std::string& outputs);
+
     std::uint64_t route(const Publish& publish, SetMs now, std::string& outputs) override;
     [[nodiscard]] bool interested(std::string_view topic) const override;
     [[nodiscard]] bool reads_messages() const override {
@@ -41,6 +44,7 @@ private:
     };
 
     void index();
+    void capture(std::string_view topic, std::string& outputs);
 
     Router& rules_;
     streaming::Captures captures_;

@@ -460,8 +460,10 @@ void Intake::route_unlogged(std::string_view command) {
         set_.declarations().prepare_streams();
     }
     const UnloggedOrder::Keys client{UnloggedOrder::key_of(publish.client_id), publish.epoch};
-    publish.qos0.live = publish.retain && !view_.disk_low && set_.level() >= kLevelOfOneBroker &&
-                   !CAUSEWAY_BUG(kRetainBehindDelivery);
+    // The log also decides about what is rejected, which so reaches no subscriber.
+    publish.qos0.live = is_rejected(outputs_) ||
+                        (publish.retain && !view_.disk_low && set_.level() >= kLevelOfOneBroker &&
+                         !CAUSEWAY_BUG(kRetainBehindDelivery));
     if (!publish.qos0.live) {
         order_.place(client, command);
     }
@@ -474,6 +476,12 @@ void Intake::route_unlogged(std::string_view command) {
             replica_.steps().refused(*mark, kDiskNearlyFull);
         }
         ++counters_.refused_disk;
+        if (publish.qos0.live) {  // Only an entry gives its gateway the credit back.
+            frame_in_place(order_.open_entry(client[0], set_.now()), [](std::string& out) {
+                encode(CommandHeader{}, Refused{ResultCode::kQuotaExceeded}, out);
+            });
+            order_.was_logged(command);
+        }
         return;
     }
     const std::string holder = holder_to_log(publish, outputs_);
@@ -506,6 +514,9 @@ bool Intake::propose_self(const state::SelfItem& item) {
     outputs_.clear();
     command.rule_version = item.event.empty() ? route_self(router(), item, date_of(set_), outputs_)
                                               : route_event(view_.router, item, set_, outputs_);
+    if (is_original(item.event)) {
+        capturing_.capture_released(item.topic, outputs_);
+    }
     command.outputs = outputs_;
     set_.declarations().prepare_streams();
     set_.propose_own(command);

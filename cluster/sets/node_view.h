@@ -81,8 +81,8 @@ struct NodeView {
     StateLimits limits{};  // as configured, so some may be kByDisk
     DiskPlan disk{};
     std::vector<QueueDeclaration> queues{};
-    SlotMap slots{};                              // as the cluster was founded
-    std::map<GroupId, LeaderIs> leaders{};        // of every set, as far as known
+    SlotMap slots{};                        // as the cluster was founded
+    std::map<GroupId, LeaderIs> leaders{};  // of every set, as far as known
     // Records changed in a set that is led here.
     struct Changed {
         Index index;

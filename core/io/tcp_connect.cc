@@ -1,13 +1,17 @@
-// TcpStream: outgoing connections. A name is resolved on libuv's worker threads; the first address
-// is tried.
+// TcpStream: outgoing connections. A name is resolved on libuv's worker threads, and its
+// addresses race (address_race.h).
 #include <netinet/tcp.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <cstring>
+#include <optional>
 #include <utility>
 
+#include "core/io/address_race.h"
 #include "core/io/loop.h"
 #include "core/io/loop_state.h"
+#include "core/io/name_lookup.h"
 #include "core/io/tcp_stream.h"
 
 namespace causeway::io {
@@ -28,11 +32,49 @@ int bind_source(uv_stream_s* handle, const std::string& address) {
 
 }  // namespace
 
-// Outlives an abandoned stream, whose pointer is then null.
+// While `lookup` is there, the stream owns it. After that the callback of `connect` frees it, and
+// it outlives an abandoned stream, whose pointer is then null.
 struct TcpStream::ConnectRequest {
-    uv_getaddrinfo_t resolve{};
+    std::optional<NameLookup> lookup;
+    std::optional<AddressRace> race;
     uv_connect_t connect{};
     TcpStream* stream = nullptr;
+
+    // False: `host` is a name.
+    bool connect_to(const std::string& host, std::uint16_t port) {
+        sockaddr_storage address{};
+        if (uv_ip4_addr(host.c_str(), port, reinterpret_cast<sockaddr_in*>(&address)) != 0 &&
+            uv_ip6_addr(host.c_str(), port, reinterpret_cast<sockaddr_in6*>(&address)) != 0) {
+            return false;
+        }
+        lookup.reset();
+        stream->connect_to(&address);
+        return true;
+    }
+
+    // A socket that is bound to a source address cannot be exchanged, and tries only the first.
+    void take_addresses(Loop& loop, Result<std::vector<std::string>> found, std::uint16_t port,
+                        bool bound) {
+        if (!found) {
+            TcpStream* self = stream;
+            self->abandon_connect();
+            self->end(StreamEnd::kConnectFailed, found.error().message);
+        } else if ((found->size() != 1 && !bound) || !connect_to(found->front(), port)) {
+            race.emplace(loop, std::move(*found), port,
+                         [this](int socket) { take_socket(socket); });
+        }
+    }
+
+    void take_socket(int socket) const {
+        TcpStream* self = stream;
+        self->abandon_connect();
+        const int status =
+            socket < 0 ? socket : uv_tcp_open(reinterpret_cast<uv_tcp_t*>(self->handle()), socket);
+        if (status != 0 && socket >= 0) {
+            ::close(socket);
+        }
+        self->connected(status);
+    }
 };
 
 StreamPtr TcpStream::connect(Loop& loop, const ConnectOptions& options, StreamOwner& owner) {
@@ -58,43 +100,17 @@ StreamPtr TcpStream::connect(Loop& loop, const ConnectOptions& options, StreamOw
             "cannot connect from " + options.source_address + ": " + uv_strerror(status));
         return stream;
     }
-    auto request = std::make_unique<ConnectRequest>();
+    ConnectRequest* request = std::make_unique<ConnectRequest>().release();
     request->stream = stream.get();
-    request->resolve.data = request.get();
-    request->connect.data = request.get();
-    stream->connecting_ = request.get();
-    addrinfo hints{};
-    hints.ai_family = AF_UNSPEC;
-    hints.ai_socktype = SOCK_STREAM;
-    const std::string port = std::to_string(options.port);
-    sockaddr_storage address{};
-    auto* v4 = reinterpret_cast<sockaddr_in*>(&address);
-    auto* v6 = reinterpret_cast<sockaddr_in6*>(&address);
-    if (uv_ip4_addr(options.host.c_str(), options.port, v4) == 0 ||
-        uv_ip6_addr(options.host.c_str(), options.port, v6) == 0) {
-        static_cast<void>(request.release());  // Freed in its callback.
-        stream->connect_to(&address);
-        return stream;
-    }
-    const int status = uv_getaddrinfo(
-        &state.uv, &request->resolve,
-        [](uv_getaddrinfo_t* uv, int result, addrinfo* found) {
-            std::unique_ptr<ConnectRequest> resolved(static_cast<ConnectRequest*>(uv->data));
-            TcpStream* self = resolved->stream;
-            if (self != nullptr && result == 0) {
-                static_cast<void>(resolved.release());  // Freed in its callback.
-                self->connect_to(found->ai_addr);
-            } else if (self != nullptr) {
-                self->connected(result);
-            }
-            uv_freeaddrinfo(found);
-        },
-        options.host.c_str(), port.c_str(), &hints);
-    if (status == 0) {
-        static_cast<void>(request.release());  // Freed in its callback.
-    } else {
-        stream->connecting_ = nullptr;
-        stream->fail_later(StreamEnd::kConnectFailed, uv_strerror(status));
+    request->connect.data = request;
+    stream->connecting_ = request;
+    if (!request->connect_to(options.host, options.port)) {
+        request->lookup.emplace(
+            loop, options.host,
+            [&loop, request, port = options.port,
+             bound = !options.source_address.empty()](Result<std::vector<std::string>> found) {
+                request->take_addresses(loop, std::move(found), port, bound);
+            });
     }
     return stream;
 }
@@ -141,11 +157,9 @@ void TcpStream::set_unacknowledged_limit(unsigned limit_ms) {
 }
 
 void TcpStream::abandon_connect() {
-    if (connecting_ != nullptr) {
-        connecting_->stream = nullptr;
-        // Has no effect once the resolver runs or has ended; then its callback frees the request.
-        uv_cancel(reinterpret_cast<uv_req_t*>(&connecting_->resolve));
-        connecting_ = nullptr;
+    if (ConnectRequest* request = std::exchange(connecting_, nullptr)) {
+        request->stream = nullptr;
+        const std::unique_ptr<ConnectRequest> freed(request->lookup ? request : nullptr);
     }
 }
 

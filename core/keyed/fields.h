@@ -98,18 +98,22 @@ void fields(auto& a, flat::Is<Result> auto& v) {
 
 void fields(auto& a, flat::Is<Recall> auto& v) {
     bool has_start = v.window_start.has_value();
+    bool has_payload = v.payload.has_value();
     a.constant("mark", kRecallMark);
     fields(a, v.name);
     a.string("key", v.key);
     a.packed(flat::bits<0x03>("occasion (0 late, 1 message, 2 timer, 3 no room)", v.occasion),
              flat::bits<0x04>("let through", v.let_through),
-             flat::bits<0x08>("has start", has_start));
+             flat::bits<0x08>("has start", has_start),
+             flat::bits<0x10>("has all cells, from level 22", v.has_all_cells),
+             flat::bits<0x20>("has payload, from level 22", has_payload));
     time_field(a, "at", v.at);
     a.varint("cell of the timer, or own time", v.cause);
     time_field(a, "end of the window", v.window_end);
     a.list("results", v.results, kCellsMax);
     fields(a, v.message);
     a.optional("has start", has_start, v.window_start);
+    a.optional("has payload", has_payload, v.payload);
 }
 
 void fields(auto& a, flat::Is<Observation> auto& v) {
@@ -117,6 +121,7 @@ void fields(auto& a, flat::Is<Observation> auto& v) {
     bool has_time = v.own_time.has_value();
     bool waits = v.waiting.has_value();
     bool has_shifts = !v.window.shifts.empty();
+    bool has_payload = v.payload.has_value();
     fields(a, v.name);
     a.string("key", v.key);
     a.check("≤ 256 bytes", v.key.size() <= kKeyBytesMax);
@@ -127,7 +132,9 @@ void fields(auto& a, flat::Is<Observation> auto& v) {
     a.packed(flat::bits<0x01>("always", v.always), flat::bits<0x02>("has identity", has_identity),
              flat::bits<0x04>("has own time", has_time), flat::bits<0x08>("waits", waits),
              flat::bits<0x10>("recalls late", v.recalls_late),
-             flat::bits<0x20>("has shifts", has_shifts));
+             flat::bits<0x20>("has shifts", has_shifts),
+             flat::bits<0x40>("cuts windows, from level 22", v.cuts_windows),
+             flat::bits<0x80>("has payload, from level 22", has_payload));
     a.optional("has identity", has_identity, v.identity);
     a.optional("has own time", has_time, v.own_time);
     fields(a, v.window);
@@ -138,6 +145,7 @@ void fields(auto& a, flat::Is<Observation> auto& v) {
     a.when("has shifts", has_shifts, [&] { a.list("shifts", v.window.shifts, kShiftsMax); });
     a.when("has own time and no window", has_time && v.window.size == 0,
            [&] { time_field(a, "late", v.window.late); });
+    a.optional("has payload", has_payload, v.payload);
     a.trailing("a device has sent the birth, from level 17", !v.holder.empty(),
                [&] { a.string("key of the device", v.holder); });
 }
@@ -170,15 +178,20 @@ void fields(auto& a, flat::Is<Row> auto& v) {
     a.varint("let through at", v.let_through_at);
     bool has_shifts = !v.window.shifts.empty();
     bool has_time = v.own_time.has_value();
-    const bool any = v.once_per_kept_until != 0 || v.from_event || has_shifts || has_time;
+    bool is_cut = v.cut_at != 0;
+    const bool any = v.once_per_kept_until != 0 || v.from_event || has_shifts || has_time ||
+                     v.has_all_cells || is_cut;
     a.trailing("one is not 0", any, [&] {
         a.varint("once per is kept until", v.once_per_kept_until);
         a.packed(flat::bits<0x01>("an event has led to the message", v.from_event),
                  flat::bits<0x02>("has shifts", has_shifts),
-                 flat::bits<0x04>("has own time", has_time));
+                 flat::bits<0x04>("has own time", has_time),
+                 flat::bits<0x08>("has all cells, from level 22", v.has_all_cells),
+                 flat::bits<0x10>("is cut, from level 22", is_cut));
         a.when("has shifts", has_shifts, [&] { a.list("shifts", v.window.shifts, kShiftsMax); });
         a.optional("has own time", has_time, v.own_time);
         a.when("has own time", has_time, [&] { a.varint("late", v.window.late); });
+        a.when("is cut", is_cut, [&] { a.varint("cut at", v.cut_at); });
     });
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/keyed/catalog.h"
+#include "core/keyed/panes.h"
 #include "core/keyed/row_dates.h"
 
 namespace causeway::keyed {
@@ -17,10 +18,6 @@ constexpr SetMs kAheadMaxMs = 3'600'000;
 constexpr SetMs kCatalogUseMs = 86'400'000;
 
 bool is_of_window(Function function) { return function >= Function::kCount; }
-
-bool is_blank(const Cell& cell) {
-    return !cell.since && cell.held.count == 0 && cell.panes.empty();
-}
 
 bool remembers(const Row& row) { return !row.cells.empty() || !row.recent.empty() || row.own_time; }
 
@@ -136,23 +133,6 @@ bool feed(Cell& cell, const Input& input, SetMs at) {
     }
 }
 
-void add_to_pane(Cell& cell, SetMs end, const Summary& one) {
-    auto pane = std::lower_bound(cell.panes.begin(), cell.panes.end(), end,
-                                 [](const Pane& other, SetMs time) { return other.end < time; });
-    if (pane == cell.panes.end() || pane->end != end) {
-        pane = cell.panes.insert(pane, Pane{end, {}});
-    }
-    merge(pane->summary, one);
-}
-
-// Effect: forgets the panes that are in no window which ends at `end` or later.
-void drop_panes(Row& row, SetMs end) {
-    for (Cell& cell : row.cells) {
-        std::erase_if(cell.panes,
-                      [&](const Pane& pane) { return pane.end + row.window.size <= end; });
-    }
-}
-
 // One key, from its stored row to its Change.
 class Turn {
 public:
@@ -196,6 +176,9 @@ public:
         const auto own_time = observation.window.size == 0 ? observation.own_time : std::nullopt;
         if (own_time) {
             pass_own_time(*own_time, at);
+        }
+        if (observation.cuts_windows && is_of_other_rule(row_, observation)) {
+            cut_windows(observation, at);
         }
         const SetMs kept_period = match_cells(observation);
         Recall recall = recall_at(at, Occasion::kMessage);
@@ -262,7 +245,7 @@ public:
 
     // Effect: `totals` are those after the change.
     Change finish(Totals& totals) {
-        std::erase_if(row_.cells, is_blank);
+        drop_blank_cells(row_);
         if (!first_timer(row_)) {
             row_.message = {};
             row_.from_event = false;
@@ -307,14 +290,31 @@ private:
             return;
         }
         const SetMs reach = end_of_hop(window, window_time(now) + window.late) + 2 * window.hop;
-        const bool has_panes = !row_.cells.empty() && !row_.cells[0].panes.empty();
-        if (std::max(row_.open_from, has_panes ? row_.cells[0].panes.back().end : 0) <= reach) {
+        const SetMs last = has_panes(row_) ? row_.cells[0].panes.back().end : 0;
+        if (std::max(row_.open_from, last) <= reach) {
             return;
         }
         while (next_window_end(row_)) {
             fire({now, 0, 0});
         }
         row_.open_from = 0;
+    }
+
+    // Effect: the open windows give their results now, and the edited rule has the rest of their
+    // time. Those that go by the messages' own time cannot be divided at a moment, and keep their
+    // bounds.
+    void cut_windows(const Observation& observation, SetMs at) {
+        const SetMs open_from = row_.open_from;
+        while (next_window_end(row_)) {
+            fire({at, 0, 0});
+            if (Recall& part = change_.recalls.back(); row_.window.late == 0) {
+                part.window_start = start_of(part, row_.window);
+                part.window_end = std::max(*part.window_start, std::min(part.window_end, at));
+            }
+        }
+        row_.cells.clear();
+        row_.open_from = open_from;
+        row_.cut_at = observation.own_time ? 0 : at;
     }
 
     [[nodiscard]] Recall recall_at(SetMs at, Occasion occasion) const {
@@ -330,6 +330,7 @@ private:
         Recall& recall = change_.recalls.emplace_back(recall_at(at, occasion));
         recall.from_event = observation.from_event;
         recall.message = observation.waiting ? observation.waiting->message : observation.message;
+        recall.payload = observation.payload;
         return recall;
     }
 
@@ -373,7 +374,7 @@ private:
                     due && cell.function == Function::kAbsentFor ? std::nullopt : cell.since;
             }
         }
-        std::erase_if(row_.cells, is_blank);
+        drop_blank_cells(row_);
     }
 
     void tell_window(SetMs end, Recall& recall) const {
@@ -381,6 +382,10 @@ private:
         if (!row_.window.shifts.empty()) {
             recall.window_start = moment_of(row_.window, end - std::min(end, row_.window.size));
         }
+        if (row_.cut_at > start_of(recall, row_.window) && row_.cut_at <= recall.window_end) {
+            recall.window_start = row_.cut_at;
+        }
+        recall.has_all_cells = row_.has_all_cells;
         for (const Cell& cell : row_.cells) {
             recall.results.push_back({cell.id, false, in_window(cell, row_.window, end)});
         }
@@ -467,6 +472,7 @@ private:
             }
         }
         row_.cells = std::move(cells);
+        row_.has_all_cells = observation.cuts_windows && observation.window.size != 0;
         row_.open_from = reopened_from(observation.window);
         // A message without a time of its own says nothing about LATE.
         const SetMs late = row_.window.late;

@@ -131,7 +131,14 @@ struct Recall {
     std::vector<Result> results;
     Message message;
     bool from_event = false;              // an event led to the recall; stored beside these bytes
-    std::optional<SetMs> window_start{};  // of a window with shifts
+    std::optional<SetMs> window_start{};  // of a window with shifts, or one that an edit has cut
+    bool has_all_cells = false;  // `results` has each function of the rule that filled the window
+    std::optional<std::string> payload{};  // Observation::payload, if the message was turned away
+
+    // The message was late, or the budget has refused it.
+    [[nodiscard]] bool is_turned_away() const {
+        return occasion == Occasion::kLate || occasion == Occasion::kNoRoom;
+    }
 };
 
 struct Observation {
@@ -153,6 +160,11 @@ struct Observation {
     bool from_event = false;    // an event led to the observation
     bool recalls_late = false;  // else a late message is only counted
     std::string holder{};       // of a birth, from level 17 on: the key of its device
+    // From level 22 on: a rule with other functions ends the key's open windows, and begins anew.
+    bool cuts_windows = false;
+    // From level 22 on, so that the message can be parked if it is turned away. It is empty if
+    // `message` has it. A view into the message, or into the bytes that were decoded.
+    std::optional<std::string_view> payload{};
 };
 
 // The values of a window that came in one hop, or of a sliding one at one moment.
@@ -186,6 +198,8 @@ struct Row {
     SetMs once_per_kept_until = 0;    // for the recalls of timers that have fired late
     bool from_event = false;          // an event led to `message`
     std::optional<SetMs> own_time{};  // of its last message, if periods go by that
+    bool has_all_cells = false;       // while a window is open, its blank cells are kept too
+    SetMs cut_at = 0;                 // the date of the edit before which no window begins
 };
 
 // The totals over the keys of one Name in one set.

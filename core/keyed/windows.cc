@@ -1,7 +1,8 @@
-// What key.h says of the windows of a row.
+// What key.h and panes.h say of the windows of a row.
 #include <algorithm>
 
 #include "core/keyed/key.h"
+#include "core/keyed/panes.h"
 
 namespace causeway::keyed {
 
@@ -17,7 +18,7 @@ SetMs moment_of(const Window& window, SetMs local) {
 }
 
 std::optional<SetMs> next_window_end(const Row& row) {
-    if (row.window.hop == 0 || row.cells.empty() || row.cells[0].panes.empty()) {
+    if (row.window.hop == 0 || !has_panes(row)) {
         return std::nullopt;
     }
     return std::max(row.open_from, row.cells[0].panes.front().end);
@@ -31,6 +32,43 @@ Summary in_window(const Cell& cell, const Window& window, SetMs end) {
         }
     }
     return all;
+}
+
+void add_to_pane(Cell& cell, SetMs end, const Summary& one) {
+    auto pane = std::lower_bound(cell.panes.begin(), cell.panes.end(), end,
+                                 [](const Pane& other, SetMs time) { return other.end < time; });
+    if (pane == cell.panes.end() || pane->end != end) {
+        pane = cell.panes.insert(pane, Pane{end, {}});
+    }
+    merge(pane->summary, one);
+}
+
+void drop_panes(Row& row, SetMs end) {
+    for (Cell& cell : row.cells) {
+        std::erase_if(cell.panes,
+                      [&](const Pane& pane) { return pane.end + row.window.size <= end; });
+    }
+}
+
+void drop_blank_cells(Row& row) {
+    if (!row.has_all_cells || !has_panes(row)) {
+        std::erase_if(row.cells, [](const Cell& cell) {
+            return !cell.since && cell.held.count == 0 && cell.panes.empty();
+        });
+    }
+}
+
+bool is_of_other_rule(const Row& row, const Observation& observation) {
+    const auto is_new = [&](const Input& input) {
+        return std::ranges::find(row.cells, input.cell, &Cell::id) == row.cells.end();
+    };
+    return row.has_all_cells && has_panes(row) &&
+           (observation.window.size == 0 || std::ranges::any_of(observation.inputs, is_new));
+}
+
+SetMs start_of(const Recall& recall, const Window& window) {
+    return recall.window_start.value_or(recall.window_end -
+                                        std::min(recall.window_end, window.size));
 }
 
 }  // namespace causeway::keyed

@@ -95,6 +95,7 @@ enum class ResultCode : std::uint8_t {
     kLater,          // other sets must apply something first; StreamOutputs::settled follows
     kConflict,       // a record has another revision, or a session another user: nothing was done
     kMoved,          // a split has given it away, or its cover is over: nothing was done
+    kRejected,       // a rule has rejected the publish; run.h has the detail. From level 22 on
 };
 
 struct CommandHeader {
@@ -551,6 +552,8 @@ bool decode(std::string_view in, OpenAnswer& out);
 // tags it stands for as many as its delay says, for which the entry had no room.
 // From kLevelOfParking on, the tags of a delivery to a sink are its original, and its delay is the
 // age from which the deliveries of that sink give way in a full outbox.
+// A rejection has the reason as its key. It comes first, and then only
+// the other outputs are performed. From kLevelOfValidation on.
 enum class RouteKind : std::uint8_t {
     kQueue = 1,
     kRepublish,
@@ -560,7 +563,13 @@ enum class RouteKind : std::uint8_t {
     kCapture,
     kShadow,
     kParked,
+    kRejection,
 };
+[[nodiscard]] inline bool is_rejected(std::string_view outputs) {
+    return outputs.starts_with(static_cast<char>(RouteKind::kRejection));
+}
+// The key of the republish by which a redrive lets a rejected message through.
+inline constexpr std::string_view kReleasedKey = "released";
 
 struct RouteOutput {
     RouteKind kind{};

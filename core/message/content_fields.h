@@ -17,9 +17,9 @@ namespace causeway {
 void fields(auto& a, flat::Is<RouteOutput> auto& v) {
     a.fixed(
         "kind (1 queue, 2 republish, 3 sink, 4 observation, 5 stream, 6 capture, 7 shadow, "
-        "8 parked)",
+        "8 parked, 9 rejection)",
         v.kind);
-    a.check("one of these", v.kind >= RouteKind::kQueue && v.kind <= RouteKind::kParked);
+    a.check("one of these", v.kind >= RouteKind::kQueue && v.kind <= RouteKind::kRejection);
     a.string("target", v.target);
     a.string("key", v.key);
     a.string("body", v.body);

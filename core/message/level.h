@@ -104,6 +104,11 @@ inline constexpr std::uint32_t kLevelOfOnePool = 22;
 inline constexpr std::uint32_t kLevelOfWrittenAges = 22;
 // From this level on a set keeps the date apart from the age of things.
 inline constexpr std::uint32_t kLevelOfTwoTimes = 22;
+// From this level on late and rejected messages are parked, a redrive counts what its rules made
+// and keeps the ids of deliveries, and an edit of a rule divides its open windows.
+inline constexpr std::uint32_t kLevelOfKeptFailures = 22;
+// From this level on rules have JSON Schemas, and may reject a publish.
+inline constexpr std::uint32_t kLevelOfValidation = 22;
 // The highest level that this program knows. It also applies entries at every lower level.
 inline constexpr std::uint32_t kLevel = 22;
 

@@ -69,6 +69,13 @@ void set_range(CommandResult& result, std::uint64_t count) {
     }
 }
 
+void set_reason(CommandResult& result, std::string_view outputs) {
+    ByteReader in(outputs);
+    if (RouteOutput first; is_rejected(outputs) && next_route_output(in, first)) {
+        result.detail.assign(1, '\1').append(first.key);
+    }
+}
+
 std::uint64_t range_of(const CommandResult& result) {
     return std::max<std::uint64_t>(ByteReader(result.detail).varint(), 1);
 }

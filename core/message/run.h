@@ -90,4 +90,11 @@ private:
 void set_range(CommandResult& result, std::uint64_t count);
 [[nodiscard]] std::uint64_t range_of(const CommandResult& result);
 
+// The detail of kRejected is the count 1 and then the reason in `outputs`, also outside a run. A
+// repeated result may have no detail, and so no reason.
+void set_reason(CommandResult& result, std::string_view outputs);
+[[nodiscard]] inline std::string_view reason_in(std::string_view detail) {
+    return detail.substr(detail.empty() ? 0 : 1);
+}
+
 }  // namespace causeway

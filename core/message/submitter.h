@@ -48,7 +48,8 @@ public:
     // An OPEN may have two: with kLater it is performed, and the client is told so; what it asks
     // for next must wait for the second one, because a will of its is on the way to another set.
     // A run has one for each range of its messages that fared alike. The detail holds their packet
-    // ids, as a u16 each.
+    // ids, as a u16 each. A rejected message is a range by itself, and its own detail follows the
+    // id.
     virtual void on_result(const CommandTag& tag, ResultCode code, std::string_view detail) = 0;
     // The command's result will never be known: its stream was lost, or its client before it was
     // settled. Nothing may be answered, unless it was never `sent`: then it is known not to have

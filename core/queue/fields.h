@@ -37,12 +37,13 @@ void fields(auto& a, flat::Is<Settings> auto& v) {
     short_string(a, "document", v.document, kDocumentBytesMax);
     std::uint8_t spare = 0;
     bool has_holder = !v.holder.empty();
-    a.packed(
-        flat::bits<0x01>("spread, from level 9", v.spread),
-        flat::bits<0x02>("standby, from level 10", v.standby),
-        flat::bits<0x04>("has owner, from level 17", has_holder),
-        flat::bits<0x08>("a rule file wrote the retention, from level 22", v.retention_is_declared),
-        flat::bits<0xF0>("spare", spare));
+    a.packed(flat::bits<0x01>("spread, from level 9", v.spread),
+             flat::bits<0x02>("standby, from level 10", v.standby),
+             flat::bits<0x04>("has owner, from level 17", has_holder),
+             flat::bits<0x08>("a rule file wrote the retention, from level 22",
+                              v.chosen.retention_is_declared),
+             flat::bits<0x10>("allow QoS 0, from level 22", v.chosen.allow_qos0),
+             flat::bits<0xE0>("spare", spare));
     a.check("spare is 0", spare == 0);
     a.when("has owner", has_holder, [&] { a.string("owner", v.holder); });
 }
@@ -151,18 +152,29 @@ void fields(auto& a, flat::Is<JobOrder> auto& v) {
     a.varint("since", v.since);
     a.varint("ago ms", v.ago_ms);
     short_string(a, "consumer", v.consumer, kConsumerBytesMax);
-    spare_bits(a);
+    std::uint8_t spare = 0;
+    a.packed(flat::bits<0x01>("discards what is filtered out, from level 22", v.discards_filtered),
+             flat::bits<0xFE>("spare", spare));
+    a.check("spare is 0", spare == 0);
 }
 
 void fields(auto& a, flat::Is<Job> auto& v) {
+    bool has_reruns = v.reruns.any();
     fields(a, v.order);
-    a.fixed("state", v.state);
+    a.packed(flat::bits<0x7F>("state", v.state),
+             flat::bits<0x80>("has run rules, from level 22", has_reruns));
     a.varint("started at", v.started_at);
     a.varint("ended at", v.ended_at);
     a.varint("total", v.total);
     a.varint("seen", v.seen);
     a.varint("done", v.done);
     a.varint("skipped", v.skipped);
+    a.when("has run rules", has_reruns, [&] {
+        a.varint("waiting", v.reruns.waiting);
+        a.varint("delivered", v.reruns.delivered);
+        a.varint("filtered", v.reruns.filtered);
+        a.varint("parked again", v.reruns.parked_again);
+    });
 }
 
 struct CountField {

@@ -1,5 +1,5 @@
-// Parking queues, which the hub makes for what a sink has given up and what a rule has failed on
-// (docs/decisions/0066-parking.md). Pure; any thread.
+// Parking queues, which the hub makes for what a sink or a consumer has given up and what a rule
+// has failed on (docs/decisions/0066-parking.md). Pure; any thread.
 #pragma once
 
 #include <cstdint>

@@ -88,8 +88,13 @@ struct Settings {
     bool standby = false;
     // From kLevelOfOwners on: the owner (core/message/usage.h) that has made it. It never changes.
     std::string holder{};
-    // From kLevelOfWrittenAges on: a rule file has written `retention_s`. Only sets change this.
-    bool retention_is_declared = false;
+    // From kLevelOfWrittenAges on: how somebody has chosen to let messages end unread.
+    struct Chosen {
+        bool retention_is_declared = false;  // by a rule file; only sets change this
+        bool allow_qos0 = false;             // MQTT clients may consume at QoS 0
+
+        friend bool operator==(const Chosen&, const Chosen&) = default;
+    } chosen{};
 
     friend bool operator==(const Settings&, const Settings&) = default;
 };
@@ -210,6 +215,18 @@ struct JobOrder {
     SetMs since = 0;               // rewind: messages acknowledged from this time on
     std::uint64_t ago_ms = 0;      // rewind: unless 0, `since` is this long before the set's time
     std::string consumer;          // rewind: only receives by this name get it; empty: all
+    // Redrive, from level 22 on: what a rule filters out is dropped instead of parked again.
+    bool discards_filtered = false;
+};
+
+// What became of the messages that a redrive gave to their rules, from level 22 on.
+struct Reruns {
+    std::uint64_t waiting = 0;
+    std::uint64_t delivered = 0;  // the rule's actions, error actions or state have taken it
+    std::uint64_t filtered = 0;
+    std::uint64_t parked_again = 0;
+
+    [[nodiscard]] bool any() const { return waiting + delivered + filtered + parked_again != 0; }
 };
 
 struct Job {
@@ -222,6 +239,7 @@ struct Job {
     std::uint64_t seen = 0;
     std::uint64_t done = 0;     // moved, dropped or brought back
     std::uint64_t skipped = 0;  // leased, without a source, or older than the retention
+    Reruns reruns{};
 
     [[nodiscard]] bool active() const { return state <= State::kTargetFull; }
 };

@@ -51,7 +51,8 @@ bool Machine::Parts::apply_run(const CommandHeader& header, ByteReader in) {
         if (undone) {
             note_outcome(reader.header(), is_new, code, {});
         }
-        const bool alike = code == range.code || CAUSEWAY_BUG(kRunAnsweredAsItsFirst);
+        const bool alike = (code == range.code && code != ResultCode::kRejected) ||
+                           CAUSEWAY_BUG(kRunAnsweredAsItsFirst);
         if (count != 0 && !(alike && is_new == range_is_new)) {
             end_range();
         }
@@ -59,6 +60,9 @@ bool Machine::Parts::apply_run(const CommandHeader& header, ByteReader in) {
             range.seq = seq;
             range.code = code;
             range_is_new = is_new;
+            if (code == ResultCode::kRejected) {
+                set_reason(range, reader.publish().outputs);
+            }
         }
     }
     if (count == 0) {
@@ -75,11 +79,16 @@ CommandResult Machine::Parts::perform_in_order(const CommandHeader& header, Byte
                                                const Stream& stream, std::uint64_t& refused_of) {
     CommandResult result;
     if (header.kind == CommandKind::kPublish) {
+        std::string_view outputs;
         result.code = with<Publish>(in, [&](const Publish& publish) {
             Publisher::Known known;
+            outputs = publish.outputs;
             return publish_in_order(header, publish, stream, known, refused_of);
         });
         shadows.take_answer(result.detail);
+        if (result.code == ResultCode::kRejected) {
+            set_reason(result, outputs);
+        }
         return result;
     }
     ByteReader again = in;

@@ -100,7 +100,7 @@ std::optional<std::string> Publisher::lack(const Publish& command, const Origin&
             } else if (observes ? !keys_.has_room() : !shadows_.has_room()) {
                 return observes ? "too much waits for the rules" : "too many ask at once";
             }
-        } else if (output.kind != RouteKind::kParked) {
+        } else if (output.kind < RouteKind::kParked) {
             const std::uint64_t bytes = item_of(output, origin).bytes();
             needs.add_item(output, bytes);
             if (queues_.forwards(queue_kind(output.kind), output.target)) {
@@ -162,7 +162,7 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
     ByteReader in(outputs);
     bool parked = false;
     for (RouteOutput output; next_route_output(in, output);) {
-        if (output.kind == RouteKind::kParked) {
+        if (output.kind >= RouteKind::kParked) {
             if (!std::exchange(parked, true)) {  // It takes them all.
                 queues_.operator_queues().park_failures(
                     outputs, {origin.topic, origin.client_id, origin.body});
@@ -254,6 +254,9 @@ ResultCode Publisher::publish(const Publish& command, StreamId stream, Known& kn
     Publish logged = command;
     logged.epoch = 0;
     const ResultCode code = publish_logged(logged, stream, known);
+    if (is_rejected(command.outputs)) {
+        return code;
+    }
     Outgoing message = qos0_message_of(command, context_.now());
     message.from_event = true;  // like all QoS 0 of a client, it makes no event
     if (!deliver(message, command.at_home, code == ResultCode::kOk) && command.outputs.empty()) {
@@ -317,6 +320,9 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     const Origin origin{command.topic, command.client_id, expires_at, true, command.body, first_at, command.holder};
     const bool ours = known.owns_topic ? *known.owns_topic : context_.layout.owns(command.topic);
     known.owns_topic = ours;
+    if (is_rejected(command.outputs)) {
+        return reject(command, origin);
+    }
     if (command.cover != 0 && !context_.layout.owns(command.key())) {
         return publish_covered(command, origin);
     }
@@ -363,6 +369,18 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     }
     tell_unwanted(message);
     return ResultCode::kNoSubscribers;
+}
+
+ResultCode Publisher::reject(Publish command, const Origin& origin) {
+    command.retain = false;
+    command.outputs_only = true;
+    ++context_.counters().publishes_refused;
+    if (const ResultCode room = check(command, origin); room != ResultCode::kOk) {
+        return room;
+    }
+    steps::refused(context_, command.body, "a rule has rejected it");
+    perform_outputs(command.outputs, origin);
+    return ResultCode::kRejected;
 }
 
 // An outbox that was full before it knew the age for giving way would never learn it.
@@ -557,14 +575,19 @@ ResultCode Publisher::self_publish(const SelfPublish& command) {
     peers_.reserves().repay(item.bytes());
     ++context_.counters().self_done;
     if (!item.event.empty()) {
-        perform_event_outputs(command.outputs, item);
+        const auto perform = [&] { perform_event_outputs(command.outputs, item); };
+        if (is_original(item.event)) {
+            queues_.operator_queues().end_rerun(item, command.outputs, perform);
+        } else {
+            perform();
+        }
         if (is_original(item.event) ||
             (context_.since(kLevelOfBackpressure) && keyed::is_recall(item.event))) {
             shortages_.note_outputs(item.event, command);
         }
         return ResultCode::kOk;
     }
-    if (!item.published) {
+    if (!item.published && !is_rejected(command.outputs)) {
         publish_late_will(SharedBytes::copy(record), command.outputs);
         return ResultCode::kOk;
     }

@@ -108,6 +108,8 @@ private:
     // publish needs.
     [[nodiscard]] std::string shortage_for(const Publish& command) const;
     ResultCode publish_logged(const Publish& command, StreamId stream, Known& known);
+    // Effect: only the outputs are performed, among them the parking, unless they do not fit.
+    ResultCode reject(Publish command, const Origin& origin);
     void note_refusal(std::string_view outputs);
     // As a partner. Effect: sinks and queues without order get their outputs, and the rest is held.
     ResultCode publish_covered(const Publish& command, const Origin& origin);

@@ -53,7 +53,7 @@ void Apps::on_result(const CommandTag& tag, ResultCode code, std::string_view de
     if (tag.slot == SetClient::kSlot) {
         sets_.on_result(tag, code, detail);
     } else {
-        messages_.on_result(tag, code);
+        messages_.on_result(tag, code, detail);
     }
 }
 

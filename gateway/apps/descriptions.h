@@ -36,6 +36,7 @@ Statuses:
   commands.
 - 503: The set has no leader, or lost it. The error says whether the message may have been
   published.
+- 422: A rule has [rejected](../rules/validation.md) the message. The error has its reason.
 - 507: A queue or the disk is full, or a limit, share or quota is reached.
 )md";
 

@@ -8,6 +8,7 @@
 #include "core/message/command.h"
 #include "core/message/output.h"
 #include "core/message/own_topic.h"
+#include "core/message/run.h"
 #include "core/message/topic.h"
 #include "core/message/usage.h"
 #include "gateway/apps/descriptions.h"
@@ -18,8 +19,12 @@
 namespace causeway::api {
 namespace {
 
-io::HttpResponse refusal_of(ResultCode code) {
+io::HttpResponse refusal_of(ResultCode code, std::string_view detail) {
     switch (code) {
+        case ResultCode::kRejected:
+            return error(422, std::string("a rule has rejected the message")
+                                  .append(detail.empty() ? "" : ": ")
+                                  .append(reason_in(detail)));
         case ResultCode::kQuotaExceeded:
             return error(507, std::string("quota exceeded: either the queue or the disk is full, or a limit of the set, or a share or quota is reached").append(kSeeUsage));
         default:
@@ -181,10 +186,10 @@ void MessagesApi::on_room() {
     }
 }
 
-void MessagesApi::on_result(const CommandTag& tag, ResultCode code) {
+void MessagesApi::on_result(const CommandTag& tag, ResultCode code, std::string_view detail) {
     const bool taken = code == ResultCode::kOk || code == ResultCode::kNoSubscribers;
     conclude(tag.token,
-             taken ? ok(Json{{"subscribers", code == ResultCode::kOk}}) : refusal_of(code),
+             taken ? ok(Json{{"subscribers", code == ResultCode::kOk}}) : refusal_of(code, detail),
              taken ? trace::Outcome::kOk : trace::Outcome::kFailed);
 }
 

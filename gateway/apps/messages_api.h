@@ -27,7 +27,7 @@ public:
                 shadow::FeaturesOf features_of);
 
     // Of the commands it submitted; another's are ignored.
-    void on_result(const CommandTag& tag, ResultCode code);
+    void on_result(const CommandTag& tag, ResultCode code, std::string_view detail);
     void on_result_lost(const CommandTag& tag, bool sent);
     // The core has room again, or a set no leader any more. Effect: what is held back goes on, or
     // is answered.

@@ -241,25 +241,30 @@ private:
         return statement_.selects(root) || (field && statement_.passes_fields()) ? path : "";
     }
 
-    // An empty one is EMQX's default, "${qos}".
+    // An empty one is EMQX's default, "${qos}". It is always written, since the defaults differ.
     void set_qos(const Block& given, NativeAction& made) {
         const bool emqx = dialect_ == Dialect::kEmqx;
         const std::string qos = emqx && given.empty() ? "${qos}" : given.text;
         if (qos == "1" || qos == "2") {
             made.members.raw("qos", qos);
-        } else if ((qos == "-1" || (name_in_output(qos) == "qos" && !statement_.selects("qos"))) &&
-                   !statement_.has_qos(true)) {
+            return;
+        }
+        if ((qos == "-1" || (name_in_output(qos) == "qos" && !statement_.selects("qos"))) &&
+            !statement_.has_qos(true)) {
             notes_.add(statement_.has_qos(false) ? Note::Kind::kDiffers : Note::Kind::kChanged,
                        "an event has no QoS, so the republish always has QoS 0");
         } else if (emqx && qos == "-1") {
             made.members.text("qos", "${$.qos}");
+            return;
         } else if (emqx && qos.starts_with("${") && name_in_output(qos).empty()) {
             notes_.changed("the rule does not select " + qos + ", so the republish has QoS 0");
         } else if (qos.starts_with("${")) {
             made.members.text("qos", templates_.text(qos));
+            return;
         } else if (qos != "0" && !given.empty()) {
             notes_.cannot("the QoS of the republish is not written as 0, 1 or 2, so it is 0");
         }
+        made.members.raw("qos", "0");
     }
 
     void set_retain(const Block& given, NativeAction& made) {

@@ -201,7 +201,7 @@ private:
             objects.push_back(json);
         }
         const SourceFile file{"", "[" + joined(objects, ",") + "]"};
-        auto set = RuleSet::compile({&file, 1});
+        auto set = RuleSet::compile_new({&file, 1});
         if (set) {
             return *set;
         }

@@ -175,7 +175,7 @@ Sql Rewriter::membership(const sql::Expr& expr) {
         form += "IN (" + placeholders(2, parts.size(), ", ") + "))";
     } else {
         form += expr.kind == ExprKind::kLike ? "LIKE $2)" : "BETWEEN $2 AND $3)";
-        notes_.check("LIKE and BETWEEN mean what docs/rules/rules.md says, and convert no types");
+        notes_.check("LIKE and BETWEEN mean what docs/rules/rules.md says");
     }
     Sql made = fill(form, parts, StaticType::kBoolean);
     need_sides(expr, {parts.data(), 1}, false, made);

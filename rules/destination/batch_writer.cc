@@ -184,6 +184,9 @@ std::vector<DeliveryOutcome> BatchWriter::write(const std::vector<Waiting>& batc
     }
     if (destination_ == nullptr) {
         destination_ = make_if_room(make_, options_);
+        if (destination_ != nullptr) {
+            destination_->inherit_servers(servers_);
+        }
     }
     if (destination_ == nullptr) {
         return {batch.size(),
@@ -193,6 +196,7 @@ std::vector<DeliveryOutcome> BatchWriter::write(const std::vector<Waiting>& batc
     std::vector<DeliveryOutcome> outcomes;
     if (Deadline deadline(options_.timeout_ms, stop_); !records.empty()) {
         outcomes = destination_->write(records, deadline);
+        servers_ = destination_->learned_servers();
     }
     CW_CHECK(outcomes.size() == records.size());
     for (const std::size_t at : foreign) {

@@ -69,6 +69,7 @@ private:
     const DestinationOptions options_;
     const MakeDestination make_;
     std::unique_ptr<Destination> destination_;  // writer's thread only; null: not connected
+    std::vector<std::string> servers_;          // writer's thread only; what it has learned of
     Pace pace_;                                 // writer's thread only
     std::atomic<bool> stop_{false};
     std::atomic<bool> ended_{false};

@@ -91,6 +91,11 @@ public:
     // Called about once a second while there is nothing to write. False: destroy this destination.
     virtual bool idle(Deadline& /*deadline*/) { return true; }
 
+    // The servers that this destination has learned of, beside those in its settings. The one
+    // that replaces it inherits them before its first write.
+    [[nodiscard]] virtual std::vector<std::string> learned_servers() const { return {}; }
+    virtual void inherit_servers(const std::vector<std::string>& /*servers*/) {}
+
     // Effect: tries the steps that follow name lookup and connecting, until one fails. The last
     // step writes `sample` if there is one, and undoes that where it can.
     virtual std::vector<TrialStep> examine(const Record* sample, Deadline& deadline) = 0;

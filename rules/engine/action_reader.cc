@@ -22,6 +22,10 @@ public:
             return false;
         }
         action_.where = file_.at(body.offset);
+        if (kind == "reject") {
+            reject(body);
+            return good_;
+        }
         if (kind == "queue") {
             queue(body);
         } else if (kind == "stream") {
@@ -45,7 +49,9 @@ public:
         if (missing != "empty" && missing != "error") {
             fault(body.find("missing")->offset, "'missing' must be \"empty\" or \"error\"");
         }
-        action_.missing_is_error = missing == "error";
+        if (body.find("missing") != nullptr) {
+            action_.missing = missing == "error" ? Missing::kError : Missing::kEmpty;
+        }
         return good_;
     }
 
@@ -140,6 +146,13 @@ private:
         }
     }
 
+    void reject(const JsonNode& object) {
+        file_.check_keys(object, {"reason"});
+        file_.novel(object.offset, "the action reject", kLevelOfValidation);
+        action_.kind = ActionKind::kReject;
+        action_.body = text(object, "reason", Place::kKey);
+    }
+
     void tags(const JsonNode& object) {
         const JsonNode* node = object.find("tags");
         if (node == nullptr || !file_.want(*node, JsonNode::Kind::kArray, "'tags'")) {
@@ -159,6 +172,8 @@ private:
         file_.check_keys(object, {"topic", "qos", "retain", "user_properties", "body", "missing"});
         action_.kind = ActionKind::kRepublish;
         action_.retain = file_.boolean(object, "retain", false);
+        action_.qos.of_window =
+            program_ != nullptr && program_->keeping && program_->keeping->window.size != 0;
         properties(object, "user_properties");
         qos(object);
         const JsonNode* topic = object.find("topic");
@@ -190,10 +205,12 @@ private:
 
     void qos(const JsonNode& object) {
         const JsonNode* node = object.find("qos");
-        if (node != nullptr && node->is(JsonNode::Kind::kString)) {
-            action_.qos_template = text(*node, Place::kKey);
+        if (node == nullptr) {
+            action_.qos.of_message = true;
+        } else if (node->is(JsonNode::Kind::kString)) {
+            action_.qos.text = text(*node, Place::kKey);
         } else {
-            action_.qos = static_cast<std::uint8_t>(file_.integer(object, "qos", {0, 2, 0}));
+            action_.qos.fixed = static_cast<std::uint8_t>(file_.integer(object, "qos", {0, 2, 0}));
         }
     }
 
@@ -300,7 +317,7 @@ private:
 
 bool known_action(std::string_view kind) {
     return kind == "queue" || kind == "republish" || kind == "http" || kind == "file" ||
-           kind == "console" || kind == "stream" || kind == "shadow" ||
+           kind == "console" || kind == "stream" || kind == "shadow" || kind == "reject" ||
            find_sink_kind(kind) != nullptr;
 }
 
@@ -319,8 +336,8 @@ std::optional<Action> read_action(const FileReader& file, const JsonNode& node,
     }
     if (node.members.size() != 1) {
         file.report(node.offset,
-                    "an action has one key, which is its kind: queue stream republish shadow http "
-                    "file console" +
+                    "an action has one key, which is its kind: queue stream republish shadow "
+                    "reject http file console" +
                         destination_names());
         return std::nullopt;
     }
@@ -328,7 +345,7 @@ std::optional<Action> read_action(const FileReader& file, const JsonNode& node,
     if (!known_action(member.key)) {
         file.report(member.key_offset,
                     "unknown action '" + member.key +
-                        "'; known: queue stream republish shadow http file console" +
+                        "'; known: queue stream republish shadow reject http file console" +
                         destination_names());
         return std::nullopt;
     }

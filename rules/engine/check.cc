@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "rules/engine/definitions.h"
 #include "rules/engine/loops.h"
 #include "rules/engine/machine.h"
 #include "rules/engine/rule.h"
@@ -23,6 +24,11 @@ public:
     CheckReport run(std::size_t pairs_max) {
         for (const Rule& rule : set_.rules) {
             check_rule(rule);
+        }
+        if (set_.definitions) {
+            for (const Diagnostic& warning : set_.definitions->warnings()) {
+                hint(HintKind::kSuspicious, warning, warning.message);
+            }
         }
         check_sinks();
         check_loops(pairs_max);
@@ -131,7 +137,7 @@ void list_actions(std::string_view label, const std::vector<ActionInfo>& actions
                   std::string& out) {
     for (const ActionInfo& action : actions) {
         out.append("    ").append(label).append(" ").append(name(action.kind));
-        out.append(" ").append(action.target).append("\n");
+        out.append(action.target.empty() ? "" : " ").append(action.target).append("\n");
     }
 }
 
@@ -166,6 +172,8 @@ std::string to_text(const CheckReport& report) {
                (edge.certain ? " (always)\n" : " (perhaps)\n");
     }
     for (const Hint& hint : report.hints) {
+        const bool warns = hint.kind == HintKind::kDialect || hint.kind == HintKind::kSuspicious;
+        out += warns ? "warning: " : "";
         out += to_string(hint.diagnostic) + " [" + std::string(name(hint.kind)) + "]\n";
     }
     return out;

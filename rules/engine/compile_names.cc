@@ -7,6 +7,7 @@
 #include <re2/re2.h>
 
 #include "rules/engine/compiler.h"
+#include "rules/engine/date_mistakes.h"
 #include "rules/engine/definitions.h"
 #include "rules/engine/functions.h"
 #include "rules/engine/other_dialect.h"
@@ -55,6 +56,27 @@ bool refused_by_version_1_1(std::string_view function, std::size_t arguments) {
     return std::any_of(std::begin(kFromArguments), std::end(kFromArguments), [&](const auto& row) {
         return row.first == function && arguments >= row.second;
     });
+}
+
+void check_date_format(const sql::Query& query, const sql::Expr& call, std::string_view function,
+                       DateFormats& found) {
+    const bool percent = function == "format_date" || function == "date_to_unix_ts";
+    const bool reads = function == "time_to_epoch" || function == "date_to_unix_ts";
+    if (!percent && !reads && function != "parse_time") {
+        return;
+    }
+    const std::size_t index = percent ? (reads ? call.args.size() - 2 : 2) : (reads ? 1 : 0);
+    const sql::Expr& format = query.nodes[call.args[index]];
+    if (format.kind == sql::ExprKind::kString) {
+        std::string mistake =
+            date_mistake(format.text, percent ? DateNotation::kPercent : DateNotation::kLetters,
+                         reads ? DateUse::kReading : DateUse::kWriting);
+        if (mistake.empty()) {
+            return;
+        }
+        found.mistakes.push_back({format.offset, std::move(mistake)});
+    }
+    found.all_sound = false;
 }
 
 }  // namespace
@@ -210,7 +232,7 @@ Compiled Compiler::argument(const sql::Expr& call, std::string_view function, st
     TextUse use = is_payload(id) ? text_use(function, index) : TextUse::kNone;
     if (function == "encode" && index == 0 && is_payload(id) &&
         query_.nodes[call.args[1]].text == "base64") {
-        use = TextUse::kWrittenAgain;
+        use = TextUse::kEncoded;
     }
     if (use == TextUse::kNone || (use == TextUse::kWrittenAgain && old)) {
         return expression(id);
@@ -221,7 +243,7 @@ Compiled Compiler::argument(const sql::Expr& call, std::string_view function, st
                     : (function == "strlen" ? PayloadAs::kBytes : PayloadAs::kBytesUnlessArray));
     }
     // A binary payload may happen to be a JSON string, and no earlier rule could decode one.
-    const bool binary = function == "unpack" ||
+    const bool binary = use == TextUse::kEncoded || function == "unpack" ||
                         (function == "decode" && query_.nodes[call.args[1]].text != "base64" &&
                          query_.nodes[call.args[1]].kind == sql::ExprKind::kString);
     return payload_text(id, old && !binary ? PayloadAs::kBytesUnlessString : PayloadAs::kBytes);
@@ -249,6 +271,15 @@ void Compiler::check_definition(const sql::Expr& call, std::string_view function
         } else if (known == nullptr || known->table(table.text) == nullptr) {
             fail(table.offset, "unknown table '" + table.text + "'; a rule file declares it with " +
                                    "{\"table\": \"" + table.text + "\", \"rows\": {…}}");
+        }
+    } else if (function == "matches_schema" || function == "schema_error") {
+        const sql::Expr& schema = query_.nodes[call.args[1]];
+        if (schema.kind != sql::ExprKind::kString) {
+            fail(schema.offset, "the name of the schema must be a literal string");
+        } else if (known == nullptr || known->json_schema(schema.text) == nullptr) {
+            fail(schema.offset, "unknown JSON Schema '" + schema.text +
+                                    "'; a rule file declares it with {\"schema\": \"" +
+                                    schema.text + "\", \"type\": \"json\", \"source\": {…}}");
         }
     } else if (function == "decode" || function == "encode") {
         const sql::Expr& format = query_.nodes[call.args[1]];
@@ -289,6 +320,7 @@ Compiled Compiler::call(const sql::Expr& expr) {
         novel(expr.offset, "this call of " + std::string(spec.name) + "()");
     }
     check_definition(expr, spec.name);
+    check_date_format(query_, expr, spec.name, program_.date_formats);
     if (spec.name.find("payload") != std::string_view::npos) {
         note_payload();
     }

@@ -241,24 +241,55 @@ public:
         return zone.has_value();
     }
 
-    [[nodiscard]] std::optional<Moment> result() const {
-        const chrono::year year(static_cast<int>(year_));
-        chrono::year_month_day date = year / static_cast<int>(month_) / static_cast<int>(day_);
+    [[nodiscard]] ReadDate result() const {
+        const chrono::year year(static_cast<int>(year_.value_or(1970)));
+        chrono::year_month_day date =
+            year / static_cast<int>(month_.value_or(1)) / static_cast<int>(day_.value_or(1));
         if (day_of_year_) {
             date = chrono::sys_days{year / 1 / 1} + chrono::days(*day_of_year_ - 1);
         }
         if (!text_.empty() || !date.ok() || date.year() != year) {
-            return std::nullopt;
+            return {};
         }
-        const std::int64_t hour = hour_ + (hour_ < 12 && afternoon_ ? 12 : 0);
+        std::int64_t hour = hour_ ? *hour_ : hour_of_half_.value_or(0);
+        hour += hour < 12 && half_ == 1 ? 12 : 0;
+        if (const std::string_view which = disagreement(date, hour); !which.empty()) {
+            return {std::nullopt, which};
+        }
         const std::int64_t local = chrono::sys_days{date}.time_since_epoch().count() * kDayS +
-                                   hour * 3600 + minute_ * 60 + second_;
-        return Moment{epoch_.value_or(zone_.named != nullptr ? zone_.named->time_of(local)
-                                                             : local - zone_.offset_s),
-                      ns_};
+                                   hour * 3600 + minute_.value_or(0) * 60 + second_.value_or(0);
+        return {Moment{epoch_.value_or(zone_.named != nullptr ? zone_.named->time_of(local)
+                                                              : local - zone_.offset_s),
+                       ns_.value_or(0)},
+                {}};
     }
 
 private:
+    using Given = std::optional<std::int64_t>;
+
+    [[nodiscard]] std::string_view disagreement(chrono::year_month_day date,
+                                                std::int64_t hour) const {
+        const auto differs = [](const Given& given, std::int64_t meant) {
+            return given && *given != meant;
+        };
+        if (repeated_otherwise_) {
+            return "it has two values for one part";
+        }
+        if (differs(month_, static_cast<unsigned>(date.month())) ||
+            differs(day_, static_cast<unsigned>(date.day()))) {
+            return "the day of the year is not that of the month and day";
+        }
+        if (weekday_ && year_ && (day_of_year_ || (month_ && day_)) &&
+            differs(weekday_, chrono::weekday(chrono::sys_days{date}).c_encoding())) {
+            return "that date is on another day of the week";
+        }
+        if (differs(half_, hour / 12) || differs(hour_of_half_, hour % 12) ||
+            (hour_ == 0 && half_ == 1)) {
+            return "the hour is in the other half of the day, or has two values";
+        }
+        return {};
+    }
+
     std::optional<std::int64_t> number(const DatePiece& piece) {
         int most = 2;
         if (piece.part == DatePart::kFraction || piece.part == DatePart::kWeekday ||
@@ -289,7 +320,8 @@ private:
     }
 
     bool keep(const DatePiece& piece, std::int64_t value) {
-        const auto set = [value](std::int64_t& field, std::int64_t to, int least, int most) {
+        const auto set = [this, value](Given& field, std::int64_t to, int least, int most) {
+            repeated_otherwise_ = repeated_otherwise_ || (field && *field != to);
             field = to;
             return value >= least && value <= most;
         };
@@ -307,15 +339,15 @@ private:
             case DatePart::kDay:
                 return set(day_, value, 1, 31);
             case DatePart::kDayOfYear:
-                return set(day_of_year_.emplace(), value, 1, 366);
+                return set(day_of_year_, value, 1, 366);
             case DatePart::kHour:
                 return set(hour_, value, 0, 23);
             case DatePart::kHourTo24:
                 return set(hour_, value % 24, 1, 24);
             case DatePart::kHourTo11:
-                return set(hour_, value, 0, 11);
+                return set(hour_of_half_, value, 0, 11);
             case DatePart::kHourTo12:
-                return set(hour_, value % 12, 1, 12);
+                return set(hour_of_half_, value % 12, 1, 12);
             case DatePart::kMinute:
                 return set(minute_, value, 0, 59);
             case DatePart::kSecond:
@@ -328,25 +360,32 @@ private:
                 return true;
             case DatePart::kHalfOfDay:
             case DatePart::kSmallHalfOfDay:
-                afternoon_ = value == 1;
-                return true;
-            default:  // The day of the week and the era add nothing to a date.
+                return set(half_, value, 0, 1);
+            case DatePart::kWeekday:
+                return set(weekday_, value % 7, 1, 7);
+            case DatePart::kWeekdayFromSunday:
+            case DatePart::kDayName:
+                return set(weekday_, value, 0, 6);
+            default:  // The era adds nothing to a date.
                 return true;
         }
     }
 
     TimeZone zone_;
     std::string_view text_;
-    std::int64_t year_ = 1970;
-    std::int64_t month_ = 1;
-    std::int64_t day_ = 1;
-    std::optional<std::int64_t> day_of_year_;
-    std::int64_t hour_ = 0;
-    std::int64_t minute_ = 0;
-    std::int64_t second_ = 0;
-    std::int64_t ns_ = 0;
-    std::optional<std::int64_t> epoch_;
-    bool afternoon_ = false;
+    Given year_;
+    Given month_;
+    Given day_;
+    Given day_of_year_;
+    Given weekday_;  // Sunday is 0
+    Given hour_;
+    Given hour_of_half_;
+    Given half_;  // 1 is the afternoon
+    Given minute_;
+    Given second_;
+    Given ns_;
+    Given epoch_;
+    bool repeated_otherwise_ = false;
     bool has_offset_ = false;
 };
 
@@ -377,8 +416,7 @@ std::string_view write_date(const DateForm& form, Moment moment, std::string& ou
     return unusable;
 }
 
-std::string_view read_date(const DateForm& form, std::string_view text,
-                           std::optional<Moment>& out) {
+std::string_view read_date(const DateForm& form, std::string_view text, ReadDate& out) {
     DateReader reader(form.zone, text);
     std::string_view unusable;
     bool fits = true;
@@ -390,7 +428,7 @@ std::string_view read_date(const DateForm& form, std::string_view text,
             unusable = piece.text;
         }
     });
-    out = fits ? reader.result() : std::nullopt;
+    out = fits ? reader.result() : ReadDate{};
     return unusable;
 }
 

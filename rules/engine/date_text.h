@@ -38,11 +38,15 @@ struct DateForm {
     TimeZone zone{};  // in reading, used only if the text names no zone
 };
 
+struct ReadDate {
+    std::optional<Moment> moment;   // empty: the text is no date of this form
+    std::string_view disagreement;  // if that is because its parts disagree, which ones do
+};
+
 // write_date() and read_date() return a part of the pattern that no date can use, or else empty.
 // Effect: appends the date to `out`. Precondition: the year is 0 to 9999.
 [[nodiscard]] std::string_view write_date(const DateForm& form, Moment moment, std::string& out);
-// Effect: `out` is empty if the text is no date of this form.
 [[nodiscard]] std::string_view read_date(const DateForm& form, std::string_view text,
-                                         std::optional<Moment>& out);
+                                         ReadDate& out);
 
 }  // namespace causeway::rules

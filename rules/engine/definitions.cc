@@ -56,7 +56,7 @@ MadeCodec read_codec(const FileReader& file, const JsonNode& object) {
         return make_struct(file.string(object, "format", ""), names_in(file, object, "fields"));
     }
     if (type != "csv") {
-        return fail("'type' must be protobuf, avro, struct or csv");
+        return fail("'type' must be json, protobuf, avro, struct or csv");
     }
     file.check_keys(object, {"schema", "description", "type", "columns", "separator", "lines"});
     const std::string separator = file.string(object, "separator", ",");
@@ -97,7 +97,25 @@ Value by_struct(Machine& machine, std::span<const Value> args) {
                                : machine.fail_type("a text", args[1]);
 }
 
+// matches_schema(value, schema) and schema_error(value, schema)
+template <bool kExplains>
+Value by_json_schema(Machine& machine, std::span<const Value> args) {
+    // The compiler has seen to it that the schema is there.
+    const JsonSchema& schema = *machine.definitions()->json_schema(args[1].text());
+    std::string why;
+    const bool matches = schema.matches(machine, args[0], kExplains ? &why : nullptr);
+    if (machine.failed()) {
+        return {};
+    }
+    if (!kExplains) {
+        return Value::boolean(matches);
+    }
+    return matches ? Value::null() : machine.new_string(why);
+}
+
 constexpr FunctionSpec kDefinitionFunctions[] = {
+    {"matches_schema", by_json_schema<false>, 2, 2, Absent::kSeen},
+    {"schema_error", by_json_schema<true>, 2, 2, Absent::kSeen},
     {"lookup", lookup, 2, 3, Absent::kSeen},
     {"unpack", by_struct<false>, 2, 2},
     {"pack", by_struct<true>, 1, kArgsMax},
@@ -157,6 +175,17 @@ void Definitions::read_table(const FileReader& file, const JsonNode& object) {
 
 void Definitions::read_schema(const FileReader& file, const JsonNode& object) {
     const std::string name = file.identifier(object, "schema");
+    if (const JsonNode* type = object.find("type"); type != nullptr && type->text == "json") {
+        file.check_keys(object, {"schema", "description", "type", "source"});
+        file.novel(object.offset, "a JSON Schema", kLevelOfValidation);
+        const JsonNode* source = object.find("source");
+        if (source == nullptr) {
+            return file.report(object.offset,
+                               "the schema '" + name + "' needs 'source', the JSON Schema");
+        }
+        json_schemas_.try_emplace(name, file, *source, values_, warnings_);
+        return;
+    }
     MadeCodec codec = read_codec(file, object);
     if (is_format(nullptr, name)) {
         file.report(object.offset, "'" + name + "' is built in: give the schema another name");
@@ -188,6 +217,11 @@ const Definitions::Table* Definitions::table(std::string_view name) const {
 const Codec* Definitions::schema(std::string_view name) const {
     const auto found = schemas_.find(name);
     return found == schemas_.end() ? nullptr : found->second.get();
+}
+
+const JsonSchema* Definitions::json_schema(std::string_view name) const {
+    const auto found = json_schemas_.find(name);
+    return found == json_schemas_.end() ? nullptr : &found->second;
 }
 
 const Codec* Definitions::decoder_of(std::string_view product) const {

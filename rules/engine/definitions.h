@@ -13,6 +13,7 @@
 #include "rules/engine/codecs/codec.h"
 #include "rules/engine/json_text.h"
 #include "rules/engine/rule_set.h"
+#include "rules/engine/validation/json_schema.h"
 #include "rules/engine/value.h"
 
 namespace causeway::rules {
@@ -28,11 +29,13 @@ public:
     // Effect: adds a definition, or reports its faults. Precondition: products follow all schemas.
     void read(const FileReader& file, const JsonNode& object);
 
-    // These three lookups return null for an unknown name.
+    // These lookups return null for an unknown name.
     [[nodiscard]] const Table* table(std::string_view name) const;
     [[nodiscard]] const Codec* schema(std::string_view name) const;
+    [[nodiscard]] const JsonSchema* json_schema(std::string_view name) const;
     [[nodiscard]] const Codec* decoder_of(std::string_view product) const;
     [[nodiscard]] const std::vector<DecoderInfo>& decoders() const { return decoder_infos_; }
+    [[nodiscard]] const std::vector<Diagnostic>& warnings() const { return warnings_; }
 
 private:
     static constexpr std::size_t kTableBytesMax = std::size_t{64} << 20;
@@ -46,6 +49,8 @@ private:
     std::map<std::string, std::unique_ptr<const Codec>, std::less<>> schemas_;
     std::map<std::string, const Codec*, std::less<>> decoders_;
     std::vector<DecoderInfo> decoder_infos_;
+    std::map<std::string, JsonSchema, std::less<>> json_schemas_;
+    std::vector<Diagnostic> warnings_;
 };
 
 // A built-in codec, or a schema of `definitions`, which may be null. Null: the format is unknown.

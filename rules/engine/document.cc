@@ -5,11 +5,13 @@
 #include <charconv>
 #include <cstring>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <simdjson.h>
 
 #include "core/base/text.h"
+#include "rules/engine/nearly_json.h"
 #include "rules/engine/wide_numbers.h"
 
 namespace causeway::rules {
@@ -122,7 +124,7 @@ std::optional<Value> Converter::convert_object(dom::object object) {
         }
         members[at++] = Member{*key, *value};
     }
-    return Value::object({members, size});
+    return object_of({members, size});
 }
 
 // Above every integer; or the place of a number that simdjson does not read.
@@ -175,8 +177,20 @@ std::optional<Value> Converter::convert(dom::element element) {
 bool step(dom::element& element, const sql::Segment& segment) {
     if (segment.kind == sql::Segment::Kind::kName) {
         dom::object object;
-        return element.get(object) == simdjson::SUCCESS &&
-               object.at_key(segment.name).get(element) == simdjson::SUCCESS;
+        if (element.get(object) != simdjson::SUCCESS) {
+            return false;
+        }
+        bool found = false;
+        const std::string_view name = segment.name;
+        for (auto at = object.begin(), end = object.end(); at != end; ++at) {
+            // The first byte spares most calls of memcmp. Both texts end in a zero.
+            if (at.key_length() == name.size() && *at.key_c_str() == *segment.name.c_str() &&
+                at.key() == name) {
+                element = at.value();
+                found = true;
+            }
+        }
+        return found;
     }
     dom::array array;
     if (element.get(array) != simdjson::SUCCESS || segment.first == 0) {
@@ -196,7 +210,7 @@ bool step(dom::element& element, const sql::Segment& segment) {
 }  // namespace
 
 struct Document::Impl {
-    enum class State : std::uint8_t { kUnknown, kJson, kOther };
+    enum class State : std::uint8_t { kUnknown, kJson, kOther, kExamined };
 
     explicit Impl(std::size_t bytes, std::size_t depth) : bytes_max(bytes), depth_max(depth) {}
 
@@ -206,6 +220,7 @@ struct Document::Impl {
         std::string padded;
         dom::element root;
         std::vector<WideNumber> wide;  // with places in `root`
+        std::string mended;            // what was parsed instead of the text, or empty
     };
 
     // simdjson reads up to SIMDJSON_PADDING bytes beyond the end, and no byte order mark.
@@ -224,15 +239,22 @@ struct Document::Impl {
         return to.parser.parse(to.padded.data(), text.size(), false).get(to.root);
     }
 
-    // simdjson gives up the whole text for one number or one value that is beyond it; the others
-    // are to be read all the same, so it is asked again. With `any_depth` `root` may be deeper than
-    // depth_max.
     bool parse(Parsed& to, std::string_view text, bool any_depth) {
-        to.wide.clear();
+        to.mended.clear();
         text = without_mark(text);
         if (text.empty() || text.size() > bytes_max) {
             return false;
         }
+        return parse_strictly(to, text, any_depth) ||
+               (begins_like_json(text) && mend_json(text, to.mended) &&
+                parse_strictly(to, to.mended, any_depth));
+    }
+
+    // simdjson gives up the whole text for one number or one value that is beyond it; the others
+    // are to be read all the same, so it is asked again. With `any_depth` `root` may be deeper than
+    // depth_max.
+    bool parse_strictly(Parsed& to, std::string_view text, bool any_depth) {
+        to.wide.clear();
         std::size_t depth = depth_max;
         auto fault = run(to, text, depth);
         const auto go_deeper = [&](std::string_view given) {
@@ -282,6 +304,7 @@ struct Document::Impl {
     Parsed parsed;  // the payload
     Parsed other;
     std::string narrowed;
+    std::string flaw;  // of the payload, in State::kExamined
 };
 
 Value walk(Value value, std::span<const sql::Segment> path) {
@@ -317,6 +340,27 @@ bool Document::is_json() {
         impl_->state = ok ? Impl::State::kJson : Impl::State::kOther;
     }
     return impl_->state == Impl::State::kJson;
+}
+
+bool Document::was_mended() const {
+    return impl_->state == Impl::State::kJson && !impl_->parsed.mended.empty();
+}
+
+const std::string& Document::flaw() {
+    const std::string_view payload = impl_->payload;
+    if (std::exchange(impl_->state, Impl::State::kExamined) == Impl::State::kExamined) {
+        return impl_->flaw;
+    }
+    if (!begins_like_json(payload)) {
+        impl_->flaw.clear();
+    } else if (payload.size() > impl_->bytes_max) {
+        impl_->flaw = "the payload has more than the " + std::to_string(impl_->bytes_max) +
+                      " bytes that are read as JSON; send it in parts";
+    } else {
+        impl_->flaw = "the payload is not JSON " + json_flaw(payload) +
+                      "; mend the sender, or repair the text of raw_payload() for json_decode()";
+    }
+    return impl_->flaw;
 }
 
 const Document::Impl::Found& Document::Impl::find(std::span<const sql::Segment> path) {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include "rules/engine/value.h"
@@ -28,12 +29,17 @@ public:
     // asked about.
     void set(std::string_view payload);
 
-    // Effect: parses if that has not been done.
+    // Effect: parses if that has not been done. The flaws that mend_json() knows are passed over.
     [[nodiscard]] bool is_json();
+    // The payload has been parsed, and had such a flaw.
+    [[nodiscard]] bool was_mended() const;
+    // Why the members of a payload that begins like JSON cannot be read; empty for any other.
+    // Precondition: not is_json().
+    [[nodiscard]] const std::string& flaw();
 
-    // The value at `path` of the payload (undefined when there is none). What it holds is in
-    // `arena` or lives until set(); nullopt: the value is `too_deep`, or the arena is full.
-    // Precondition: is_json().
+    // The value at `path` of the payload (undefined when there is none). Of a repeated key, the
+    // last value counts, here and in decode(). What it holds is in `arena` or lives until set();
+    // nullopt: the value is `too_deep`, or the arena is full. Precondition: is_json().
     [[nodiscard]] std::optional<Value> at(std::span<const sql::Segment> path, Arena& arena,
                                           bool& too_deep);
 

@@ -21,6 +21,7 @@ enum class ActionKind : std::uint8_t {
     kRepublish,
     kStream,
     kShadow,
+    kReject,
     kHttp,
     kFile,
     kConsole,
@@ -38,7 +39,7 @@ enum class FailReason : std::uint8_t {
     kType,        // a wrong type: 'abc' * 2, a WHERE that is no boolean
     kArithmetic,  // integer overflow, division by zero, a decimal out of range
     kBudget,      // steps, memory, output bytes or number of outputs
-    kMissing,     // a template's value is undefined and the action says "missing": "error"
+    kMissing,     // a template's value is undefined, in a URL or with "missing": "error"
     kTemplate,    // a value may not stand where the template puts it (topic, header, qos, key)
     kLate,        // the time of TIME BY has kept the message out
 };
@@ -60,7 +61,7 @@ struct Output {
     bool error_action = false;
     std::string target;                // queue or stream, topic name, device, or sink id
     std::string key;                   // ordering key, key of a record, name of a shadow, or empty
-    std::string body;                  // republish: the payload; shadow: the update
+    std::string body;                  // republish: the payload; shadow: the update; reject: why
     std::uint32_t delay_s = 0;         // queue
     std::vector<std::string> tags;     // queue
     std::uint8_t qos = 0;              // republish
@@ -100,6 +101,7 @@ struct Parked {
     std::string original;         // original.h
     std::uint32_t republish = 0;  // It is the one with this ordinal, counted from 1; 0: none.
     std::optional<std::string> payload{};  // if the log has no body of it
+    bool filtered = false;  // the rule has not failed, but made nothing of it in a redrive
 };
 
 // The outcome of one evaluate(). Reuse one object to keep its memory.
@@ -112,7 +114,10 @@ struct Evaluation {
     std::uint32_t unparked_rule = 0;  // and this is the rule of the last.
     std::uint32_t messages = 0;   // evaluated: 1, and 1 for every republish and failed rule here
     std::uint32_t loops_cut = 0;  // rules not run again, and republishes not made, to end a loop
+    bool rejected = false;        // Only the rules that can reject have had the message.
 
+    // The output that says by whom and why. Precondition: `rejected`.
+    [[nodiscard]] const Output& rejection() const;
     void clear();
 };
 
@@ -147,10 +152,6 @@ struct RuleCounters {
     std::uint64_t over_budget_clients = 0;  // a bit for the hash of each
     RecentFailures lately;                  // of the messages that WHERE let through
 };
-
-inline constexpr std::string_view kNumberAsText =
-    "a number was compared with one that was sent as text, which is never equal, less or greater: "
-    "read it with float(x)";
 
 // What a rule's counters say, with the names that make them readable.
 struct RuleStatistics {

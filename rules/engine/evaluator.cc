@@ -57,6 +57,8 @@ struct Evaluator::Impl {
                std::span<RuleCounters> counts, Evaluation& evaluation);
     void follow_republishes(const MessageView& first, std::uint64_t at_ms);
     void message(const MessageView& message);
+    // Effect: the rules of `matches` that can reject the message run, and leave that list.
+    void screen(const MessageView& message);
     // Effect: evaluates one rule alone, and then what it republishes.
     void resume(const RuleRun& run);
     void witnessed_rule(const RuleRun& run);
@@ -80,7 +82,6 @@ struct Evaluator::Impl {
               std::string resource, std::uint32_t at);
     // Result: there are some, and none has failed.
     bool run_error_actions(std::uint32_t index, const MessageView& message);
-    Value envelope(const Rule& rule, const MessageView& message);
     bool is_cut(const Action& action, const MessageView& message);
 
     EvalLimits limits;
@@ -189,21 +190,46 @@ void Evaluator::Impl::follow_republishes(const MessageView& first, std::uint64_t
 void Evaluator::Impl::message(const MessageView& message) {
     ++out->messages;
     machine.begin_message(message, *context);
-    remember_birth(message);
     matches.clear();
     if (message.event != nullptr) {
         matches = set->of_event[static_cast<std::size_t>(message.event->kind)];
     } else {
         set->trie.match(message.topic, [this](std::uint32_t index) { matches.push_back(index); });
     }
-    std::sort(matches.begin(), matches.end());
-    matches.erase(std::unique(matches.begin(), matches.end()), matches.end());
+    if (matches.size() > 1) {
+        std::sort(matches.begin(), matches.end());
+        matches.erase(std::unique(matches.begin(), matches.end()), matches.end());
+    }
+    if (set->rejects) {
+        screen(message);
+    }
+    if (!out->rejected || message.republished.hops != 0) {
+        remember_birth(message);
+    }
     for (const std::uint32_t index : matches) {
         if (context->only_rule == EvalContext::kAllRules || context->only_rule == index) {
             witnessed_rule({index, message});
         }
     }
     tell_failures(message);
+}
+
+// Republishes and requests for shadows are the hub's own business, and are never rejected. Neither
+// is the empty message that clears a retained one.
+void Evaluator::Impl::screen(const MessageView& message) {
+    const bool checked = message.event == nullptr && message.republished.hops == 0 &&
+                         (!message.retain || !message.payload.empty()) &&
+                         (context->features_of == nullptr ||
+                          !shadow::is_reserved(message.topic, *context->features_of));
+    for (const std::uint32_t index : matches) {
+        if (checked && !out->rejected && set->rules[index].rejects &&
+            (context->only_rule == EvalContext::kAllRules || context->only_rule == index)) {
+            witnessed_rule({index, message});
+        }
+    }
+    std::erase_if(matches, [&](std::uint32_t index) {
+        return set->rules[index].rejects || (checked && out->rejected);
+    });
 }
 
 void Evaluator::Impl::witnessed_rule(const RuleRun& run) {
@@ -287,13 +313,21 @@ bool Evaluator::Impl::run_sql(const RuleRun& run, const keyed::Recall* recall) {
     if (observed != Observed::kObservation) {
         return false;
     }
-    if (!remember()) {
+    if (run.owed != nullptr) {
+        fail_if_late(machine, rule, observation);
+    }
+    if (!machine.failed() && !remember()) {
         machine.fail_for_others("the rules would keep too much of this message");
     }
     return !machine.failed();
 }
 
 bool Evaluator::Impl::remember() {
+    // Payloads that are only for parking leave half of the room to what the rules need.
+    if (const std::size_t bytes = observation.payload.value_or("").size();
+        bytes != 0 && bytes + limits.output_bytes > budget.own_room(OutputBudget::kKept)) {
+        observation.payload.reset();
+    }
     Remembered remembered{observation.key, {}};
     encode(observation, remembered.observation);
     if (remembered.observation.size() > budget.room(OutputBudget::kKept) ||
@@ -364,26 +398,32 @@ void Evaluator::Impl::rule(const RuleRun& run) {
     // One that has asked for its birth was chosen to be tried then.
     const bool tried = (count.matched + count.recalled) % kTriedOneIn == 0 || owed != nullptr ||
                        (recall != nullptr && recall->name.rule == kBirthsId);
-    if (limits.suspend_after != 0 && count.over_budget_in_row >= limits.suspend_after && !tried) {
+    // A suspended check would let a few clients have the messages of all others rejected.
+    const bool checks = set->rules[index].rejects && context->level >= kLevelOfValidation;
+    if (limits.suspend_after != 0 && count.over_budget_in_row >= limits.suspend_after && !tried &&
+        !checks) {
         ++count.suspended;
         fail(index, {FailReason::kBudget, "it is suspended, because it kept going over its budget"},
              "sql", {}, 0);
+    } else if (owed != nullptr && !is_of_sources(*set, run)) {
+        ++count.no_result;
     } else {
         run_rule(run);
     }
     if (out->failures.size() > first_failure) {
-        const bool late = out->failures[first_failure].reason == FailReason::kLate;
-        if (!late) {
+        if (out->failures[first_failure].reason != FailReason::kLate) {
             count.lately.note_failure(context->now_ms);
         }
-        // The rule's author has chosen its window and the budget of its memory.
-        const bool chosen =
-            late || (recall != nullptr && recall->occasion == keyed::Occasion::kNoRoom);
-        if (!run_error_actions(index, message) && !chosen && context->parks && limits.parks) {
-            parker.park(set->rules[index], run, out->failures[first_failure], budget, *out);
+        if (!run_error_actions(index, message) && !checks && is_to_park(run, *context, limits)) {
+            parker.park(set->rules[index], run, &out->failures[first_failure], budget, *out);
         }
+    } else if (owed != nullptr && out->outputs.empty() && out->remembered.empty()) {
+        parker.park(set->rules[index], run, nullptr, budget, *out);
     } else if (count.passed != passed) {
         count.lately.note_success();
+    }
+    if (checks) {
+        parker.conclude_check(set->rules[index], run, context->parks && limits.parks, budget, *out);
     }
 }
 
@@ -469,9 +509,8 @@ void Evaluator::Impl::run_actions(const RuleRun& run, const Value& output, std::
         made.rule = index;
         made.action = i;
         const std::size_t room = budget.room(part);
-        if (const auto error =
-                make_output(action, {machine, output, rule.id, room, action.missing_is_error},
-                            budget, part, made)) {
+        if (const auto error = make_output(action, {machine, output, rule.id, room, action.missing},
+                                           budget, part, made)) {
             ++count.failed;
             fail(index, *error, std::string(name(action.kind)), action.target, i);
             machine.forget_failure();
@@ -511,22 +550,6 @@ void Evaluator::Impl::fail(std::uint32_t index, const RenderError& error, std::s
     }
 }
 
-Value Evaluator::Impl::envelope(const Rule& rule, const MessageView& message) {
-    Member* members = machine.arena().make<Member>(6);
-    if (members == nullptr) {
-        return {};
-    }
-    std::string& payload = machine.scratch();
-    append_base64(message.payload, payload);
-    members[0] = {"rule", Value::string(rule.id)};
-    members[1] = {"topic", Value::string(message.topic)};
-    members[2] = {"clientid", Value::string(message.clientid)};
-    members[3] = {"trace_id", Value::string(message.trace_id)};
-    members[4] = {"payload_base64", machine.new_string(payload)};
-    members[5] = {"failures", machine.failures(std::span(out->failures).subspan(first_failure))};
-    return Value::object({members, 6});
-}
-
 bool Evaluator::Impl::run_error_actions(std::uint32_t index, const MessageView& message) {
     const Rule& rule = set->rules[index];
     if (rule.error_actions.empty()) {
@@ -534,7 +557,8 @@ bool Evaluator::Impl::run_error_actions(std::uint32_t index, const MessageView& 
     }
     const std::size_t failures = out->failures.size();
     machine.begin_rule(rule.program);
-    const Value output = envelope(rule, message);
+    const Value output =
+        error_envelope(machine, rule, std::span(out->failures).subspan(first_failure));
     for (std::uint32_t i = 0; i < rule.error_actions.size(); ++i) {
         const Action& action = rule.error_actions[i];
         ActionCounters& count = counters[index].error_actions[i];
@@ -548,9 +572,8 @@ bool Evaluator::Impl::run_error_actions(std::uint32_t index, const MessageView& 
         made.action = i;
         made.error_action = true;
         const std::size_t room = budget.room(OutputBudget::kErrors);
-        if (const auto error =
-                make_output(action, {machine, output, rule.id, room, action.missing_is_error},
-                            budget, OutputBudget::kErrors, made)) {
+        if (const auto error = make_output(action, {machine, output, rule.id, room, action.missing},
+                                           budget, OutputBudget::kErrors, made)) {
             ++count.failed;
             out->failures.push_back(Failure{index, error->reason, std::string(name(action.kind)),
                                             action.target, error->message, true, i});

@@ -187,6 +187,21 @@ bool matches(const Rule& rule, const MessageView& message) {
 
 bool nowhere(std::string_view) { return false; }
 
+// Each rule is explained by itself, although the hub would not give it a rejected message.
+std::string rejection_in_words(const RuleSet& set, const MessageView& message,
+                               const EvalContext& context) {
+    if (!set.impl().rejects) {
+        return {};
+    }
+    Random random = context.random;
+    Rehearsal rehearsal(set);
+    const Evaluation& all =
+        rehearsal.run(message, {context.now_ms, random, context.hops_max, nowhere});
+    return all.rejected ? "; but the rule " + set.rules()[all.rejection().rule].id +
+                              " rejects this message first"
+                        : "";
+}
+
 }  // namespace
 
 std::string_view name(Verdict verdict) {
@@ -203,6 +218,7 @@ std::vector<Explanation> explain(const RuleSet& set, const MessageView& message,
                      limits.payload_bytes_as_json, limits.payload_depth});
     std::vector<Explanation> all;
     const auto& rules = set.impl().rules;
+    const std::string preempted = rejection_in_words(set, message, context);
     for (std::uint32_t i = 0; i < rules.size(); ++i) {
         const Rule& rule = rules[i];
         const bool match = matches(rule, message);
@@ -225,11 +241,12 @@ std::vector<Explanation> explain(const RuleSet& set, const MessageView& message,
                                   ? Verdict::kNoResult
                                   : Verdict::kFailed;
         explanation.reason = verdict_reason(rule, explanation, evaluation);
+        explanation.reason += rule.rejects ? "" : preempted;
         if (rule.program.keeping && explanation.verdict != Verdict::kFailed) {
             explanation.reason += "; this is as the first message of its key";
         }
-        if (count.number_as_text > 0) {
-            explanation.reason.append("; ").append(kNumberAsText);
+        if (count.not_json > 0 && explanation.verdict != Verdict::kFailed) {
+            explanation.reason += "; the payload is not JSON";
         }
         for (const Output& output : evaluation.outputs) {
             explanation.outputs.push_back(to_json(set, output));
@@ -240,6 +257,11 @@ std::vector<Explanation> explain(const RuleSet& set, const MessageView& message,
         machine.begin_message(message, alone);
         const auto& recall = rehearsal.last_recall();
         Explainer(machine, rule, recall ? &*recall : nullptr, explanation).run();
+        if (machine.document().was_mended()) {
+            explanation.reason +=
+                "; the payload is not quite JSON, so nan and inf are null, and a closing zero is "
+                "ignored";
+        }
     }
     return all;
 }

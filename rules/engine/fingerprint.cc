@@ -22,10 +22,10 @@ void write_for_fingerprint(const std::vector<Action>& actions, ByteWriter& out) 
         for (const Template& tag : action.tags) {
             out.string(tag.source);
         }
-        out.string(action.qos_template ? action.qos_template->source : std::to_string(action.qos));
+        out.string(action.qos.text ? action.qos.text->source : std::to_string(action.qos.fixed));
         out.varint(action.delay_s);
         out.varint(action.retain ? 1 : 0);
-        out.varint(action.missing_is_error ? 1 : 0);
+        out.varint(action.missing == Missing::kError ? 1 : 0);
     }
 }
 

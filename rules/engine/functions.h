@@ -67,9 +67,7 @@ struct FunctionSpec {
 [[nodiscard]] std::optional<double> want_number(Machine& machine, const Value& value);
 // The same, and a failure also for one above the largest decimal. 0 on failure.
 [[nodiscard]] double want_finite(Machine& machine, const Value& value);
-// The integer or decimal that a text of at most 64 bytes holds, or undefined.
-[[nodiscard]] Value number_of(std::string_view text);
-// The same, and an integer beyond 64 bits keeps its digits.
+// As number_of(), and an integer beyond 64 bits keeps its digits.
 [[nodiscard]] Value exact_number_of(Machine& machine, std::string_view text);
 // The text of one character, by its code point; otherwise the machine fails.
 [[nodiscard]] Value character_of(Machine& machine, const Value& code_point);

@@ -89,11 +89,31 @@ Value sum(Machine& machine, Args args) {
     return integers ? Value::integer(integer) : finite(machine, decimal);
 }
 
+bool is_numeric(const Value& value) {
+    return value.number() || (value.text_like() && number_of(value.text()).number());
+}
+
+// A total order, unlike order(): numbers and the texts that are numbers come before other texts.
+std::partial_ordering sorted_order(const Value& a, const Value& b) {
+    const bool numeric = is_numeric(a);
+    return numeric == is_numeric(b) ? order(a, b)
+           : numeric                ? std::partial_ordering::less
+                                    : std::partial_ordering::greater;
+}
+
+// Fails the machine unless all items are numeric, or all are texts.
+bool want_sortable(Machine& machine, std::span<const Value> items) {
+    if (!std::ranges::all_of(items, &Value::text_like) && !std::ranges::all_of(items, is_numeric)) {
+        machine.fail(FailReason::kType, "numbers only, or texts only, are needed");
+    }
+    return !machine.failed();
+}
+
 // The least or greatest number or text; undefined of none.
 template <bool kLeast>
 Value extreme_item(Machine& machine, Args args) {
     const auto items = want_array(machine, args[0]);
-    if (!items || !machine.charge(items->size())) {
+    if (!items || !machine.charge(items->size()) || !want_sortable(machine, *items)) {
         return {};
     }
     Value best;
@@ -101,28 +121,21 @@ Value extreme_item(Machine& machine, Args args) {
         if (!machine.charge(comparison_cost(item))) {
             return {};
         }
-        const auto found = order(item, best.undefined() ? item : best);
-        if (found == std::partial_ordering::unordered) {
-            return machine.fail(FailReason::kType, "numbers only, or texts only, are needed");
-        }
+        const auto found = sorted_order(item, best.undefined() ? item : best);
         const bool better = kLeast ? std::is_lt(found) : std::is_gt(found);
         best = best.undefined() || better ? item : best;
     }
     return best;
 }
 
-// The order of numbers, or of texts by their bytes.
 Value sort(Machine& machine, Args args) {
     const auto items = want_array(machine, args[0]);
-    if (!items) {
+    if (!items || !want_sortable(machine, *items)) {
         return {};
     }
     std::uint64_t cost = 0;
     for (const Value& item : *items) {
         cost += 1 + comparison_cost(item);
-        if (order(item, items->front()) == std::partial_ordering::unordered) {
-            return machine.fail(FailReason::kType, "numbers only, or texts only, are needed");
-        }
     }
     if (!machine.charge(cost * static_cast<std::uint64_t>(std::bit_width(items->size())))) {
         return {};
@@ -130,9 +143,13 @@ Value sort(Machine& machine, Args args) {
     const Value copy = machine.new_array(*items);
     if (!copy.undefined()) {
         auto* first = const_cast<Value*>(copy.items().data());  // Just made in the arena.
-        // Not stable_sort, which allocates; equal ones are told apart by their place.
+        // Not stable_sort, which allocates; equal ones are told apart by type and spelling.
         std::sort(first, first + copy.items().size(), [](const Value& a, const Value& b) {
-            return std::is_lt(order(a, b)) || (std::is_eq(order(a, b)) && a.type() < b.type());
+            if (const auto found = sorted_order(a, b); !std::is_eq(found)) {
+                return std::is_lt(found);
+            }
+            return a.type() != b.type() ? a.type() < b.type()
+                                        : a.text_like() && a.text() < b.text();
         });
     }
     return copy;

@@ -1,6 +1,8 @@
 // Dates by a format: EMQX's (%Y-%m-%d) and AWS's (yyyy-MM-dd).
 #include <string>
+#include <utility>
 
+#include "rules/engine/date_mistakes.h"
 #include "rules/engine/date_text.h"
 #include "rules/engine/functions.h"
 
@@ -39,9 +41,21 @@ Value unusable_part(Machine& machine, const DateForm& form, std::string_view par
                                                      : "%% is a percent sign"));
 }
 
+// Charges for the format. False: the machine has failed, perhaps for a mistake in it.
+bool want_format(Machine& machine, const DateForm& form, DateUse use) {
+    if (!machine.failed() && machine.charge(1 + form.pattern.size() / 8) &&
+        !machine.program().date_formats.all_sound) {
+        if (std::string mistake = date_mistake(form.pattern, form.notation, use);
+            !mistake.empty()) {
+            machine.fail(FailReason::kType, std::move(mistake));
+        }
+    }
+    return !machine.failed();
+}
+
 Value text_of_time(Machine& machine, const DateForm& form, std::int64_t time,
                    std::int64_t per_second) {
-    if (machine.failed() || !machine.charge(1 + form.pattern.size() / 8)) {
+    if (!want_format(machine, form, DateUse::kWriting)) {
         return {};
     }
     const std::int64_t seconds = time / per_second - (time % per_second < 0 ? 1 : 0);
@@ -57,18 +71,21 @@ Value text_of_time(Machine& machine, const DateForm& form, std::int64_t time,
 // A fault of the format is told before one of the text: check_constants() has no text.
 Value time_of_text(Machine& machine, const DateForm& form, const Value& text,
                    std::int64_t per_second) {
-    if (machine.failed() || !machine.charge(1 + form.pattern.size() / 8)) {
+    if (!want_format(machine, form, DateUse::kReading)) {
         return {};
     }
-    std::optional<Moment> moment;
-    const std::string_view part = read_date(form, text.text_like() ? text.text() : "", moment);
+    ReadDate read;
+    const std::string_view part = read_date(form, text.text_like() ? text.text() : "", read);
     if (!part.empty()) {
         return unusable_part(machine, form, part);
     }
-    if (want_text(machine, text).data() == nullptr || !moment) {
-        return machine.fail(FailReason::kType, "the text is no date of this format");
+    if (want_text(machine, text).data() == nullptr || !read.moment) {
+        return machine.fail(FailReason::kType, read.disagreement.empty()
+                                                   ? "the text is no date of this format"
+                                                   : "the parts of the date disagree: " +
+                                                         std::string(read.disagreement));
     }
-    return in_ticks(machine, moment->seconds, moment->ns, per_second);
+    return in_ticks(machine, read.moment->seconds, read.moment->ns, per_second);
 }
 
 // format_date(unit, zone, format [, time])

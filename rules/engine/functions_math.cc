@@ -126,13 +126,14 @@ Value random(Machine& machine, Args) { return Value::decimal(machine.context().r
 
 template <bool kLess>
 Value extreme(Machine& machine, Args args) {
-    Value best = args[0];
+    Value best;
     for (const Value& arg : args) {
-        if (!want_number(machine, arg)) {
-            return {};
+        const Value number = arg.text_like() ? exact_number_of(machine, arg.text()) : arg;
+        if (!number.number()) {
+            return machine.fail_type("a number", arg);
         }
-        const bool better = kLess ? std::is_lt(order(arg, best)) : std::is_gt(order(arg, best));
-        best = better ? arg : best;
+        const std::partial_ordering found = order(number, best);
+        best = best.undefined() || (kLess ? std::is_lt(found) : std::is_gt(found)) ? number : best;
     }
     return best;
 }

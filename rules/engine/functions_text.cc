@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "core/message/topic.h"
 #include "rules/engine/functions.h"
 
 namespace causeway::rules {
@@ -181,9 +182,13 @@ Value split(Machine& machine, Args args) {
 }
 
 // replace(text, what, with [, 'all' | 'leading' | 'trailing'])
+// It also takes bytes, so that a rule can repair a payload that is not UTF-8.
 Value replace(Machine& machine, Args args) {
-    const std::string_view text = want_text(machine, args[0]);
-    const std::string_view what = want_text(machine, args[1]);
+    const auto bytes_of = [&machine](const Value& value) {
+        return value.is(Type::kBytes) ? value.text() : want_text(machine, value);
+    };
+    const std::string_view text = bytes_of(args[0]);
+    const std::string_view what = bytes_of(args[1]);
     const std::string_view with = want_text(machine, args[2]);
     const std::string_view mode = args.size() > 3 ? want_text(machine, args[3]) : "all";
     if (mode != "all" && mode != "leading" && mode != "trailing") {
@@ -204,7 +209,8 @@ Value replace(Machine& machine, Args args) {
         }
     }
     out.append(text.substr(from));
-    return machine.new_string(out);
+    const bool binary = args[0].is(Type::kBytes) || args[1].is(Type::kBytes);
+    return binary && !valid_utf8(out) ? machine.new_bytes(out) : machine.new_string(out);
 }
 
 template <bool kStart>

@@ -1,6 +1,4 @@
 // Conversions, tests of types, choices between values, and parts of arrays and objects.
-#include <charconv>
-#include <cmath>
 #include <string>
 #include <utility>
 
@@ -30,33 +28,6 @@ Value str(Machine& machine, Args args) {
     return machine.new_string(out);
 }
 
-std::string_view trimmed(std::string_view text) {
-    while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) {
-        text.remove_prefix(1);
-    }
-    while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) {
-        text.remove_suffix(1);
-    }
-    return text;
-}
-
-template <typename T>
-std::optional<T> number_in(std::string_view text) {
-    text = trimmed(text);
-    T value{};
-    const char* end = text.data() + text.size();
-    const auto result = std::from_chars(text.data(), end, value);
-    if (text.empty() || result.ec != std::errc{} || result.ptr != end) {
-        return std::nullopt;
-    }
-    return value;
-}
-
-std::optional<double> decimal_in(std::string_view text) {
-    const auto value = number_in<double>(text);
-    return value && std::isfinite(*value) ? value : std::nullopt;
-}
-
 // A decimal loses its fraction; a text must be a number; a boolean is 0 or 1.
 Value to_integer(Machine& machine, Args args) {
     const Value& value = args[0];
@@ -68,14 +39,14 @@ Value to_integer(Machine& machine, Args args) {
         return Value::integer(value.as_boolean() ? 1 : 0);
     }
     if (value.text_like()) {
-        if (const auto integer = number_in<std::int64_t>(value.text())) {
-            return Value::integer(*integer);
+        const Value parsed = long_number_of(value.text());
+        if (parsed.is(Type::kInteger)) {
+            return parsed;
         }
-        const auto parsed = decimal_in(value.text());
-        if (!parsed) {
+        if (parsed.undefined()) {
             return machine.fail(FailReason::kType, "the text is not a number");
         }
-        decimal = *parsed;
+        decimal = parsed.as_decimal();
     } else if (value.is(Type::kDecimal)) {
         decimal = value.as_decimal();
     } else {
@@ -95,9 +66,9 @@ Value to_decimal(Machine& machine, Args args) {
     if (!value.text_like()) {
         return machine.fail_type("a number or a text", value);
     }
-    const auto parsed = decimal_in(value.text());
-    return parsed ? Value::decimal(*parsed)
-                  : machine.fail(FailReason::kType, "the text is not a number");
+    const Value parsed = long_number_of(value.text());
+    return parsed.number() ? Value::decimal(parsed.as_decimal())
+                           : machine.fail(FailReason::kType, "the text is not a number");
 }
 
 // number(x): a number as it is, the one in a text, and undefined for all else.
@@ -212,6 +183,7 @@ Value cast(Machine& machine, Args args) {
 
 // get(x, key) or get(x, index): AWS's index, from 0.
 Value get(Machine& machine, Args args) {
+    fail_if_flawed(machine, args[0]);
     if (args[1].is(Type::kInteger)) {
         const std::int64_t index = args[1].as_integer();
         return index < 0 || index > 0xFFFF'FFFF ? Value{} : args[0].element(index + 1);
@@ -223,7 +195,7 @@ Value get(Machine& machine, Args args) {
 // nth(n, array): EMQX's index, from 1.
 Value nth(Machine& machine, Args args) {
     const auto n = want_integer(machine, args[0]);
-    return n ? args[1].element(*n) : Value{};
+    return n && !fail_if_flawed(machine, args[1]) ? args[1].element(*n) : Value{};
 }
 template <std::int64_t kIndex>
 Value end_of(Machine& machine, Args args) {
@@ -303,21 +275,10 @@ constexpr FunctionSpec kTypeFunctions[] = {
 
 }  // namespace
 
-Value number_of(std::string_view text) {
-    if (text.size() > 64) {
-        return {};
-    }
-    if (const auto integer = number_in<std::int64_t>(text)) {
-        return Value::integer(*integer);
-    }
-    const auto decimal = decimal_in(text);
-    return decimal ? Value::decimal(*decimal) : Value{};
-}
-
 Value exact_number_of(Machine& machine, std::string_view text) {
     const Value number = number_of(text);
     return number.is(Type::kDecimal) && text.find_first_of(".eE") == std::string_view::npos
-               ? value_of_digits(machine, Scientific::of(trimmed(text)), true)
+               ? value_of_digits(machine, Scientific::of(bare_number(text)), true)
                : number;
 }
 

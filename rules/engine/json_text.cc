@@ -93,6 +93,20 @@ public:
         return result(std::move(root));
     }
 
+    JsonError first_flaw() {
+        JsonNode root;
+        of_device_ = true;
+        at_ = text_.size() - without_mark(text_).size();
+        value(root, 0, Built::kNothing);
+        blanks();
+        fail(at_, at_ < text_.size() ? "it should end here" : "its numbers take too much memory");
+        JsonError flaw = error_.value_or(JsonError{});
+        if (flaw.offset == text_.size() && flaw.message.starts_with("expected")) {
+            flaw.message = "it ends too early";
+        }
+        return flaw;
+    }
+
     tl::expected<JsonNode, JsonError> unfold(std::initializer_list<std::string_view> outlined) {
         JsonNode root;
         outlined_ = {outlined.begin(), outlined.size()};
@@ -152,6 +166,7 @@ private:
     std::string_view text_;
     std::size_t at_ = 0;
     bool checked_ = false;
+    bool of_device_ = false;  // keys may repeat, and strings are not yet known to be UTF-8
     std::span<const std::string_view> outlined_;  // keys
     std::size_t values_left_ = std::numeric_limits<std::size_t>::max();
     std::optional<JsonError> error_;
@@ -211,8 +226,9 @@ bool Reader::string(std::string& out) {
     const std::size_t start = at_++;
     while (at_ < text_.size()) {
         if (text_[at_] == '"') {
+            const bool good = !of_device_ || valid_utf8(text_.substr(start, at_ - start));
             ++at_;
-            return true;
+            return good || fail(start, "this string is not UTF-8");
         }
         if (static_cast<unsigned char>(text_[at_]) < 0x20) {
             return fail(at_, "a string holds a control character: write it as an escape");
@@ -308,7 +324,7 @@ bool Reader::object(JsonNode& out, std::size_t depth, Built built) {
         if (!string(member.key)) {
             return false;
         }
-        if (!checked_ && !keys.insert(member.key).second) {
+        if (!checked_ && !of_device_ && !keys.insert(member.key).second) {
             return fail(member.key_offset, "the key '" + member.key + "' is given twice");
         }
         if (!take(':')) {
@@ -350,6 +366,8 @@ std::string_view name(JsonNode::Kind kind) {
 tl::expected<JsonNode, JsonError> parse_json_text(std::string_view text) {
     return Reader(text).run(Built::kAll);
 }
+
+JsonError first_json_flaw(std::string_view text) { return Reader(text).first_flaw(); }
 
 tl::expected<JsonNode, JsonError> outline_json_text(std::string_view text) {
     return Reader(text).run(Built::kOutline);

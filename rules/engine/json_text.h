@@ -64,6 +64,10 @@ struct JsonError {
 // many keys, deeper than kJsonDepthMax, behind the value something else than blanks, 4 GiB or more.
 [[nodiscard]] tl::expected<JsonNode, JsonError> parse_json_text(std::string_view text);
 
+// The first place at which a device's text breaks RFC 8259. Unlike a file, it may repeat keys and
+// have any number of them. Precondition: a parser has refused the text, which is below 4 GiB.
+[[nodiscard]] JsonError first_json_flaw(std::string_view text);
+
 // A tree takes up to 60 times the bytes of its text, so a large text is read part by part. The
 // *outline* of an array has no items. That of an object has its members, but the arrays and objects
 // among them are empty.

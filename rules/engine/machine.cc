@@ -73,7 +73,7 @@ void Machine::fail_for_others(std::string message) {
 }
 
 Value Machine::fail_type(std::string_view wanted, const Value& found) {
-    if (failed_) {
+    if (failed_ || fail_if_flawed(*this, found)) {
         return {};
     }
     return fail(FailReason::kType,
@@ -192,7 +192,7 @@ Value Machine::output_node(std::uint32_t index, const Value& above) {
         return overlay(shape, shape.merges ? above.member(shape.name) : Value{});
     }
     const Value base = shape.slot ? slot(*shape.slot) : field(*shape.field, {});
-    return shape.children.empty() ? base : overlay(shape, base);
+    return shape.children.empty() || fail_if_flawed(*this, base) ? base : overlay(shape, base);
 }
 
 // Lays the children over `base`. With none of them defined and no base, the node is left out.
@@ -243,11 +243,11 @@ Value Machine::dispatch(const Node& node) {
         case Op::kField:
             return field(node.field, path(node));
         case Op::kSlot:
-            return walk(slot(node.first), path(node));
+            return walk(*this, slot(node.first), path(node));
         case Op::kItem:
-            return walk(item_, path(node));
+            return walk(*this, item_, path(node));
         case Op::kAccess:
-            return walk(evaluate(operands(node)[0]), path(node));
+            return walk(*this, evaluate(operands(node)[0]), path(node));
         case Op::kCall:
             return call(node);
         case Op::kNegate:
@@ -282,7 +282,7 @@ Value Machine::dispatch(const Node& node) {
         case Op::kEach:
             return each(node);
         case Op::kElement:
-            return walk(elements_[node.extra], path(node));
+            return walk(*this, elements_[node.extra], path(node));
         case Op::kKept:
             return kept(node);
     }

@@ -95,7 +95,7 @@ public:
     // A path went into a payload that is not JSON.
     [[nodiscard]] bool saw_no_json() const { return saw_no_json_; }
 
-    // A number was compared with a text that holds one, which is never equal, less or greater.
+    // A number was compared with a text that holds one.
     [[nodiscard]] bool saw_number_as_text() const { return saw_number_as_text_; }
 
     // A Sparkplug metric lacked its name or type, and no birth had them.
@@ -191,5 +191,12 @@ private:
     std::string error_;
     std::uint32_t error_offset_ = 0;
 };
+
+// A payload that is not JSON is a value of bytes, and may have been given a name before its members
+// are asked for. These two keep such members from counting as absent.
+// Goes on from `value` along the path, and into the payload as Machine::field() does.
+[[nodiscard]] Value walk(Machine& machine, Value value, std::span<const sql::Segment> path);
+// Effect: fails the machine if `value` is a payload that begins like JSON and is none.
+bool fail_if_flawed(Machine& machine, const Value& value);
 
 }  // namespace causeway::rules

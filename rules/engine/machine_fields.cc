@@ -124,6 +124,15 @@ const Codec* decoder(const Machine& machine) {
                : nullptr;
 }
 
+bool is_unread_payload(const Machine& machine, const Value& value) {
+    if (!value.is(Type::kBytes)) {
+        return false;
+    }
+    const std::string_view payload = machine.message().payload;
+    return value.text().data() == payload.data() && value.text().size() == payload.size() &&
+           decoder(machine) == nullptr;
+}
+
 Value user_properties(Machine& machine, std::span<const sql::Segment> path) {
     const auto given = machine.message().properties.user;
     if (!machine.charge(given.size())) {
@@ -242,8 +251,11 @@ Value Machine::payload(std::span<const sql::Segment> path) {
         return walk(decoded_.value_or(Value{}), path);
     }
     if (!document_.is_json()) {
-        saw_no_json_ = saw_no_json_ || !path.empty();
-        return path.empty() ? Value::bytes(message_->payload) : Value{};
+        if (path.empty()) {
+            return Value::bytes(message_->payload);
+        }
+        saw_no_json_ = true;
+        return document_.flaw().empty() ? Value{} : fail(FailReason::kType, document_.flaw());
     }
     bool too_deep = false;
     const auto value = document_.at(path, arena_, too_deep);
@@ -255,6 +267,25 @@ Value Machine::payload(std::span<const sql::Segment> path) {
                             : fail(FailReason::kType, "the value is nested too deeply");
     }
     return fail(FailReason::kBudget, "the evaluation took too much memory");
+}
+
+Value walk(Machine& machine, Value value, std::span<const sql::Segment> path) {
+    for (; !path.empty(); path = path.subspan(1)) {
+        if (is_unread_payload(machine, value)) {
+            return machine.field(Field::kPayload, path);
+        }
+        value = walk(value, path.first(1));
+    }
+    return value;
+}
+
+bool fail_if_flawed(Machine& machine, const Value& value) {
+    Document& document = machine.document();
+    if (!is_unread_payload(machine, value) || document.is_json() || document.flaw().empty()) {
+        return false;
+    }
+    machine.fail(FailReason::kType, document.flaw());
+    return true;
 }
 
 Value Machine::failures(std::span<const Failure> all) {

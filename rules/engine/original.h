@@ -42,6 +42,7 @@ struct Original {
     keyed::Message message;    // by keep_message()
     bool has_payload = false;  // false: the payload is that of the parked message
     std::string recall;        // an encoded keyed::Recall without its message; empty: a first run
+    bool rejected = false;  // Nobody has had the message, so all rules and subscribers are owed it.
 };
 
 // The bytes begin with kOriginalMark.

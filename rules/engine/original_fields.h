@@ -23,6 +23,7 @@ void fields(auto& a, flat::Is<Original> auto& v) {
     a.string("kept message", v.message.rest);
     a.boolean("that has the payload", v.has_payload);
     a.string("recall without its message", v.recall);
+    a.trailing("it was rejected", v.rejected, [&] { a.boolean("rejected", v.rejected); });
 }
 
 }  // namespace causeway::rules

@@ -68,6 +68,7 @@ std::string_view instead_of(std::string_view function) {
         {"get_secret", "let the sink read the secret, with {\"file\": …} or {\"env\": …}"},
         {"aws_lambda", kOutside},
         {"machinelearning_predict", kOutside},
+        {"schema_check", "declare a JSON Schema, and call matches_schema(payload, 'NAME')"},
         {"schema_decode", kSchema},
         {"schema_encode", kSchema},
         {"kv_store_get", kOwnMemory},

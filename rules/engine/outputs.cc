@@ -1,7 +1,9 @@
 #include "rules/engine/outputs.h"
 
+#include <algorithm>
 #include <string>
 
+#include "core/base/one_line.h"
 #include "core/message/level.h"
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"
@@ -50,6 +52,20 @@ std::optional<RenderError> make_record(const Machine& machine, Output& made) {
     return std::nullopt;
 }
 
+// The reason goes into a packet, a log line and a terminal, and may hold what a device has sent.
+std::optional<RenderError> make_reject(const RenderContext& render_context, Output& made) {
+    constexpr std::size_t kReasonBytesMax = 200;
+    if (render_context.machine.context().level < kLevelOfValidation) {
+        return RenderError{FailReason::kType,
+                           awaits_upgrade("the action reject", kLevelOfValidation)};
+    }
+    made.body = first_words(made.body, kReasonBytesMax);
+    if (made.body.empty()) {
+        made.body.append("the rule ").append(render_context.rule_id).append(" has rejected it");
+    }
+    return std::nullopt;
+}
+
 std::optional<RenderError> make_republish(const Action& action, const RenderContext& render_context,
                                           Output& made) {
     const auto* features_of = render_context.machine.context().features_of;
@@ -65,17 +81,45 @@ std::optional<RenderError> make_republish(const Action& action, const RenderCont
                            "'" + action.target + "' made a topic of the hub's own"};
     }
     made.retain = action.retain;
-    made.qos = action.qos;
-    if (action.qos_template) {
+    made.qos = action.qos.fixed;
+    if (action.qos.of_message) {
+        // No single publisher has chosen a QoS for an event or for the result of a window.
+        const MessageView& message = render_context.machine.message();
+        made.qos = std::max<std::uint8_t>(message.qos,
+                                          action.qos.of_window || message.event != nullptr ? 1 : 0);
+    } else if (action.qos.text) {
         std::string text;
-        if (auto error = render(*action.qos_template, render_context, text)) {
+        if (auto error = render(*action.qos.text, render_context, text)) {
             return error;
         }
         if (text.size() != 1 || text[0] < '0' || text[0] > '2') {
             return RenderError{FailReason::kTemplate,
-                               "'" + action.qos_template->source + "' made no QoS (0, 1 or 2)"};
+                               "'" + action.qos.text->source + "' made no QoS (0, 1 or 2)"};
         }
         made.qos = static_cast<std::uint8_t>(text[0] - '0');
+    }
+    return std::nullopt;
+}
+
+std::optional<RenderError> render_properties(const Action& action,
+                                             const RenderContext& render_context, Output& made) {
+    for (const auto& [property, text] : action.properties) {
+        made.properties.push_back({property, {}});
+        if (auto error = render(text, render_context, made.properties.back().value)) {
+            return error;
+        }
+        const std::string& value = made.properties.back().value;
+        if (action.kind == ActionKind::kRepublish &&
+            (value.size() > 65'535 || !valid_utf8(value))) {
+            return RenderError{FailReason::kTemplate,
+                               "the user property '" + property + "' is no MQTT string"};
+        }
+        if (action.kind >= ActionKind::kPostgres && (value.size() > 65'535 || !valid_utf8(value))) {
+            return RenderError{FailReason::kTemplate,
+                               "'" + text.source +
+                                   "' made a text that has NUL, is not UTF-8, or "
+                                   "has more than 65,535 bytes"};
+        }
     }
     return std::nullopt;
 }
@@ -107,29 +151,17 @@ std::optional<RenderError> render_output(const Action& action, const RenderConte
     if (auto error = render(action.path, render_context, made.path)) {
         return error;
     }
-    for (const auto& [property, text] : action.properties) {
-        made.properties.push_back({property, {}});
-        if (auto error = render(text, render_context, made.properties.back().value)) {
-            return error;
-        }
-        const std::string& value = made.properties.back().value;
-        if (action.kind == ActionKind::kRepublish &&
-            (value.size() > 65'535 || !valid_utf8(value))) {
-            return RenderError{FailReason::kTemplate,
-                               "the user property '" + property + "' is no MQTT string"};
-        }
-        if (action.kind >= ActionKind::kPostgres && (value.size() > 65'535 || !valid_utf8(value))) {
-            return RenderError{FailReason::kTemplate,
-                               "'" + text.source +
-                                   "' made a text that has NUL, is not UTF-8, or "
-                                   "has more than 65,535 bytes"};
-        }
+    if (auto error = render_properties(action, render_context, made)) {
+        return error;
     }
     if (auto error = render(action.body, render_context, made.body)) {
         return error;
     }
     if (action.kind == ActionKind::kShadow) {
         return make_shadow_update(action, machine.context().level, made);
+    }
+    if (action.kind == ActionKind::kReject) {
+        return make_reject(render_context, made);
     }
     if (action.kind == ActionKind::kMqtt) {
         return make_bridged(action, machine.message(), made);
@@ -149,6 +181,23 @@ std::optional<RenderError> make_output(const Action& action, const RenderContext
         return RenderError{FailReason::kBudget, "the message makes too much output"};
     }
     return std::nullopt;
+}
+
+Value error_envelope(Machine& machine, const Rule& rule, std::span<const Failure> failures) {
+    const MessageView& message = machine.message();
+    Member* members = machine.arena().make<Member>(6);
+    if (members == nullptr) {
+        return {};
+    }
+    std::string& payload = machine.scratch();
+    append_base64(message.payload, payload);
+    members[0] = {"rule", Value::string(rule.id)};
+    members[1] = {"topic", Value::string(message.topic)};
+    members[2] = {"clientid", Value::string(message.clientid)};
+    members[3] = {"trace_id", Value::string(message.trace_id)};
+    members[4] = {"payload_base64", machine.new_string(payload)};
+    members[5] = {"failures", machine.failures(failures)};
+    return Value::object({members, 6});
 }
 
 }  // namespace causeway::rules

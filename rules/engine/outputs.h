@@ -17,4 +17,8 @@ namespace causeway::rules {
                                                      OutputBudget& budget, OutputBudget::Part part,
                                                      Output& made);
 
+// What the templates of the rule's error actions read about the machine's message.
+[[nodiscard]] Value error_envelope(Machine& machine, const Rule& rule,
+                                   std::span<const Failure> failures);
+
 }  // namespace causeway::rules

@@ -1,5 +1,6 @@
 #include "rules/engine/parker.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/hash.h"
@@ -14,10 +15,12 @@ constexpr std::size_t kHashedBytesMax = 16U << 20U;
 constexpr std::size_t kParkedFramingBytes = 192;  // with the rule's id
 
 std::string original_bytes(const Rule& rule, const RuleRun& run, OwedOutputs owed,
-                           bool with_payload) {
+                           bool with_payload, bool rejected = false) {
     Original original{
         rule.id, std::move(owed), keep_message(run.message, with_payload), with_payload, {}};
-    if (run.recall != nullptr) {
+    original.rejected = rejected;
+    // A message that the rule's state has turned away begins anew.
+    if (run.recall != nullptr && !run.recall->is_turned_away()) {
         keyed::Recall bare = *run.recall;
         bare.message = {};
         encode(bare, original.recall);
@@ -25,7 +28,39 @@ std::string original_bytes(const Rule& rule, const RuleRun& run, OwedOutputs owe
     return encoded(original);
 }
 
+std::string cause_of(const Failure* why) {
+    if (why == nullptr) {
+        return "filtered out: in a redrive, the rule made nothing of it";
+    }
+    return first_words(
+        why->action + (why->resource.empty() ? "" : " " + why->resource) + ": " + why->error,
+        kCauseBytesMax);
+}
+
 }  // namespace
+
+bool is_of_sources(const RuleSetImpl& set, const RuleRun& run) {
+    if (run.recall != nullptr && run.recall->name.rule != keyed::kBirthsId) {
+        return true;  // The rule's state has taken it already.
+    }
+    if (const EventView* event = run.message.event) {
+        return std::ranges::binary_search(set.of_event[static_cast<std::size_t>(event->kind)],
+                                          run.index);
+    }
+    bool found = false;
+    set.trie.match(run.message.topic,
+                   [&](std::uint32_t index) { found = found || index == run.index; });
+    return found;
+}
+
+bool is_to_park(const RuleRun& run, const EvalContext& context, const EvalLimits& limits) {
+    // Where open windows have counted a late message, a redrive would count it twice.
+    if (run.recall != nullptr && run.recall->is_turned_away() &&
+        (run.recall->let_through || context.level < kLevelOfKeptFailures)) {
+        return false;
+    }
+    return run.owed != nullptr || (context.parks && limits.parks);
+}
 
 std::uint64_t Parker::array_hash() {
     if (std::string json; missing_.array == 0 && array_.is(Type::kArray)) {
@@ -35,27 +70,53 @@ std::uint64_t Parker::array_hash() {
     return missing_.array;
 }
 
-void Parker::park(const Rule& rule, const RuleRun& run, const Failure& why, OutputBudget& budget,
+void Parker::park(const Rule& rule, const RuleRun& run, const Failure* why, OutputBudget& budget,
                   Evaluation& out) {
     missing_.finish(rule);
     const bool as_before = missing_.ranges.empty() && run.owed != nullptr;
-    Parked parked{run.index,
-                  first_words(why.action + (why.resource.empty() ? "" : " " + why.resource) + ": " +
-                                  why.error,
-                              kCauseBytesMax),
-                  original_bytes(rule, run, as_before ? *run.owed : missing_, false), republish_};
+    const bool rejected = rule.rejects && out.rejected && run.owed == nullptr;
+    Parked parked{run.index, cause_of(why),
+                  original_bytes(rule, run, as_before ? *run.owed : missing_, false, rejected),
+                  republish_};
+    parked.filtered = why == nullptr;
     std::size_t bytes = parked.cause.size() + parked.original.size() + kParkedFramingBytes;
     if (republish_ == 0 && !in_entry_) {
         // Such an entry has no packet, and so has room for one.
         parked.payload = run.message.payload;
         bytes += std::exchange(copied_, true) ? run.message.payload.size() : 0;
     }
-    if (!budget.take_to_park(bytes)) {
+    const bool lacks_payload =
+        run.recall != nullptr && run.recall->is_turned_away() && !run.recall->payload;
+    if (lacks_payload || !budget.take_to_park(bytes)) {
         out.unparked_rule = run.index;
         ++out.unparked;
         return;
     }
     out.parked.push_back(std::move(parked));
+}
+
+// What could not be checked must not pass for checked.
+void Parker::conclude_check(const Rule& rule, const RuleRun& run, bool parks, OutputBudget& budget,
+                            Evaluation& out) {
+    const auto said = std::ranges::find(out.outputs, ActionKind::kReject, &Output::kind);
+    const auto failed = std::ranges::find(out.failures, run.index, &Failure::rule);
+    Failure why{run.index, FailReason::kType, "reject", {}, {}};
+    if (said != out.outputs.end()) {
+        why.error = said->body;
+    } else if (failed != out.failures.end()) {
+        why = *failed;
+        Output& made = out.outputs.emplace_back();
+        made.kind = ActionKind::kReject;
+        made.rule = run.index;
+        made.body = "the rule " + rule.id + " could not check it";
+    } else {
+        return;
+    }
+    out.rejected = true;
+    if (parks) {
+        begin_rule();
+        park(rule, run, &why, budget, out);
+    }
 }
 
 // It leaves half of what is for error actions to those, and to what is parked.

@@ -21,6 +21,12 @@ struct RuleRun {
     const OwedOutputs* owed = nullptr;  // of a run for a redrive
 };
 
+// Whether the message of a redrive is still one that its rule's FROM names.
+[[nodiscard]] bool is_of_sources(const RuleSetImpl& set, const RuleRun& run);
+// Whether the message is parked if this run fails and no error action takes it.
+[[nodiscard]] bool is_to_park(const RuleRun& run, const EvalContext& context,
+                              const EvalLimits& limits);
+
 class Parker {
 public:
     // Effect: a new evaluation begins. `in_entry`: the log has the body of its first message.
@@ -51,8 +57,13 @@ public:
     }
 
     // Effect: the message joins `out` as parked, or is only counted there if the budget is full.
-    void park(const Rule& rule, const RuleRun& run, const Failure& why, OutputBudget& budget,
+    // `why` is null if the rule has filtered out the message of a redrive.
+    void park(const Rule& rule, const RuleRun& run, const Failure* why, OutputBudget& budget,
               Evaluation& out);
+    // For a rule with the action reject, after its run. Effect: if it has rejected the message or
+    // has failed on it, `out` says that it is rejected, and has it as parked if `parks`.
+    void conclude_check(const Rule& rule, const RuleRun& run, bool parks, OutputBudget& budget,
+                        Evaluation& out);
     // The original for a delivery that one action made of one element. Empty: the budget is full.
     [[nodiscard]] std::string original_of(const Rule& rule, const RuleRun& run,
                                           OwedOutputs::Range made, OutputBudget& budget);

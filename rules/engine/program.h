@@ -90,6 +90,16 @@ struct Novelty {
     std::string what;
 };
 
+// What the compiler has found out about the date formats of a query.
+struct DateFormats {
+    struct Mistake {
+        std::uint32_t offset = 0;  // in the query
+        std::string message;
+    };
+    std::vector<Mistake> mistakes;  // of literals
+    bool all_sound = true;          // false: one has a mistake, or is no literal
+};
+
 class Definitions;
 
 inline constexpr std::uint8_t kSqlVersionMax = 2;
@@ -122,6 +132,7 @@ struct Program {
     bool decodes_sparkplug = false;  // or a format that only the message tells
     std::uint8_t sql_version = 1;
     std::vector<Novelty> novelties;
+    DateFormats date_formats;
     std::shared_ptr<const Definitions> definitions;  // may be null
 };
 

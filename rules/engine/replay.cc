@@ -63,6 +63,9 @@ std::string to_json(const RuleSet& set, const Output& output) {
                 out += ",\"delay_s\":" + std::to_string(output.delay_s);
             }
             break;
+        case ActionKind::kReject:
+            text("reason", output.body);
+            return out + "}";
         case ActionKind::kShadow:
             text("device", output.target);
             break;

@@ -35,10 +35,14 @@ struct Action {
     std::vector<Template> tags;  // queue
     bool reported = false;       // shadow: else the body is for "desired"
     std::uint32_t delay_s = 0;
-    std::uint8_t qos = 0;
+    struct Qos {
+        std::uint8_t fixed = 0;
+        std::optional<Template> text;
+        bool of_message = false;  // none is written
+        bool of_window = false;   // the rule has a window
+    } qos;                        // republish
     bool retain = false;
-    std::optional<Template> qos_template;
-    bool missing_is_error = false;
+    Missing missing = Missing::kUnsaid;
     bool body_is_json = false;  // certainly
     Diagnostic where;           // message empty
 
@@ -77,12 +81,14 @@ struct Rule {
     std::vector<Action> actions;
     std::vector<Action> error_actions;
     bool reads_payload = false;  // as a value, in its SQL or its actions
+    bool rejects = false;        // It has the action reject, and so runs before the others.
     std::vector<TestCase> tests;
     Diagnostic where;
     std::vector<Diagnostic> source_where;
     Diagnostic condition_where;  // of WHERE's expression
     std::vector<Diagnostic> other_meanings;
     std::vector<Diagnostic> suspicions;
+    std::vector<Diagnostic> mistakes;  // for which RuleSet::compile_new() refuses it
 };
 
 struct RuleSetImpl {
@@ -105,6 +111,7 @@ struct RuleSetImpl {
     std::array<std::vector<std::uint32_t>, kEventNames.size()> of_event;  // by kind; ascending
     EventMask events = 0;                                                 // those with a rule
     bool reads_messages = false;
+    bool rejects = false;  // Some rule does.
     std::uint64_t version = 0;
 };
 

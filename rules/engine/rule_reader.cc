@@ -113,6 +113,9 @@ bool read_sql(const FileReader& file, const JsonNode& object,
     if (query->where) {
         rule.condition_where = file.at(place.in_file(query->nodes[*query->where].offset));
     }
+    for (const DateFormats::Mistake& one : program->date_formats.mistakes) {
+        rule.mistakes.push_back(file.at(place.in_file(one.offset), "SQL: " + one.message));
+    }
     add_warnings(place, other_meanings(*query), rule.other_meanings);
     add_warnings(place, suspicions(node->text, *query, *program), rule.suspicions);
     rule.written_sql = file.text().substr(node->offset, node->end - node->offset);
@@ -154,7 +157,7 @@ bool shows_payload(const Action& action) {
         });
     };
     return shows(action.topic) || shows(action.key) || shows(action.body) || shows(action.path) ||
-           (action.qos_template && shows(*action.qos_template)) ||
+           (action.qos.text && shows(*action.qos.text)) ||
            std::any_of(action.tags.begin(), action.tags.end(), shows) ||
            std::any_of(action.properties.begin(), action.properties.end(),
                        [&](const auto& property) { return shows(property.second); });
@@ -196,6 +199,26 @@ void read_state(const FileReader& file, const JsonNode& object, Rule& rule) {
     kept.budget.expire = kept.longest() + expire_s * 1000;
     kept.needs_payload = kept.needs_payload || !rule.error_actions.empty() ||
                          std::any_of(rule.actions.begin(), rule.actions.end(), shows_payload);
+}
+
+// Precondition: the SQL is compiled, and the actions are read.
+void check_rejects(const FileReader& file, const JsonNode& object, Rule& rule) {
+    const auto has_reject = [](const std::vector<Action>& actions) {
+        return std::ranges::count(actions, ActionKind::kReject, &Action::kind) != 0;
+    };
+    if (has_reject(rule.error_actions)) {
+        file.report(object.find("error_actions")->offset,
+                    "'reject' is no error action: put it into 'actions', since a rule that has it "
+                    "there also rejects what it fails on");
+    }
+    rule.rejects = has_reject(rule.actions);
+    const auto of_events = [](const sql::Source& from) { return is_event_source(from.filter); };
+    if (rule.rejects &&
+        (rule.program.keeping || std::ranges::any_of(rule.query.sources, of_events))) {
+        file.report(object.find("actions")->offset,
+                    "'reject' must decide before the publish is accepted, so its rule can have "
+                    "neither memory nor events in FROM");
+    }
 }
 
 // Counts no further than one beyond kTestsMax.
@@ -250,6 +273,7 @@ std::optional<Rule> read_rule(const FileReader& file, const JsonNode& object,
         read_actions(file, object, "error_actions", nullptr, rule.error_actions);
     if (sql) {
         read_state(file, object, rule);
+        check_rejects(file, object, rule);
         rule.reads_payload = reads_payload(rule);
     }
     read_tests(file, object, rule);
@@ -263,14 +287,16 @@ void check_expectation(const FileReader& file, const JsonNode& node) {
     if (!file.want(node, JsonNode::Kind::kObject, "an expectation")) {
         return;
     }
-    file.check_keys(node, {"action", "error", "name", "key", "delay_s", "tags", "topic", "qos",
-                           "retain", "user_properties", "sink", "path", "method", "headers", "body",
-                           "device", "measurement", "time", "folder"});
+    file.check_keys(node, {"action", "error",       "name",   "key",     "delay_s",
+                           "tags",   "topic",       "qos",    "retain",  "user_properties",
+                           "sink",   "path",        "method", "headers", "body",
+                           "device", "measurement", "time",   "folder",  "reason"});
     const std::string action = file.string(node, "action", "");
     if (!known_action(action)) {
-        file.report(node.offset,
-                    "'action' must be one of: queue stream republish shadow http file console" +
-                        destination_names());
+        file.report(
+            node.offset,
+            "'action' must be one of: queue stream republish shadow reject http file console" +
+                destination_names());
     }
     file.boolean(node, "error", false);
 }

@@ -322,11 +322,15 @@ private:
     }
 
     void index() {
+        if (definitions_) {
+            warn(definitions_->warnings());
+        }
         for (std::uint32_t i = 0; i < set_->rules.size(); ++i) {
             Rule& rule = set_->rules[i];
             set_->infos.push_back(info_of(rule));
             warn(rule.other_meanings);
             warn(rule.suspicions);
+            set_->rejects = set_->rejects || rule.rejects;
             for (const sql::Source& source : rule.query.sources) {
                 if (rule.enabled) {
                     add_source(source.filter, i);
@@ -442,8 +446,8 @@ std::string_view name(ActionKind kind) {
     if (const SinkKind* destination = kind_of(kind)) {
         return destination->name;
     }
-    constexpr std::array<std::string_view, 7> kNames = {"queue", "republish", "stream", "shadow",
-                                                        "http",  "file",      "console"};
+    constexpr std::array<std::string_view, 8> kNames = {"queue",  "republish", "stream", "shadow",
+                                                        "reject", "http",      "file",   "console"};
     return kNames[static_cast<std::size_t>(kind)];
 }
 
@@ -451,6 +455,10 @@ std::string_view name(FailReason reason) {
     constexpr std::array<std::string_view, kFailReasons> kNames = {
         "type", "arithmetic", "budget", "missing", "template", "late"};
     return kNames[static_cast<std::size_t>(reason)];
+}
+
+const Output& Evaluation::rejection() const {
+    return *std::ranges::find(outputs, ActionKind::kReject, &Output::kind);
 }
 
 void Evaluation::clear() {
@@ -461,6 +469,7 @@ void Evaluation::clear() {
     unparked = 0;
     messages = 0;
     loops_cut = 0;
+    rejected = false;
 }
 
 tl::expected<std::shared_ptr<const RuleSet>, std::vector<Diagnostic>> RuleSet::compile(
@@ -470,6 +479,23 @@ tl::expected<std::shared_ptr<const RuleSet>, std::vector<Diagnostic>> RuleSet::c
         return tl::unexpected<std::vector<Diagnostic>>(std::move(impl.error()));
     }
     return std::make_shared<const RuleSet>(std::move(*impl));
+}
+
+tl::expected<std::shared_ptr<const RuleSet>, std::vector<Diagnostic>> RuleSet::compile_new(
+    std::span<const SourceFile> files) {
+    auto set = compile(files);
+    if (!set) {
+        return set;
+    }
+    std::vector<Diagnostic> mistakes;
+    for (const Rule& rule : (*set)->impl().rules) {
+        mistakes.insert(mistakes.end(), rule.mistakes.begin(), rule.mistakes.end());
+    }
+    if (mistakes.empty()) {
+        return set;
+    }
+    mistakes.resize(std::min(mistakes.size(), kDiagnosticsMax));
+    return tl::unexpected(std::move(mistakes));
 }
 
 RuleSet::RuleSet(std::unique_ptr<const RuleSetImpl> impl) : impl_(std::move(impl)) {}
@@ -514,10 +540,9 @@ std::optional<std::uint32_t> RuleSet::rule_for(const keyed::Recall& recall) cons
         return std::ranges::count(recall.results, cell.id, &keyed::Result::cell) != 0;
     };
     const bool fits = recall.occasion == keyed::Occasion::kTimer
-                          ? std::ranges::count(kept.cells, recall.cause, &KeptCell::id) != 0
-                          : recall.occasion == keyed::Occasion::kNoRoom ||
-                                recall.occasion == keyed::Occasion::kLate ||
-                                std::ranges::all_of(kept.cells, answered);
+                          ? std::ranges::count(kept.cells, recall.cause, &KeptCell::id) != 0 &&
+                                (!recall.has_all_cells || std::ranges::all_of(kept.cells, answered))
+                          : recall.is_turned_away() || std::ranges::all_of(kept.cells, answered);
     return fits && kept.grouping == recall.name.grouping ? std::optional(found->second)
                                                          : std::nullopt;
 }

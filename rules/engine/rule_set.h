@@ -202,6 +202,10 @@ public:
     // the order of the files, at most kDiagnosticsMax; then nothing is made.
     [[nodiscard]] static tl::expected<std::shared_ptr<const RuleSet>, std::vector<Diagnostic>>
     compile(std::span<const SourceFile> files);
+    // The same for files that somebody checks or applies. It also refuses the mistakes that an
+    // earlier version took. In a set that a hub already has, those fail only their own rule.
+    [[nodiscard]] static tl::expected<std::shared_ptr<const RuleSet>, std::vector<Diagnostic>>
+    compile_new(std::span<const SourceFile> files);
 
     explicit RuleSet(std::unique_ptr<const RuleSetImpl> impl);
     ~RuleSet();

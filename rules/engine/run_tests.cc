@@ -200,6 +200,8 @@ void compare_output(const std::string& path, const JsonNode& expected, const Out
             compare_text(at, member.value, actual.key, out);
         } else if (key == "name" || key == "topic" || key == "sink" || key == "device") {
             compare_text(at, member.value, actual.target, out);
+        } else if (key == "reason") {
+            compare_text(at, member.value, actual.body, out);
         } else if (key == "tags") {
             compare_tags(at, member.value, actual.tags, out);
         } else if (key == "key") {
@@ -295,7 +297,6 @@ private:
             if (!rule.enabled && !expect->items.empty()) {
                 return "the rule is disabled\n";
             }
-            const std::uint64_t as_text = rehearsal_.counters()[index].number_as_text;
             const std::string where =
                 test.steps.size() == 1 ? "" : "step " + std::to_string(i + 1) + ", ";
             std::string out = compare(where, expect->items, perform(index, step, random));
@@ -304,9 +305,6 @@ private:
                        "waits\n";
             }
             if (!out.empty()) {
-                if (rehearsal_.counters()[index].number_as_text > as_text) {
-                    out.append("note: ").append(kNumberAsText).append("\n");
-                }
                 return out;
             }
         }

@@ -31,7 +31,7 @@ constexpr std::pair<StaticType, std::string_view> kResults[] = {
      " retain dup flag bool eq is_null is_not_null isnull is_null_var is_not_null_var is_undefined"
      " isundefined is_str is_bytes is_bool is_int is_float is_num is_map is_array is_empty is_json"
      " contains startswith endswith regexp_matches regex_match contains_topic"
-     " contains_topic_match "},
+     " contains_topic_match matches_schema "},
     {StaticType::kArray,
      " split tokens regex_extract sublist array_sort array_distinct array_concat flatten range "
      "pluck"
@@ -57,8 +57,9 @@ constexpr TextArguments kTextArguments[] = {
     {TextUse::kOnlyText, 2, 3, " date_to_unix_ts "},
     {TextUse::kTextOrArray, 0, 0, " length strlen reverse "},
     {TextUse::kWrittenAgain, 0, 0,
-     " str str_utf8 md5 sha sha1 sha224 sha256 sha384 sha512 crypto to_hex bin2hexstr url_encode"
-     " base64_encode gzip zip zip_compress crc32 "},
+     " str str_utf8 md5 sha sha1 sha224 sha256 sha384 sha512 crypto url_encode gzip zip"
+     " zip_compress crc32 "},
+    {TextUse::kEncoded, 0, 0, " to_hex bin2hexstr base64_encode "},
     {TextUse::kWrittenAgain, 1, 2, " hash hmac "},
     {TextUse::kWrittenAgain, 0, 255, " concat "},
 };

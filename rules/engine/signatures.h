@@ -33,6 +33,7 @@ enum class TextUse : std::uint8_t {
     kOnlyText,      // the function fails
     kTextOrArray,   // the function takes an array as such, and fails for other values
     kWrittenAgain,  // the function takes the value's JSON
+    kEncoded,       // the same, but in every version it gets the payload's own bytes
 };
 [[nodiscard]] TextUse text_use(std::string_view function, std::size_t argument);
 

@@ -288,8 +288,7 @@ private:
             look_for_nothing(function, node.offset, args[0]);
         }
         for (std::size_t i = 0; i < args.size() && program_.sql_version == 1; ++i) {
-            const bool rewrites = text_use(function, i) == TextUse::kWrittenAgain ||
-                                  (function == "encode" && format == "base64");
+            const bool rewrites = text_use(function, i) == TextUse::kWrittenAgain;
             if (rewrites && !function.starts_with("str") && is_field(args[i], Field::kPayload)) {
                 tell(node.offset, function +
                                       "() gets a JSON payload as it is written again, not as it "
@@ -319,32 +318,26 @@ private:
             std::swap(a, b);
         }
         const Value fixed = literal(b);
-        const bool numeral = fixed.text_like() && !number_of(fixed.text()).undefined();
+        // A text that the message gives may be a number.
+        const auto numeric = [this](std::uint32_t at) {
+            return types_[at] == StaticType::kNumber ||
+                   (types_[at] == StaticType::kText &&
+                    (!literal(at).text_like() || number_of(literal(at).text()).number()));
+        };
+        const std::string_view word = fixed.text_like() ? fixed.text() : "";
         if (types_[a] != StaticType::kAny && types_[b] != StaticType::kAny &&
-            types_[a] != types_[b]) {
-            tell(offset, different_types(types_[a], types_[b], numeral));
-        } else if (fixed.text_like() && is_field(a, Field::kPayload) && numeral) {
-            tell(offset,
-                 "a payload that looks like a number is one, and never equals text. Leave "
-                 "out the quotes, or give the rule \"sql_version\": 2");
-        } else if (orders && numeral && types_[a] == StaticType::kAny) {
-            tell(offset,
-                 "this compares with text: it is false for a number, and for texts '9' is "
-                 "above '10'. Leave out the quotes, and write float(x) if x is sent as text");
+            types_[a] != types_[b] && !(numeric(a) && numeric(b))) {
+            tell(offset, "this compares " + std::string(described(types_[a])) + " with " +
+                             std::string(described(types_[b])) +
+                             ", so <> is always true and all else false");
+        } else if (is_field(a, Field::kPayload) &&
+                   (word == "true" || word == "false" || word == "null")) {
+            tell(offset, "the payload " + std::string(word) +
+                             " is JSON, and never equals text. Leave out the quotes, or compare "
+                             "raw_payload()");
         } else if (!orders && fixed.text_like()) {
             known_value(program_.nodes[b].offset, a, fixed.text());
         }
-    }
-
-    static std::string different_types(StaticType a, StaticType b, bool numeral) {
-        std::string text = "this compares " + std::string(described(a)) + " with " +
-                           std::string(described(b)) + ", so <> is always true and all else false";
-        if (numeral && a == StaticType::kNumber) {
-            text += ". Leave out the quotes";
-        } else if (std::minmax({a, b}) == std::pair(StaticType::kNumber, StaticType::kText)) {
-            text += ". Read the number from the text with float(x)";
-        }
-        return text;
     }
 
     // `event` and `reason` have few values.

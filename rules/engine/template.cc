@@ -260,6 +260,54 @@ private:
     Template& out_;
 };
 
+// Whether a text body is meant as JSON: it begins like an object, or is an array.
+bool is_meant_as_json(const Template& body) {
+    std::string probe;
+    for (const TemplatePiece& piece : body.pieces) {
+        probe += piece.from == From::kLiteral ? piece.literal : "1";
+    }
+    const std::size_t brace = probe.find_first_not_of("[ \t\r\n");
+    if (brace != std::string::npos && probe[brace] == '{') {
+        const std::size_t key = probe.find_first_not_of(" \t\r\n", brace + 1);
+        return key != std::string::npos && probe[key] == '"';
+    }
+    const auto json = outline_json_text(probe);
+    return json && json->is(JsonNode::Kind::kArray);
+}
+
+// Effect: each value of the body knows whether it stands in a JSON string.
+void place_in_json(Template& body) {
+    bool quoted = false;
+    for (TemplatePiece& piece : body.pieces) {
+        if (piece.from != From::kLiteral) {
+            piece.as = quoted ? As::kQuoted : As::kBare;
+        }
+        for (std::size_t i = 0; i < piece.literal.size(); ++i) {
+            quoted = quoted != (piece.literal[i] == '"');
+            i += quoted && piece.literal[i] == '\\' ? 1 : 0;
+        }
+    }
+}
+
+// Why the value would make the URL name something else; nothing: it would not.
+std::optional<RenderError> url_fault(const TemplatePiece& piece, const Value& value, bool in_query,
+                                     Missing missing) {
+    if (value.absent() && !(in_query && missing == Missing::kEmpty)) {
+        return RenderError{FailReason::kMissing,
+                           "the value of " + piece.written +
+                               " is missing, so the URL would name something else; give it a "
+                               "default with coalesce(), or leave such messages out in WHERE"};
+    }
+    if (!in_query && value.text_like() &&
+        (value.text().empty() || value.text() == "." || value.text() == "..")) {
+        return RenderError{FailReason::kTemplate,
+                           "the value of " + piece.written +
+                               " may not stand there: it is empty, . or .., so the URL would name "
+                               "something else"};
+    }
+    return std::nullopt;
+}
+
 // What is wrong with `value` in this place; empty: nothing.
 std::string_view fault(Place place, const TemplatePiece& piece, std::string_view value,
                        bool at_start) {
@@ -287,7 +335,7 @@ std::string_view fault(Place place, const TemplatePiece& piece, std::string_view
 Value piece_value(const TemplatePiece& piece, const RenderContext& context) {
     switch (piece.from) {
         case From::kOutput:
-            return walk(context.output, piece.segments);
+            return walk(context.machine, context.output, piece.segments);
         case From::kOutputAll:
             return context.output;
         case From::kRuleId:
@@ -296,8 +344,8 @@ Value piece_value(const TemplatePiece& piece, const RenderContext& context) {
             break;
     }
     // The payload as it came, not as it would be written again.
-    const bool raw =
-        piece.field == Field::kPayload && piece.segments.empty() && piece.as == As::kText;
+    const bool raw = piece.field == Field::kPayload && piece.segments.empty() &&
+                     piece.as != As::kJsonValue && piece.as != As::kJsonString;
     return raw ? Value::bytes(context.machine.message().payload)
                : context.machine.field(piece.field, piece.segments);
 }
@@ -310,6 +358,11 @@ bool append_value(const TemplatePiece& piece, const Value& value, std::size_t by
     }
     if (piece.as == As::kText) {
         return append_text(value, bytes_max, out);
+    }
+    if (piece.as == As::kBare) {
+        return value.text_like() && outline_json_text(value.text())
+                   ? append_text(value, bytes_max, out)
+                   : append_json(value, bytes_max, out);
     }
     std::string text;
     if (value.is(Type::kBytes) && !valid_utf8(value.text())) {
@@ -345,6 +398,9 @@ tl::expected<Template, TemplateError> compile_template(std::string_view text, Pl
     if (auto error = append_pieces(text, As::kText, program, out)) {
         return tl::unexpected<TemplateError>(std::move(*error));
     }
+    if (place == Place::kBody && is_meant_as_json(out)) {
+        place_in_json(out);
+    }
     return out;
 }
 
@@ -372,9 +428,15 @@ std::optional<RenderError> render(const Template& text, const RenderContext& con
         if (context.machine.failed()) {
             return RenderError{context.machine.reason(), context.machine.error()};
         }
-        if (value.undefined() && context.missing_is_error) {
+        if (value.undefined() && context.missing == Missing::kError) {
             return RenderError{FailReason::kMissing,
                                "the value of " + piece.written + " is missing"};
+        }
+        if (text.place == Place::kPath) {
+            const bool in_query = out.find('?', start) != std::string::npos;
+            if (auto error = url_fault(piece, value, in_query, context.missing)) {
+                return error;
+            }
         }
         const std::size_t before = out.size();
         if (!append_value(piece, value, bytes_max, out)) {

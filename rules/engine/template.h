@@ -22,12 +22,15 @@ namespace causeway::rules {
 
 // Where the text goes, and so what a value put into it must not hold.
 enum class Place : std::uint8_t {
-    kBody,   // anything
+    kBody,   // anything: escaped if the text around it is JSON
     kKey,    // anything
     kTopic,  // no + # NUL; no / unless it is written ${path:levels}; no $ at the start of the topic
     kHeader,  // no control character
-    kPath,    // anything: percent-encoded
+    kPath,    // percent-encoded; not missing or null, and before the query not empty, . or ..
 };
+
+// The action's "missing".
+enum class Missing : std::uint8_t { kUnsaid, kEmpty, kError };
 
 struct TemplatePiece {
     enum class From : std::uint8_t { kLiteral, kOutput, kOutputAll, kMessage, kRuleId };
@@ -35,6 +38,9 @@ struct TemplatePiece {
         kText,        // as it is
         kJsonValue,   // as JSON: "${x}" as a whole value of a JSON body
         kJsonString,  // as part of a JSON string
+        // These two are for a body that is JSON, but is written as a text.
+        kQuoted,  // as kText, but escaped
+        kBare,    // as kText if that is one JSON value, else as kJsonValue
     };
     From from = From::kLiteral;
     As as = As::kText;
@@ -79,7 +85,7 @@ struct RenderContext {
     const Value& output;
     std::string_view rule_id;
     std::size_t bytes_max = 0;
-    bool missing_is_error = false;
+    Missing missing = Missing::kUnsaid;
 };
 
 struct RenderError {
@@ -87,8 +93,8 @@ struct RenderError {
     std::string message;
 };
 
-// Effect: appends the rendered text to `out`. A missing value is nothing (null as a JSON value).
-// Errors: kMissing, kTemplate (see Place), kBudget.
+// Effect: appends the rendered text to `out`. A missing value is nothing (null as a JSON value),
+// except in a path. Errors: kMissing, kTemplate (see Place), kBudget.
 [[nodiscard]] std::optional<RenderError> render(const Template& text, const RenderContext& context,
                                                 std::string& out);
 

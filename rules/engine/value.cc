@@ -5,6 +5,8 @@
 #include <charconv>
 #include <cmath>
 
+#include <absl/container/flat_hash_map.h>
+
 #include "core/base/digits.h"
 #include "core/message/topic.h"
 #include "rules/engine/wide_numbers.h"
@@ -74,6 +76,80 @@ std::partial_ordering order_numbers(const Value& a, const Value& b) {
         return reversed(order_mixed(b.as_integer(), a.as_decimal()));
     }
     return a.as_decimal() <=> b.as_decimal();
+}
+
+// The number that a value is or holds as text, or undefined. It may point to `wide`.
+Value compared_number(const Value& value, WideNumber& wide) {
+    if (!value.text_like()) {
+        return value.number() ? value : Value{};
+    }
+    const Value number = number_of(value.text());
+    if (!number.is(Type::kDecimal) || std::abs(number.as_decimal()) < 0x1p63 ||
+        value.text().find_first_of(".eE") != std::string_view::npos) {
+        return number;
+    }
+    wide = {bare_number(value.text()), number.as_decimal()};
+    return Value::wide(wide);
+}
+
+// A date, a time or a version, which may be held against its first part. "9,5" and "100C" are none.
+bool has_numeric_parts(std::string_view text) {
+    const std::size_t end = text.find_first_not_of("0123456789");
+    if (end == 0 || end == std::string_view::npos) {
+        return false;
+    }
+    return std::string_view("-:/T").find(text[end]) != std::string_view::npos ||
+           (text[end] == '.' && text.find('.', end + 1) != std::string_view::npos);
+}
+
+// Precondition: at least one of the two is a text.
+std::partial_ordering order_with_text(const Value& a, const Value& b) {
+    WideNumber wide_a;
+    WideNumber wide_b;
+    const Value x = compared_number(a, wide_a);
+    const Value y = compared_number(b, wide_b);
+    if (x.number() && y.number()) {
+        return order_numbers(x, y);
+    }
+    if (!a.text_like() || !b.text_like() || (x.number() && !has_numeric_parts(b.text())) ||
+        (y.number() && !has_numeric_parts(a.text()))) {
+        return std::partial_ordering::unordered;
+    }
+    return a.text() <=> b.text();
+}
+
+void append_decimal(double number, std::string& out) {
+    const double size = std::abs(number);
+    if (size < 1e-6 || size >= 1e21) {
+        out += sql::print_decimal(number);
+        return;
+    }
+    std::array<char, 32> text{};
+    out.append(text.data(), std::to_chars(text.data(), text.data() + text.size(), number,
+                                          std::chars_format::fixed)
+                                .ptr);
+    if (std::trunc(number) == number) {
+        out += ".0";
+    }
+}
+
+// Equal keys have the same bit, and most others have not.
+std::uint64_t bit_of_key(std::string_view key) {
+    const std::size_t mixed =
+        key.empty() ? 0
+                    : key.size() * 11 + std::size_t{5} * static_cast<unsigned char>(key[0]) +
+                          static_cast<unsigned char>(key.back());
+    return std::uint64_t{1} << (mixed % 64);
+}
+
+Value large_object_of(std::span<Member> members) {
+    absl::flat_hash_map<std::string_view, std::size_t> places;
+    places.reserve(members.size());
+    for (const Member& member : members) {
+        const std::size_t next = places.size();
+        members[places.try_emplace(member.key, next).first->second] = member;
+    }
+    return Value::object(members.first(places.size()));
 }
 
 bool equal_objects(std::span<const Member> a, std::span<const Member> b) {
@@ -195,6 +271,61 @@ void Arena::reset(std::size_t bytes_max) {
     left_ = blocks_.empty() ? 0 : blocks_[0].size;
 }
 
+Value object_of(std::span<Member> members) {
+    constexpr std::size_t kSearchedMax = 64;
+    if (members.size() > kSearchedMax) {
+        return large_object_of(members);
+    }
+    std::uint64_t seen = 0;
+    auto end = members.begin();
+    for (const Member& member : members) {
+        const std::uint64_t bit = bit_of_key(member.key);
+        const auto at = (seen & bit) == 0
+                            ? end
+                            : std::ranges::find(members.begin(), end, member.key, &Member::key);
+        seen |= bit;
+        *at = member;
+        end += at == end ? 1 : 0;
+    }
+    return Value::object({members.begin(), end});
+}
+
+std::string_view bare_number(std::string_view text) {
+    const auto blank = [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; };
+    while (!text.empty() && blank(text.front())) {
+        text.remove_prefix(1);
+    }
+    while (!text.empty() && (blank(text.back()) || text.back() == '\0')) {
+        text.remove_suffix(1);
+    }
+    return text.substr(text.starts_with('+') && !text.starts_with("+-") ? 1 : 0);
+}
+
+Value long_number_of(std::string_view text) {
+    text = bare_number(text);
+    if (text.find_first_of("0123456789-.") != 0) {
+        return {};
+    }
+    const char* end = text.data() + text.size();
+    const auto all = [end](std::from_chars_result read) {
+        return read.ec == std::errc{} && read.ptr == end;
+    };
+    std::int64_t integer = 0;
+    const auto whole = std::from_chars(text.data(), end, integer);
+    if (all(whole)) {
+        return Value::integer(integer);
+    }
+    if (whole.ec == std::errc{} && *whole.ptr != '.' && *whole.ptr != 'e' && *whole.ptr != 'E') {
+        return {};  // such as a date
+    }
+    double decimal = 0;
+    return all(std::from_chars(text.data(), end, decimal)) && std::isfinite(decimal)
+               ? Value::decimal(decimal)
+               : Value{};
+}
+
+Value number_of(std::string_view text) { return text.size() > 64 ? Value{} : long_number_of(text); }
+
 bool equal(const Value& a, const Value& b) {
     if (a.undefined() || b.undefined()) {
         return false;
@@ -206,7 +337,7 @@ bool equal(const Value& a, const Value& b) {
         return a.text() == b.text();
     }
     if (a.type() != b.type()) {
-        return false;
+        return (a.text_like() || b.text_like()) && std::is_eq(order_with_text(a, b));
     }
     switch (a.type()) {
         case Type::kBoolean:
@@ -252,10 +383,8 @@ std::partial_ordering order(const Value& a, const Value& b) {
     if (a.number() && b.number()) {
         return order_numbers(a, b);
     }
-    if (a.text_like() && b.text_like()) {
-        return a.text() <=> b.text();
-    }
-    return std::partial_ordering::unordered;
+    return a.text_like() || b.text_like() ? order_with_text(a, b)
+                                          : std::partial_ordering::unordered;
 }
 
 bool append_json(const Value& value, std::size_t bytes_max, std::string& out) {
@@ -278,7 +407,7 @@ bool append_json(const Value& value, std::size_t bytes_max, std::string& out) {
             if (const WideNumber* wide = value.as_wide()) {
                 out += wide->digits;
             } else {
-                out += sql::print_decimal(value.as_decimal());
+                append_decimal(value.as_decimal(), out);
             }
             break;
         case Type::kString:
@@ -323,7 +452,12 @@ std::string json_string(std::string_view text) {
 
 void append_json_string(std::string_view text, std::string& out) {
     out.push_back('"');
-    for (const char c : text) {
+    const auto plain = [](char c) {
+        return static_cast<unsigned char>(c) >= 0x20 && c != '"' && c != '\\';
+    };
+    const auto run = static_cast<std::size_t>(std::ranges::find_if_not(text, plain) - text.begin());
+    out.append(text.substr(0, run));
+    for (const char c : text.substr(run)) {
         switch (c) {
             case '"':
                 out += "\\\"";

@@ -163,20 +163,35 @@ private:
     std::size_t bytes_max_;
 };
 
-// Equal as SQL's `=`: numbers by value (exactly, also integer with decimal), string and bytes by
-// their bytes, arrays and objects deeply (members in any order), other types never with one
-// another. undefined equals nothing; null equals null.
+// The object of these members. Effect: a repeated key keeps its first place and gets its last
+// value, as in most readers of JSON.
+[[nodiscard]] Value object_of(std::span<Member> members);
+
+// The text without what devices put around a number: blanks, a line end, the zero of a C string
+// and a plus sign.
+[[nodiscard]] std::string_view bare_number(std::string_view text);
+// The integer or finite decimal that a text holds, or undefined. number_of() takes 64 bytes at
+// most.
+[[nodiscard]] Value long_number_of(std::string_view text);
+[[nodiscard]] Value number_of(std::string_view text);
+
+// Equal as SQL's `=`: numbers by value (exactly, also integer with decimal), a number and a text by
+// the number in that text, two texts by their bytes, arrays and objects deeply (members in any
+// order), other types never with one another. undefined equals nothing; null equals null.
 [[nodiscard]] bool equal(const Value& a, const Value& b);
 
 // Steps that comparing with `value` may take at most: what equal() and order() are charged before
 // they run. 0 for short scalars.
 [[nodiscard]] std::uint64_t comparison_cost(const Value& value);
 
-// The order of two numbers, or of two texts by their bytes; unordered for anything else.
+// The order of two numbers, also of those in texts, or else of two texts by their bytes. Unordered
+// for anything else, and for a text that is a number beside one that does not even begin with a
+// digit: 'n/a' is not above '80', but '2024-05' is above '2024'. This order is not transitive.
 [[nodiscard]] std::partial_ordering order(const Value& a, const Value& b);
 
-// Effect: appends JSON. Undefined members and elements are left out; bytes that are UTF-8 are a
-// string, others base64 in a string. False when `out` has grown beyond `bytes_max`.
+// Effect: appends JSON. A decimal has an exponent only below 1e-6 and from 1e21 on. Undefined
+// members and elements are left out; bytes that are UTF-8 are a string, others base64 in a string.
+// False when `out` has grown beyond `bytes_max`.
 bool append_json(const Value& value, std::size_t bytes_max, std::string& out);
 
 // Effect: appends what a template or a conversion to text shows: strings and bytes as they are,

@@ -21,7 +21,7 @@ std::string outputs_in_words(std::span<const Output> outputs) {
     for (const Output& one : outputs.first(std::min(outputs.size(), kNamedMax))) {
         words.append(words.empty() ? "" : ", ")
             .append(name(one.kind))
-            .append(" ")
+            .append(one.target.empty() ? "" : " ")
             .append(one.target);
     }
     if (outputs.size() > kNamedMax) {
@@ -98,11 +98,8 @@ void Witness::after(std::uint32_t rule, const MessageView& message, const RuleCo
     } else {
         account.reason = why_not(rule, message);
     }
-    if (counters.not_json != counters_.not_json) {
+    if (counters.not_json != counters_.not_json && account.verdict != Verdict::kFailed) {
         account.reason += "; the payload is not JSON";
-    }
-    if (counters.number_as_text != counters_.number_as_text) {
-        account.reason.append("; ").append(kNumberAsText);
     }
     if (message.republished.hops != 0) {
         account.reason.append("; as republished to ").append(message.topic);

@@ -9,10 +9,11 @@
 
 #include "core/base/hash.h"
 #include "core/io/timer.h"
+#include "core/message/delivery_id.h"
 #include "core/trace/notes.h"
 #include "rules/runner/sink_budget.h"
-#include "rules/sink/real_path.h"
 #include "rules/sink/public_reason.h"
+#include "rules/sink/real_path.h"
 
 namespace causeway::rules {
 namespace {
@@ -186,7 +187,9 @@ void Runner::Impl::log_ends(const std::string& name, std::span<const EndDelivery
 void Runner::Impl::start(Sinks::value_type& entry, StartDelivery what) {
     std::string id;  // One for a destination has its own.
     if (!entry.second.to_destination) {
-        id = std::to_string(options.set.value()) + "/" + entry.first + "/" + std::to_string(what.n);
+        const std::string_view carried = carried_id(what.request.view());
+        id = carried.empty() ? id_in_outbox(options.set.value(), entry.first, what.n)
+                             : std::string(carried);
     }
     // So small a completion needs no allocation.
     Sink::Completion ended = [&entry, n = what.n](const DeliveryOutcome& outcome) {

@@ -8,6 +8,7 @@
 
 #include "core/base/digits.h"
 #include "core/curl/url.h"
+#include "rules/sink/delivery_ids.h"
 #include "rules/sink/http_sink.h"
 
 namespace causeway::rules {
@@ -177,6 +178,9 @@ Result<curl::Call> HttpTarget::call(const HttpRequestView& request) const {
         return fail("the method is none");
     }
     for (const HttpHeaderView& header : request.headers) {
+        if (header.name == kIdProperty) {
+            continue;  // It is sent as Delivery::id.
+        }
         if (auto good = check_header(header.name, header.value); !good) {
             return fail(good.error().message);
         }

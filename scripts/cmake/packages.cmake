@@ -23,7 +23,8 @@ pkg_check_modules(json REQUIRED IMPORTED_TARGET nlohmann_json)
 pkg_check_modules(pq REQUIRED IMPORTED_TARGET libpq)
 pkg_check_modules(mariadb REQUIRED IMPORTED_TARGET libmariadb)
 # Of these only headers are used. Without this a system that lacks one would learn it minutes into the build.
-foreach(header boost/beast.hpp CLI/CLI.hpp tl/expected.hpp google/protobuf/compiler/parser.h)
+foreach(header boost/beast.hpp CLI/CLI.hpp tl/expected.hpp google/protobuf/compiler/parser.h
+               valijson/validator.hpp)
   string(MAKE_C_IDENTIFIER folder_of_${header} folder)
   find_path(${folder} ${header} REQUIRED)
 endforeach()

@@ -148,7 +148,7 @@ class Records:
             active = [one.get("active") for one in self.nodes[0].get("/v1/rules")[1].get("nodes", [])]
             return active == [made["active"]] * len(self.nodes)
         files = [{"name": "records.json", "text": json.dumps([*RULES, *more])}]
-        status, made = self.nodes[0].send("PUT", "/v1/rules", {"files": files})
+        status, made = self.nodes[0].send("PUT", "/v1/rules?confirm=true", {"files": files})
         require(status == 200, f"the rules of the stream: {status} {made}")
         wait_until("all nodes have the rules of the stream", is_active, 60)
 

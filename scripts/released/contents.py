@@ -1,9 +1,9 @@
 """All that a hub is given to store. A part's `fill` returns what its checks are later given as expected."""
 from typing import Callable
 
-from released import (access, device_time, exchanges, identities, insight, last_seen, load, lowered, owners, pages,
-                      parking, queue_service, queues, registry, retained, rule_state, rules, runs, sessions, shadows,
-                      sinks, splits, streams, users)
+from released import (access, ages, device_time, exchanges, identities, insight, last_seen, load, lowered, owners,
+                      pages, parking, queue_service, queues, registry, retained, rule_state, rules, runs, sessions,
+                      shadows, sinks, splits, streams, users)
 from released.deployment import Deployment
 from released.mqtt import DAY_S
 from released.report import Json, Report
@@ -12,7 +12,7 @@ Check = Callable[[Deployment, Json, Report], None]
 
 # Rules and devices are first because others use them; the audit log is last because others write to it.
 FILLS = {"rules": rules.fill, "users": users.fill, "shadows": shadows.fill, "owners": owners.fill,
-         "last_seen": last_seen.fill, "lowered": lowered.fill, "identities": identities.fill,
+         "last_seen": last_seen.fill, "lowered": lowered.fill, "identities": identities.fill, "ages": ages.fill,
          "registry": registry.fill, "sessions": sessions.fill, "shared": sessions.fill_shared,
          "exchanges": exchanges.fill, "retained": retained.fill, "queues": queues.fill,
          "queue_service": queue_service.fill, "insight": insight.fill, "rule_state": rule_state.fill,
@@ -23,7 +23,7 @@ CHECKS: dict[str, Check] = {
     "exchanges": exchanges.check, "retained": retained.check, "queues": queues.check, "access": access.check,
     "load": load.check, "queue_service": queue_service.check, "insight": insight.check,
     "rule_state": rule_state.check, "device_time": device_time.check, "runs": runs.check,
-    "last_seen": last_seen.check, "lowered": lowered.check, "identities": identities.check,
+    "last_seen": last_seen.check, "lowered": lowered.check, "identities": identities.check, "ages": ages.check,
     "users": users.check, "pages": pages.check, "streams": streams.check, "splits": splits.check,
     "shadows": shadows.check, "sinks": sinks.check, "parking": parking.check, "owners": owners.check}
 # The last two replace the rules.

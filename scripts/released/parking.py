@@ -36,7 +36,8 @@ def check(hub: Deployment, _expected: Json, report: Report) -> None:
 def check_later(hub: Deployment, _expected: Json, report: Report) -> None:
     """It replaces the rules, so it comes after the other parts."""
     mended = {"id": "doubles", "sql": SQL.format("int(e) * 3"), "actions": [{"queue": {"name": "tripled"}}]}
-    version = hub.ask("PUT", "rules", {"files": [{"name": "rules.json", "text": json.dumps(mended)}]})["active"]
+    files = [{"name": "rules.json", "text": json.dumps(mended)}]
+    version = hub.ask("PUT", "rules?confirm=true", {"files": files})["active"]
     report.wait(lambda: all(node.get("active") == version for node in hub.ask("GET", "rules")["nodes"]))
     for queue in QUEUES:
         hub.nodes[0].post(f"/v1/queues/{queue}/redrive", {})

@@ -41,11 +41,11 @@ def _files(rules: list[Json]) -> list[Json]:
 
 def fill(hub: Deployment) -> Json:
     for comment, rules in (("first", RULES[:1]), ("complete ✓", RULES), ("taken back", RULES[:2])):
-        version = hub.ask("PUT", "rules", {"files": _files(rules), "comment": comment})["active"]
+        version = hub.ask("PUT", "rules?confirm=true", {"files": _files(rules), "comment": comment})["active"]
         wait_until("the new rules on every node", lambda: _all_evaluate(hub, version))
-    hub.ask("POST", "rules/activate", {"version": 2})
+    hub.ask("POST", "rules/activate?confirm=true", {"version": 2})
     wait_until("the step back on every node", lambda: _all_evaluate(hub, 2))
-    hub.ask("PUT", "rules", {"files": _files([*RULES, rule_state.TRIED]), "canary": rule_state.CANARY})
+    hub.ask("PUT", "rules?confirm=true", {"files": _files([*RULES, rule_state.TRIED]), "canary": rule_state.CANARY})
     with hub.connect() as publisher:
         for number, payload in enumerate(PAYLOADS[1:]):
             publisher.publish(f"call/{number}", payload, 2)

@@ -41,7 +41,8 @@ def check(hub: Deployment, expected: Json, report: Report) -> None:
 def check_later(hub: Deployment, expected: Json, report: Report) -> None:
     """It replaces the rules, so it comes after the other parts."""
     text = json.dumps(METRICS | {"url": hub.service.url})
-    version = hub.ask("PUT", "rules", {"files": [{"name": "rules.json", "text": text}]})["active"]
+    files = [{"name": "rules.json", "text": text}]
+    version = hub.ask("PUT", "rules?confirm=true", {"files": files})["active"]
     report.wait(lambda: all(node.get("active") == version for node in hub.ask("GET", "rules")["nodes"]))
     hub.ask("POST", "sinks/metrics/resume", {})
     first_s, last_s = expected["made_s"]

@@ -118,7 +118,8 @@ def fill(hub: Deployment) -> Json:
 
 
 def check(hub: Deployment, expected: Json, report: Report) -> None:
-    report.expect("streams", sorted(one["name"] for one in hub.ask("GET", "streams")["streams"]),
+    names = [one["name"] for one in hub.ask("GET", "streams")["streams"]]
+    report.expect("streams", sorted(name for name in names if not name.startswith("week-")),  # Those are of ages.py.
                   sorted(expected["records"]))
     for stream in expected["streams"]:
         name = stream["name"]

@@ -113,7 +113,12 @@ causeway_e2e(device_cli quick 20 3 THREADS)
 causeway_e2e(edits quick 10 2)
 causeway_e2e(ages_first quick 15 2 SCRIPT ages test_no_default_is_an_age_or_a_size test_a_file_sink_keeps_its_files
              test_an_edit_keeps_what_it_leaves_out test_transactions_and_endpoints_are_not_deleted_unasked
-             test_an_abandoned_session_is_named_and_gives_way test_what_expires_unread_is_reported)
+             test_an_abandoned_session_is_named_and_gives_way test_what_expires_unread_is_reported
+             test_a_queue_is_consumed_at_qos_0_only_if_it_allows_that)
+causeway_e2e(deploying_first quick 15 2 SCRIPT deploying test_no_door_ends_a_rule_unasked
+             test_the_same_files_make_no_version_and_a_rollback_leads_back test_a_folder_that_counts_no_more
+             test_a_hub_without_its_files_runs_the_last_good_rules)
+causeway_e2e(deploying operating 40 3)
 causeway_e2e(ages operating 150 2)
 causeway_e2e(disclosure quick 5 2)
 causeway_e2e(init_first quick 10 3 SCRIPT init test_the_printed_commands_work test_a_log_gets_no_secret
@@ -229,8 +234,12 @@ causeway_e2e(births rules 30 4)
 causeway_e2e(canary rules 20 5)
 causeway_e2e(rule_watch rules 30 4)
 causeway_e2e(sink_pause rules 25 4)
+causeway_e2e(payloads quick 10 2 THREADS)
 causeway_e2e(rule_mistakes quick 20 3 THREADS)
 causeway_e2e(parking quick 25 3 THREADS)
+causeway_e2e(actions quick 8 3)
+causeway_e2e(validation quick 10 2 THREADS)
+causeway_e2e(refusals quick 5 2)
 causeway_e2e(sink_trial quick 3 3)
 
 causeway_e2e(alarms operating 35 2)

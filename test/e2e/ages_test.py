@@ -164,6 +164,45 @@ def test_transactions_and_endpoints_are_not_deleted_unasked():
         run(hub, "topic", "subscribe", "orders", "s", "--queue", "q", "--yes")
         assert hub.get("/v1/queues/push.orders.s")[0] == 404
 
+        done(hub, "PUT", "/v1/topics/orders/subscriptions/t", {"url": f"{hub.api}/no-such-path"})
+        done(hub, "PATCH", "/v1/queues/push.orders.t", {"delay_s": 3600})
+        run(hub, "topic", "publish", "orders", "x")
+        until("the copy", lambda: held(hub, "push.orders.t") == 1)
+        would_delete(hub, "DELETE", "/v1/topics/orders/subscriptions/t", {}, "1 message (")
+        assert "1 message (" in run(hub, "topic", "unsubscribe", "orders", "t", code=2)
+        assert held(hub, "push.orders.t") == 1 and len(hub.read("/v1/topics/orders")["subscriptions"]) == 2
+        run(hub, "topic", "unsubscribe", "orders", "t", "--yes")
+        run(hub, "topic", "unsubscribe", "orders", "s")
+        assert hub.get("/v1/queues/push.orders.t")[0] == 404
+
+
+def test_a_queue_is_consumed_at_qos_0_only_if_it_allows_that():
+    def is_refused():
+        client = Client().connect(hub)
+        codes = client.subscribe("$queue/jobs", 0)
+        client.disconnect()
+        return codes == [0x83]
+
+    with Hub(PROGRAM) as hub:
+        run(hub, "queue", "send", "jobs", "first")
+        worker = Client("worker", expiry=600).connect(hub)
+        assert worker.subscribe([("$queue/jobs", 0), ("other", 0), ("$queue/none", 0)]) == [0x83, 0, 0x83]
+        assert Client(version=V3).connect(hub).subscribe("$queue/jobs", 0) == [0x80] and held(hub, "jobs") == 1
+        assert "allow_qos0" in run(hub, "client", "why", "worker")
+        run(hub, "queue", "update", "jobs", "--allow-qos0")
+        until("the permission", lambda: worker.subscribe("$queue/jobs", 0) == [0])
+        worker.expect("first")
+        until("its removal", lambda: held(hub, "jobs") == 0)
+
+        done(hub, "PATCH", "/v1/queues/jobs", {"allow_qos0": False})
+        until("the refusal", is_refused)
+        hub.stop()
+        worker = Client("worker", clean=False, expiry=600).connect(hub.start())
+        run(hub, "queue", "send", "jobs", "second")
+        assert is_refused() and worker.connack[1] and held(hub, "jobs") == 1 and not worker.messages
+        done(hub, "PATCH", "/v1/queues/jobs", {"allow_qos0": True})
+        worker.expect("second")
+
 
 def test_an_abandoned_session_is_named_and_gives_way():
     with Hub(PROGRAM, config={"alarms": ALARMS, "limits": {"sessions_max": 2}}) as hub:

@@ -11,6 +11,7 @@ import shutil
 import signal
 import socket
 import ssl
+import subprocess
 import sys
 import tempfile
 import threading
@@ -26,7 +27,7 @@ from quota_broker import QuotaBroker
 from rig.campuses import Campuses
 from rig.mosquitto import Mosquitto
 from rig.process import output_of
-from runner import chosen_tests, run_tests
+from runner import chosen_tests, run_tests, skip
 from sink_rig import assert_arrived, await_sink, dead_letters, manual_example, publish_through_kills, sink_test
 from slow_line import SlowLine
 
@@ -509,6 +510,33 @@ def test_incoming_through_kills():
             victim.start()
             again += await_kept(hub, numbers)
         print(f"        {COUNT} arrived, {again} of them again", flush=True)
+
+
+def test_each_address_of_a_name_is_tried():
+    """The first address refuses, and the second is silent, since nobody accepts what fills its backlog."""
+    if subprocess.run(["unshare", "--mount", "true"], capture_output=True).returncode != 0:
+        skip("this user may not make namespaces")
+    port = reserved_port()
+    other = Hub(PROGRAM, config={"listeners": [{"type": "tcp", "bind": f"127.0.0.4:{port}", "anonymous": True}]})
+    other.host = "127.0.0.4"
+    hub = Hub(PROGRAM, [bridge(port, host="broker.test", out=[{"filter": "up"}])])
+    hosts, launcher = hub.folder / "hosts", hub.folder / "launcher"
+    hosts.write_text("".join(f"127.0.0.{last} broker.test\n" for last in (2, 3, 4)))
+    launcher.write_text(f"#!/bin/sh\nexec unshare --mount sh -c 'mount --bind {hosts} /etc/hosts && "
+                        f"exec \"$0\" \"$@\"' {os.path.abspath(PROGRAM)} \"$@\"\n")
+    launcher.chmod(0o755)
+    hub.program = str(launcher)
+    with socket.create_server(("127.0.0.3", port), backlog=0), contextlib.ExitStack() as stack:
+        for _ in range(3):
+            filler = stack.enter_context(socket.socket())
+            filler.setblocking(False)
+            filler.connect_ex(("127.0.0.3", port))
+        with other, hub:
+            app = Client().connect(other)
+            app.subscribe("up")
+            Client().connect(hub).publish("up", "1")
+            app.expect("1")
+            app.drop()
 
 
 if __name__ == "__main__":

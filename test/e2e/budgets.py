@@ -188,7 +188,7 @@ def add_device(key):
 
 def add_rules(rules):
     files = [{"name": "rules.json", "text": json.dumps([*RULES, *rules])}]
-    version = operator("PUT", "/v1/rules", {"files": files})["active"]
+    version = operator("PUT", "/v1/rules?confirm=true", {"files": files})["active"]
     until("the rules", lambda: len(running_nodes()) == sum(
         one.get("active") == version for one in first_node().read("/v1/rules")["nodes"]))
 

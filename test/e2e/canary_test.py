@@ -37,7 +37,8 @@ def rules(name, more="", where=""):
 
 def put(objects, **more):
     body = {"files": [{"name": "rules.json", "text": json.dumps(objects)}], **more}
-    return until("an answer", lambda: (got := living()[0].send("PUT", "/v1/rules", body))[0] != 503 and got)
+    return until("an answer",
+                 lambda: (got := living()[0].send("PUT", "/v1/rules?confirm=true", body))[0] != 503 and got)
 
 
 def is_active(version):
@@ -73,7 +74,7 @@ def run(*words, status=0):
 @contextlib.contextmanager
 def applying(objects, *words):
     (cluster.folder / "draft.json").write_text(json.dumps(objects))
-    command = [PROGRAM, "rules", "apply", cluster.folder / "draft.json", *words, "--api", living()[0].api]
+    command = [PROGRAM, "rules", "apply", cluster.folder / "draft.json", *words, "--yes", "--api", living()[0].api]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
         try:
             yield process
@@ -132,7 +133,6 @@ def test_what_cannot_be_tried_is_refused():
         return {"id": "all", "sql": f"SELECT {function} AS n FROM 'shared' GROUP BY 'all'"}
     if cluster.node(1).read("/v1/rules")["active"] == 0:
         assert "there has been no canary" in run("canary")
-        refused(rules("a"), "first apply")
     sink = {"sink": "log", "type": "console"}
     version = apply([sink, shared("counter()")])
     refused([{"sink": "log", "type": "http", "url": "http://127.0.0.1:1/"}, shared("counter()")], "the sink log")
@@ -188,9 +188,9 @@ def test_a_bad_one_is_withdrawn():
 
 
 def test_a_good_one_is_promoted():
-    old = apply(rules("old"))
+    apply(rules("old"))
     status, said = ends_under_load(rules("new"), "--canary", "50%", "--for", "1s", "--min-messages", "10")
-    assert status == 0 and "promoted: no fault" in said and is_active(old + 1), said
+    assert status == 0 and "promoted: no fault" in said and is_active(canary()["version"]), said
 
 
 def test_so_it_is_without_its_command_and_the_control_leader():

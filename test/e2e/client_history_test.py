@@ -248,7 +248,7 @@ def test_a_client_that_does_not_read():
             while not connection_of("slow")["counters"]["dropped_qos0"]:
                 fast.send(packet(0x30, text("flood") + bytes(500_000)))
             for _ in range(4):
-                fast.send(packet(0x32, text("flood") + b"\0\1" + bytes(500_000)))
+                fast.send(packet(0x32, text("flood") + b"\0\1" + bytes(1000)))  # A large one would get an inbox.
                 assert fast.receive()
     noted("slow", "disconnected", "not_reading", scene)
 

@@ -125,7 +125,7 @@ def test_a_folder_without_rules_ends_none():
         refused("1 rule(s) would end", *apply)
         assert len(hub.get("/v1/rules")[1]["evaluated"]["rules"]) == 1
         rule.write_text("[]")
-        assert run(*apply).returncode == 0
+        assert run(*apply, "--yes").returncode == 0
         assert hub.get("/v1/rules")[1]["evaluated"]["rules"] == []
         rule.write_bytes(json.dumps({**RULE, "description": "Küche"}, ensure_ascii=False).encode("latin-1"))
         refused("rules.json:1", *apply, code=1)

@@ -197,7 +197,8 @@ def test_forms_keep_what_they_do_not_know(walk, page):
         "client_id": None, "limits": None}
 
     with in_force(walk):
-        walk.rules_run(walk.api("PUT", "/v1/rules", {"files": [{"name": "hall.json", "text": BY_HAND}]})["active"])
+        walk.rules_run(walk.api("PUT", "/v1/rules?confirm=true",
+                                {"files": [{"name": "hall.json", "text": BY_HAND}]})["active"])
         walk.open("rules")
         activated(walk, page, lambda: page.click("Rule serials is enabled"))
         wanted = BY_HAND.replace("}]}]\r\n", '}]}],\r\n    "enabled": false\r\n')
@@ -210,7 +211,8 @@ def test_forms_keep_what_they_do_not_know(walk, page):
         page.fill({"Queue": "numbers"}, row="action 1")
         page.inspect("form-rule-by-hand", "Change this in the JSON", "1 test passed")
         wanted = BY_HAND.replace("hall 7", "hall 8")  # by somebody else, meanwhile
-        walk.rules_run(walk.api("PUT", "/v1/rules", {"files": [{"name": "hall.json", "text": wanted}]})["active"])
+        walk.rules_run(walk.api("PUT", "/v1/rules?confirm=true",
+                                {"files": [{"name": "hall.json", "text": wanted}]})["active"])
         activated(walk, page, lambda: page.click("Save and activate"))
         page.click("Sinks")
         activated(walk, page, lambda: page.act("Edit", "Save", {"URL": "http://127.0.0.1:1/new"}))
@@ -220,7 +222,7 @@ def test_forms_keep_what_they_do_not_know(walk, page):
         walk.open("rules/rule/serials")
         page.fill({"Description": "mine"})
         theirs = [{"name": "hall.json", "text": wanted.replace("hall/+", "hall/#")}]
-        walk.rules_run(walk.api("PUT", "/v1/rules", {"files": theirs})["active"])
+        walk.rules_run(walk.api("PUT", "/v1/rules?confirm=true", {"files": theirs})["active"])
         page.click("Save and activate")
         page.see("Somebody has changed this")
         page.act("Discard")
@@ -292,13 +294,16 @@ def test_forms_take_over_from_rules_dir(walk, page):
         page.fresh()
         page.do("open", f"{hub.node(1).api}/#/rules")
         page.ask("Rule fahrenheit is enabled")
-        page.inspect("rules-first-version", "no node reads its rules_dir")
+        page.inspect("rules-first-version", "kept as a version")
         page.answer("Activate")
-        page.see("Version 1 is active")
+        page.see("Version 2 is active")
         rules = hub.node(1).read("/v1/rules")
         assert [rule["id"] for rule in rules["evaluated"]["rules"] if not rule["enabled"]] == ["fahrenheit"]
         assert {file["name"]: file["text"].replace(',\n    "enabled": false', "")
-                for file in rules["versions"][0]["files"]} == {f.name: f.read_text() for f in examples.glob("*.json")}
+                for file in rules["versions"][1]["files"]} == {f.name: f.read_text() for f in examples.glob("*.json")}
+        page.click("Versions")
+        page.act("Return to rules_dir")
+        page.see("From rules_dir")
         page.fresh()
 
 

@@ -26,10 +26,11 @@ def in_force(walk, *entries):
     """These rules alone, and afterwards those of before."""
     before = [{"name": name, "text": text} for name, text in files_in_force(walk).items()]  # its version may be dropped
     text = json.dumps(entries, indent=2)
-    walk.rules_run(walk.api("PUT", "/v1/rules", {"files": [{"name": "site.json", "text": text}]})["active"])
+    walk.rules_run(walk.api("PUT", "/v1/rules?confirm=true",
+                            {"files": [{"name": "site.json", "text": text}]})["active"])
     walk.role = None  # a new window has no draft, and reads the versions anew
     yield text
-    walk.rules_run(walk.api("PUT", "/v1/rules", {"files": before})["active"])
+    walk.rules_run(walk.api("PUT", "/v1/rules?confirm=true", {"files": before})["active"])
     walk.role = None
 
 

@@ -54,7 +54,8 @@ class Walk:
         hook = [{"sink": "billing", "url": f"http://127.0.0.1:{closed.getsockname()[1]}/meters"},
                 {"id": "meters", "sql": "SELECT * FROM 'meter/#'", "actions": [{"http": {"sink": "billing"}}]}]
         files = [{"name": "hot.json", "text": HOT}, {"name": "meters.json", "text": json.dumps(hook, indent=2)}]
-        self.rules_run(self.api("PUT", "/v1/rules", {"files": files, "comment": "the first rules"})["active"])
+        self.rules_run(self.api("PUT", "/v1/rules?confirm=true",
+                                {"files": files, "comment": "the first rules"})["active"])
         self.api("PUT", "/v1/queues/mail", {"dead_letter": "mail-failed"})
         self.reject("mail", ["for the alarm"])
 
@@ -486,7 +487,7 @@ def test_a_loss_is_shown_and_cleared(walk, page):
     rules = [{"sink": "picky", "url": Hook(lambda _: 503).url, "retry": {"max_age_s": 1}},
              {"id": "lose", "sql": "SELECT * FROM 'lose'", "actions": [{"http": {"sink": "picky"}}]}]
     files = [{"name": "lose.json", "text": json.dumps(rules)}]
-    walk.rules_run(walk.api("PUT", "/v1/rules", {"files": files})["active"])
+    walk.rules_run(walk.api("PUT", "/v1/rules?confirm=true", {"files": files})["active"])
     walk.api("POST", "/v1/publish", {"topic": "lose", "payload": "{}"})
     walk.open("overview")
     page.see("Degraded", "The hub lost")
@@ -496,7 +497,7 @@ def test_a_loss_is_shown_and_cleared(walk, page):
     page.inspect("alarms-loss", "The hub lost 1 message for the sink 'picky'", "The log says why it gave up")
     page.act("Clear")
     assert walk.api("GET", "/v1/losses")["count"] == 0
-    walk.api("POST", "/v1/rules/activate", {"version": before})
+    walk.api("POST", "/v1/rules/activate?confirm=true", {"version": before})
     walk.rules_run(before)
 
 
@@ -568,7 +569,8 @@ def test_the_ten_questions_of_the_manual(walk, page):
 
     rules = walk.api("GET", "/v1/rules")
     cleaner = {"Authorization": "Bearer " + walk.token("operator", description="the cleaner")["token"]}
-    removal = walk.fetch("PUT", "/v1/rules", json.dumps({"files": rules["versions"][0]["files"][1:]}), cleaner)
+    removal = walk.fetch("PUT", "/v1/rules?confirm=true",
+                         json.dumps({"files": rules["versions"][0]["files"][1:]}), cleaner)
     walk.rules_run(json.loads(removal.body)["active"])
     walk.rules_run(walk.api("POST", "/v1/rules/activate", {"version": rules["active"]})["active"])
     walk.api("PUT", "/v1/products/pump", {"auth": ["password"], "any_client_id": True})

@@ -90,15 +90,15 @@ def test_all_wait_for_level_17():
                   for key, value in (("outside_logins", True), ("permissions_claim", "a"), ("tags_claim", "a"))),
                 send("PUT", "/v1/quotas/new", {"sessions": 5}), send("GET", "/v1/usage", b""),
                 send("PUT", "/v1/devices/new/d", {"tags": tags(17)}), shadow(16385),
-                send("PUT", "/v1/rules", {"files": files(65)}),
-                send("PUT", "/v1/rules", {"files": files(1, 512 << 10)})]
+                send("PUT", "/v1/rules?confirm=true", {"files": files(65)}),
+                send("PUT", "/v1/rules?confirm=true", {"files": files(1, 512 << 10)})]
 
     with copy_of(LEVEL_16, PROGRAM) as (hub, _):
         hub.start()
         node = hub.nodes[0]
         assert send("PUT", "/v1/products/new", {"auth": ["hmac"], "shadows": True})[0] == 201
         assert send("PUT", "/v1/devices/new/d", {"tags": tags(16)})[0] == shadow(16384)[0] == 200
-        assert send("PUT", "/v1/rules", {"files": files(64)})[0] == 200
+        assert send("PUT", "/v1/rules?confirm=true", {"files": files(64)})[0] == 200
         for status, answer in tries():
             assert status in (409, 413) and "level 17" in answer["error"], answer
         assert send("PUT", "/v1/quotas/new", {"connections": 5})[0] == 409

@@ -399,7 +399,7 @@ def test_bridges_move_messages_both_ways():
         desk.stop()
         said = desk.type("causeway migrate mosquitto mosquitto.conf --out hub")
         assert "2 bridges" in said and "sesame" not in said, said
-        desk.type("cd hub && causeway sink test rules --no-write")
+        desk.type("cd hub && causeway sink test rules")
         new, = desk.serve_anywhere()
         exchange_over_bridges(new, plain)
         with Client(new) as near:

@@ -34,7 +34,8 @@ def rule(sql, *actions):
 
 
 def use(hub, *objects):
-    status, said = hub.send("PUT", "/v1/rules", {"files": [{"name": "a.json", "text": json.dumps(objects)}]})
+    status, said = hub.send("PUT", "/v1/rules?confirm=true",
+                            {"files": [{"name": "a.json", "text": json.dumps(objects)}]})
     assert status == 200, said
     wait_until("the rules", lambda: all(one.get("active") == said["active"] for one in hub.read("/v1/rules")["nodes"]))
 
@@ -62,8 +63,7 @@ def test_a_mended_rule_gets_what_it_failed_on_in_a_cluster():
         assert "parked.rule.r" in causeway("queue", "list")
         assert "sql: " in causeway("queue", "browse", "parked.rule.r")
 
-        redrive(hub, "parked.rule.r")
-        wait_until("the same failure", lambda: held(hub, "parked.rule.r") == 220)
+        assert redrive(hub, "parked.rule.r")["parked_again"] == held(hub, "parked.rule.r") == 220
         use(hub)
         redrive(hub, "parked.rule.r")
         wait_until("a missing rule", lambda: held(hub, "parked.rule.r") == 220)

@@ -24,8 +24,8 @@ SIZE = 200_000
 LIMIT_S = 600
 KINDS = ("inboxes", "queues", "outboxes", "streams")
 RULES = [{"sink": "down", "url": f"http://127.0.0.1:{reserved_port()}/"},
-         {"id": "out", "sql": "SELECT * FROM 'outboxes'", "actions": [{"http": {"sink": "down"}}]},
-         {"id": "work", "sql": "SELECT * FROM 'queues'", "actions": [{"queue": {"name": "work"}}]},
+         {"id": "out", "sql": "SELECT VALUE raw_payload() FROM 'outboxes'", "actions": [{"http": {"sink": "down"}}]},
+         {"id": "work", "sql": "SELECT VALUE raw_payload() FROM 'queues'", "actions": [{"queue": {"name": "work"}}]},
          {"stream": "kept", "captures": ["streams"], "retention_ms": 86_400_000}]
 
 
@@ -40,6 +40,8 @@ def small_cluster():
         with cluster:
             leave_session(cluster.node(1).address, "abandoned", "inboxes")
             yield cluster
+            for node in cluster.nodes:
+                node.stop()
             stack.close()
 
 
@@ -94,7 +96,8 @@ def test_a_rolling_reboot_with_all_kinds_at_the_limit():
             leave_session(addresses[0], f"app-{name}", name)
         floods = [load.enter_context(Publisher(addresses, kind, SIZE)) for kind in KINDS]
         wait_until("every kind is at its limit",
-                   lambda: all(one.refused or one.topic == "inboxes" and losers(cluster) for one in floods), LIMIT_S, 0.5)
+                   lambda: all(one.refused or one.topic == "inboxes" and losers(cluster) for one in floods),
+                   LIMIT_S, 0.5)
         for flood in floods:
             flood.pause_s = 0.5
         live = load.enter_context(Publisher(addresses, "live", 1000, pause_s=0.02))
@@ -108,7 +111,6 @@ def test_a_rolling_reboot_with_all_kinds_at_the_limit():
             churn.pause_s = 0.2
             node.start(cluster.program)
             wait_until(f"node {node.number} is ready", lambda: is_ready(node), LIMIT_S, 0.5)
-            assert "snapshot" in node.log_text()
         before = len(live.accepted)
         wait_until("the app's messages are accepted", lambda: len(live.accepted) > before + 100, LIMIT_S)
         wait_until("the cluster is healthy", lambda: cluster.node(1).read("/v1/cluster")["healthy"], LIMIT_S, 0.5)

@@ -236,7 +236,7 @@ def test_rights():
     check = {"url": "http://127.0.0.1:1/"}
     owner.refused("forbidden", "operator", "PATCH", "shop-a", {"check": check})
     admin("PATCH", "shop-a", check=check)
-    assert owner("PUT", "shop-a")["check"]["url"] == check["url"]
+    assert owner("PUT", "shop-a", rights=None)["check"]["url"] == check["url"]
     guest.refused("forbidden", "send", "POST", "shop-a/messages", {"payload": "x"})
     records = admin("GET", "/v1/audit?max=1000")["records"]
     assert {one.get("status") for one in records if one["who"] == guest.id} == {403}, "no message, no announcement"

@@ -37,7 +37,8 @@ class Client:
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.buffer = bytearray()
         receive_maximum = struct.pack(">BH", 0x21, 8)
-        self.socket.sendall(connect_packet(name, properties=receive_maximum, clean=False, keep_alive_s=0, expiry_s=3600))
+        self.socket.sendall(connect_packet(name, properties=receive_maximum, clean=False, keep_alive_s=0,
+                                           expiry_s=3600))
         assert self.read(CONNACK)[1] == 0
 
     def read(self, kind):
@@ -214,7 +215,8 @@ def test_a_node_returns_beside_a_queue_that_turns_over():
         assert MAKES_ROOM in away.log_text()
         drain_from_the_returned_copy(cluster, [queue])
         for node in cluster.nodes:
-            wait_until(f"node {node.number} has its disk back", lambda: free_bytes(node) > DISK * 3 // 4, PATIENCE_S, 0.2)
+            wait_until(f"node {node.number} has its disk back", lambda: free_bytes(node) > DISK * 3 // 4,
+                       PATIENCE_S, 0.2)
 
 
 def test_a_node_that_is_killed_on_its_way_back_gets_inboxes_and_a_stream_in_three_sets():

@@ -138,7 +138,7 @@ def test_applying_rules_warns_of_backlogs_and_secrets():
     with Hub(PROGRAM) as hub:
         def apply(*objects):
             (hub.folder / "next.json").write_text(json.dumps(objects))
-            done = causeway(hub, "rules", "apply", hub.folder / "next.json")
+            done = causeway(hub, "rules", "apply", hub.folder / "next.json", "--yes")
             assert done.returncode == 0, done
             return done.stderr
         assert apply() == apply(away, feed) == ""
@@ -146,7 +146,7 @@ def test_applying_rules_warns_of_backlogs_and_secrets():
         assert apply(away, feed) == ""
         warned = apply(away | {"headers": {"Authorization": {"env": "CAUSEWAY_SINK_UNSET"}}}, feed)
         assert "the sink web cannot be made" in warned and "CAUSEWAY_SINK_UNSET" in warned, warned
-        assert "has a backlog of 1, and these rules lack it" in causeway(hub, "rules", "activate", "1").stderr
+        assert "has a backlog of 1, and these rules lack it" in causeway(hub, "rules", "activate", "1", "-y").stderr
         apply(away, feed)
         assert "has a backlog of 1, and these rules lack it" in apply()
         apply(away, feed)

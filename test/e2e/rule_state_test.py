@@ -34,8 +34,8 @@ def files(*objects):
 
 
 def apply(to, *objects):
-    status, answer = until("an answer", lambda: (got := to.send("PUT", "/v1/rules", {"files": files(*objects)}))[0]
-                           != 503 and got)
+    request = "PUT", "/v1/rules?confirm=true", {"files": files(*objects)}
+    status, answer = until("an answer", lambda: (got := to.send(*request))[0] != 503 and got)
     assert status == 200, answer
     until("they are evaluated", lambda: [one["active"] for one in to.read("/v1/rules")["nodes"]] == [answer["active"]])
 

@@ -189,7 +189,8 @@ def test_who_deleted_that_rule():
     write_rules(SINK, RATIO, POST, TAP)
     found = whole("/v1/audit/search?rule=failures", lambda answer: len(answer["records"]) == 3)["records"]
     assert all((one["who"], one["details"]) == ("rules_dir", {"rules_removed": "failures"}) for one in found), found
-    change(with_role("operator", "Ann"), "PUT", "/v1/rules", {"files": [{"name": "../up", "text": json.dumps(RATIO)}]})
+    change(with_role("operator", "Ann"), "PUT", "/v1/rules?confirm=true",
+           {"files": [{"name": "../up", "text": json.dumps(RATIO)}]})
     shows("audit search --rule post --since 1h", "n1", "(Ann)", "rules_removed=post sink:web")
     for other in ("rule=pos", "rule=post&node=n2", "rule=post&who=cert:", "rule=post&until_ms=1", "text=prev"):
         assert whole("/v1/audit/search?" + other)["records"] == [], other

@@ -76,16 +76,16 @@ def test_versions_by_api_and_commands():
         assert hub.get("/v1/rules")[1]["versions"] == []
         assert "each node evaluates its own rules_dir" in command(hub, "versions")
         command(hub, "rollback", code=1)
-        # Two versions by the command, one by the API.
+        # The folder becomes a version. Two more by the command, and one by the API.
         path = pathlib.Path(folder) / "rules.json"
         for version in (1, 2):
             path.write_text(json.dumps(copy_rule(f"q{version}")))
             shown = command(hub, "apply", folder, "--comment", f"to q{version}")
-            assert f"version {version} is active on 1 node(s)" in shown, shown
+            assert f"version {version + 1} is active on 1 node(s)" in shown, shown
             publish(version)
         status, answer = hub.send("PUT", "/v1/rules", {**files(copy_rule("q3", " WHERE payload.v > 2")), "comment": "c"})
-        assert (status, answer) == (200, {"active": 3}), (status, answer)
-        wait_until("version 3", lambda: active_on(hub) == {1: 3})
+        assert (status, answer) == (200, {"active": 4}), (status, answer)
+        wait_until("version 4", lambda: active_on(hub) == {1: 4})
         publish(3)
         publish(2)
         # Refused as a whole, with the place; the active one stays.
@@ -99,7 +99,7 @@ def test_versions_by_api_and_commands():
         assert hub.post("/v1/rules", {})[0] == 405 and hub.get("/v1/rules/nothing")[0] == 404
         # What it says of itself.
         shown = command(hub, "versions")
-        assert "* 3" in shown and "to q2" in shown, shown
+        assert "* 4" in shown and "to q2" in shown, shown
         status, metrics = hub.get("/v1/rules/copy/metrics")
         assert status == 200 and hub.get("/v1/rules/none/metrics")[0] == 404
         assert (metrics["matched"], metrics["passed"], metrics["no_result"]) == (2, 1, 1), metrics
@@ -107,15 +107,15 @@ def test_versions_by_api_and_commands():
         assert metrics.pop("missing_nodes") == []
         assert hub.get("/v1/rules/metrics")[1] == {"rules": [metrics], "missing_nodes": []}
         shown = command(hub, "status")
-        assert "active version: 3" in shown and "copy: matched 2, passed 1" in shown, shown
+        assert "active version: 4" in shown and "copy: matched 2, passed 1" in shown, shown
         assert json.loads(command(hub, "status", "--json"))["rules"][0]["id"] == "copy"
         # Back, and back again after a restart: versions last.
-        assert "version 2 is active" in command(hub, "rollback")
+        assert "version 3 is active" in command(hub, "rollback")
         publish(4)
         hub.stop()
         hub.start()
-        wait_until("version 2", lambda: active_on(hub) == {1: 2})
-        assert "version 3 is active" in command(hub, "activate", "3")
+        wait_until("version 3", lambda: active_on(hub) == {1: 3})
+        assert "version 4 is active" in command(hub, "activate", "4")
         publisher = Client().connect(hub)
         publish(5)
         queues = {name: [json.loads(p)["v"] for p in hub.drain_queue(name)] for name in ("q0", "q1", "q2", "q3")}
@@ -185,7 +185,7 @@ def test_rules_change_100_times_under_load():
             publisher.start(hub.tcp)
         for version in range(2, changes + 2):
             before = sum(len(p.acked) for p in publishers)
-            status, answer = hub.send("PUT", "/v1/rules", rules(version))
+            status, answer = hub.send("PUT", "/v1/rules?confirm=true", rules(version))
             assert (status, answer) == (200, {"active": version}), answer
             wait_until("messages under way", lambda: sum(len(p.acked) for p in publishers) > before + 5, 60)
         wait_until("the last", lambda: hub.get("/v1/rules")[1]["nodes"][0]["active"] == changes + 1)
@@ -279,7 +279,7 @@ def test_events():
         assert failed["rule"] == "bad" and failed["payload"] == {"x": "text"}, failed
         assert "a number is needed" in failed["failures"][0]["error"], failed
         # What nobody asks for any more is not made.
-        status, answer = hub.send("PUT", "/v1/rules", files(copy_rule("q")))
+        status, answer = hub.send("PUT", "/v1/rules?confirm=true", files(copy_rule("q")))
         assert status == 200, answer
         wait_until("events are not asked for", lambda: quiet(hub))
 

@@ -120,6 +120,24 @@ def test_into_another_hub():
         assert len(consume("known", access)) == 1 and other.get("/v1/streams/unknown")[0] == 404
 
 
+def test_brokers_that_were_learned_outlast_a_failure():
+    other = Hub(PROGRAM)
+    for _ in range(2):
+        kafka.add_listener(other, secure=False)
+    seed, lasting = other.with_lasting_ports().config["listeners"][1:]
+    seed["advertise"] = lasting["bind"]
+    with other, hub_of(sink("own", [seed["bind"]])) as (hub, device):
+        stream_api.await_level(other)
+        device.publish("own/7", "1")
+        await_sink(hub, "own", lambda said: said["delivered"] == 1)
+        other.stop()
+        device.publish("own/7", "2")
+        fails_with(hub, "own", "connect:")
+        other.config["listeners"].remove(seed)
+        other.start()
+        await_sink(hub, "own", lambda said: said["delivered"] == 2)
+
+
 def test_the_manuals_example_and_sink_test():
     def example(**changes):
         return manual_example("kafka.md", **{"brokers": [real.sasl], **login("scram-sha-512"), **changes})
@@ -362,7 +380,8 @@ def servers(part, folder):
 
 
 if __name__ == "__main__":
-    PARTS = {"hub": [test_into_another_hub], "kills": [test_100_000_through_kills],
+    PARTS = {"hub": [test_into_another_hub, test_brokers_that_were_learned_outlast_a_failure],
+             "kills": [test_100_000_through_kills],
              "cluster": [test_leaders_die_and_replicas_are_too_few]}
     PARTS["broker"] = [test for name, test in globals().items()
                        if name.startswith("test_") and test not in sum(PARTS.values(), [])]

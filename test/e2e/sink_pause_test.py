@@ -30,7 +30,8 @@ def change(node, method, path, body=None):
 
 
 def apply(node, rules):
-    version = change(node, "PUT", "/v1/rules", {"files": [{"name": "a.json", "text": json.dumps(rules)}]})["active"]
+    version = change(node, "PUT", "/v1/rules?confirm=true",
+                           {"files": [{"name": "a.json", "text": json.dumps(rules)}]})["active"]
     wait_until("the rules", lambda: all(one.get("active") == version for one in node.read("/v1/rules")["nodes"]), 120)
 
 

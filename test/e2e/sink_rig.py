@@ -56,7 +56,8 @@ def dead_letters(hub, queue):
 
 
 def sink_test(program, rules, environment=None, *flags):
-    """The exit code and the output of `causeway sink test` for these rules."""
+    """The exit code and the output of `causeway sink test` for these rules. It writes unless the flags forbid it."""
+    flags += () if "--no-write" in flags else ("--write",)
     with tempfile.TemporaryDirectory() as folder:
         file = pathlib.Path(folder) / "rules.json"
         file.write_text(json.dumps(rules))
@@ -190,10 +191,12 @@ def losses(hub):
 
 
 def redrive(hub, queue):
-    """Returns when the job has ended."""
+    """The job, once it has ended."""
     status, said = hub.post(f"/v1/queues/{queue}/redrive", {})
     assert status in (200, 202), said
-    wait_until("the redrive", lambda: hub.read(f"/v1/queues/{queue}/jobs/{said['id']}")["state"] == "done", 120)
+    path = f"/v1/queues/{queue}/jobs/{said['id']}"
+    wait_until("the redrive", lambda: hub.read(path)["state"] == "done", 120)
+    return hub.read(path)
 
 
 class Front(http.server.ThreadingHTTPServer):

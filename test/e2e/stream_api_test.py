@@ -120,7 +120,7 @@ def test_an_append_sees_each_change_that_was_answered():
         for count in 2, 3, 4:
             for _ in range(8):  # Each loop of the node now has the definition.
                 append(node, "growing", [{"key": "k", "value": "old"}])
-            done(second.send("PATCH", path, {"partitions": count, "compact": count == 4}))
+            done(second.send("PATCH", path + "?confirm=true", {"partitions": count, "compact": count == 4}))
             if count == 2:
                 assert append(node, "growing", [{"value": "new", "partition": 1}])[0]["partition"] == 1
             elif count == 3:

@@ -84,7 +84,7 @@ def test_a_default_stream_never_stops_its_devices():
         assert 15 <= held(hub, "raw") <= 21
         gives_way, reach = shown(hub, "raw", "gives_way", "reaches_back_to_ms")
         assert gives_way and reach > began_ms
-        assert "reaches back to" in run(hub, "stream", "describe", "raw")
+        assert "reaches back to" in run(hub, "stream", "show", "raw")
         assert not [one for one in hub.read("/v1/alarms")["alarms"] if one["id"].startswith("streams_full")]
 
 

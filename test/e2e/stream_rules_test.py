@@ -21,7 +21,8 @@ DAY_MS = 86_400_000
 
 def apply_rules(*objects):
     node = cluster.node(1)
-    version = done(node.send("PUT", "/v1/rules", {"files": [{"name": "r.json", "text": json.dumps(objects)}]}))
+    version = done(node.send("PUT", "/v1/rules?confirm=true",
+                             {"files": [{"name": "r.json", "text": json.dumps(objects)}]}))
     wait_until("all evaluate the rules", lambda: {
         one.get("active") for one in done(node.get("/v1/rules"))["nodes"]} == {version["active"]}, 60)
 

@@ -19,7 +19,8 @@ BACKFILLS = "/v1/rules/backfills"
 
 
 def apply_rules(*objects):
-    version = done(node.send("PUT", "/v1/rules", {"files": [{"name": "r.json", "text": json.dumps(objects)}]}))
+    version = done(node.send("PUT", "/v1/rules?confirm=true",
+                             {"files": [{"name": "r.json", "text": json.dumps(objects)}]}))
     wait_until("all evaluate the rules", lambda: {
         one.get("active") for one in done(node.get("/v1/rules"))["nodes"]} == {version["active"]}, 60)
 

@@ -197,7 +197,7 @@ def test_http_subscriptions():
     assert ask("GET", "queues/push.web.raw")["retry_s"] == [7]
     for path, queue in (("web/subscriptions/raw", "raw"), ("web", "json")):
         ask("GET", f"queues/push.web.{queue}", status=200)
-        ask("DELETE", "topics/" + path)
+        ask("DELETE", "topics/" + path + ("?confirm=true" if queue == "raw" else ""))
         until("its queue is gone", lambda: cluster.nodes[0].get(f"/v1/queues/push.web.{queue}")[0] == 404)
 
 

@@ -45,7 +45,8 @@ def view(node):
 
 
 def apply_rules(node, rules):
-    status, answer = node.send("PUT", "/v1/rules", {"files": [{"name": "rules.json", "text": json.dumps(rules)}]})
+    status, answer = node.send("PUT", "/v1/rules?confirm=true",
+                               {"files": [{"name": "rules.json", "text": json.dumps(rules)}]})
     assert status == 200, answer
     wait_until("all evaluate the rules", lambda: all(one.get("rules") for one in view(node)["nodes"]))
 
@@ -144,7 +145,7 @@ def expect_too_old(config):
 def expect_no_memory_and_no_canary(node):
     for sql, more in (("SELECT counter() AS n FROM 'a'", {}), ("SELECT topic FROM 'a'", {"canary": {"percent": 5}})):
         files = [{"name": "rules.json", "text": json.dumps({"id": "new", "sql": sql})}]
-        status, answer = node.send("PUT", "/v1/rules", {"files": files, **more})
+        status, answer = node.send("PUT", "/v1/rules?confirm=true", {"files": files, **more})
         assert status == 409 and "upgrade finish" in answer["error"], answer
 
 
@@ -152,7 +153,7 @@ def answers_to_new_sinks(node):
     """To rules with a sink of version 1.11, and to a pause of that sink."""
     sink = {"sink": "db", "type": "postgres", "host": "127.0.0.1", "database": "d", "user": "u", "table": "t"}
     files = [{"name": "rules.json", "text": json.dumps(sink)}]
-    return node.send("PUT", "/v1/rules", {"files": files}), node.post("/v1/sinks/db/pause", {})
+    return node.send("PUT", "/v1/rules?confirm=true", {"files": files}), node.post("/v1/sinks/db/pause", {})
 
 
 def expect_bursts_answered(wire):

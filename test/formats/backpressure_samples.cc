@@ -26,9 +26,13 @@ void add_backpressure_samples(std::vector<Sample>& all) {
     state::Peer peer;
     peer.indexed_from = 300;
     all.push_back(record_sample("backpressure/row_peer", peer));
-    const state::Shortage shortage{
-        true, false, true, false, {{"rule", 300, RouteKind::kSink, "sink"}}, {{1, "filters", "readable"}},
-        {}};
+    const state::Shortage shortage{true,
+                                   false,
+                                   true,
+                                   false,
+                                   {{"rule", 300, RouteKind::kSink, "sink"}},
+                                   {{1, "filters", "readable"}},
+                                   {}};
     all.push_back(flat_sample("backpressure/row_shortages",
                               state::ShortageRow{shortage, 2, {{GroupId(3), shortage}}}));
 }

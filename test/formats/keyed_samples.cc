@@ -51,6 +51,15 @@ void add_keyed_samples(std::vector<Sample>& all) {
     all.push_back(keyed_sample("observation_in_a_zone", later));
     all.push_back(keyed_sample(
         "row_of_level_6", keyed::Row{300, 1, {}, {}, later.window, 4, message, 0, 0, 0, false, 9}));
+    keyed::Observation parkable{{"r", 1}, "k", {1, 2, 3}, 300,     false, {},
+                                {},       {},  {},        message, 0,     recall};
+    parkable.cuts_windows = parkable.waiting->has_all_cells = true;
+    parkable.payload = "payload";
+    parkable.waiting->payload = "payload";
+    all.push_back(keyed_sample("observation_of_level_22", parkable));
+    all.push_back(
+        keyed_sample("row_of_level_22",
+                     keyed::Row{300, 1, {}, {}, window, 4, message, 0, 0, 0, false, {}, true, 7}));
     all.push_back(keyed_sample("view", keyed::View{{{{"r", 1}, totals}}, {{"k", "row"}}, true}));
     all.push_back(keyed_sample("rule", state::KeptRuleRow{300, {"r", 1}, totals}));
     all.push_back(keyed_sample("key", state::KeptKeyRow{300, 2, "row"}));

@@ -25,6 +25,8 @@ void add_samples_of_apps(std::vector<Sample>& all) {
     mq::Settings queue;
     queue.holder = "@token:a";
     all.push_back(flat_sample("owners/queue_settings", queue));
+    queue.chosen.allow_qos0 = true;
+    all.push_back(flat_sample("owners/queue_settings.qos0", queue));
     mq::Send send;
     send.holder = "@token:a";
     all.push_back(flat_sample("owners/send", send));

@@ -1,4 +1,4 @@
-// What format level 14 has added to the log and the store.
+// What parking has added to the log and the store.
 #include <vector>
 
 #include "core/state/queue/fields.h"
@@ -19,9 +19,16 @@ void add_parking_samples(std::vector<Sample>& all) {
     all.push_back(flat_sample(
         "parking/original",
         rules::Original{"r", {{7, 300}, {{1, 2, 3}}, 4}, {"t", "c", "rest"}, true, "recall"}));
+    all.push_back(flat_sample("parking/rejected",
+                              rules::Original{"r", {}, {"t", "c", "rest"}, false, "", true}));
     state::PartRow part;
     part.parking = true;
     all.push_back(flat_sample("parking/part", part));
+    state::JobsRow work;
+    mq::Job& job = work.jobs.emplace_back();
+    job.order.discards_filtered = true;
+    job.reruns = {1, 2, 3, 300};
+    all.push_back(flat_sample("parking/reruns", work));
 }
 
 }  // namespace causeway::formats

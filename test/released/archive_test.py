@@ -93,7 +93,8 @@ def test_no_token_subscribes_below_level_4():
 def test_memory_and_canaries_wait_for_level_5():
     def put(sql, **more):
         body = {"files": [{"name": "new.json", "text": json.dumps({"id": "new", "sql": sql})}], **more}
-        return wait_until("an answer", lambda: (got := hub.nodes[0].send("PUT", "/v1/rules", body))[0] != 503 and got)
+        return wait_until("an answer",
+                          lambda: (got := hub.nodes[0].send("PUT", "/v1/rules?confirm=true", body))[0] != 503 and got)
 
     def tries():
         return [put("SELECT counter() AS n FROM 'a'"), put("SELECT topic FROM 'a'", canary={"percent": 5})]
@@ -174,7 +175,7 @@ def test_streams_wait_for_level_8():
     def tries():
         rule = {"id": "new", "sql": "SELECT topic FROM 'new/#'", "actions": [{"stream": {"name": "made"}}]}
         return [put("/v1/streams/asked", {"captures": ["new/#"]}),
-                *(put("/v1/rules", {"files": [{"name": "new.json", "text": json.dumps(one)}]})
+                *(put("/v1/rules?confirm=true", {"files": [{"name": "new.json", "text": json.dumps(one)}]})
                   for one in ({"stream": "declared"}, rule))]
 
     def counts():
@@ -202,7 +203,8 @@ def test_shadows_wait_for_level_11():
         return wait_until("an answer", lambda: (got := hub.nodes[0].send(method, path, body))[0] != 503 and got, 60)
 
     def put_rule(**rule):
-        return send("PUT", "/v1/rules", {"files": [{"name": "new.json", "text": json.dumps({"id": "new", **rule})}]})
+        return send("PUT", "/v1/rules?confirm=true",
+                    {"files": [{"name": "new.json", "text": json.dumps({"id": "new", **rule})}]})
 
     def tries():
         keys = ({"devices_set_desired": True}, {"commands": True}, {"shadows": True, "dialect": "aws"},
@@ -242,7 +244,8 @@ def test_destinations_and_pauses_wait_for_level_12():
 
     def tries():
         return [send("POST", "/v1/sinks/service/pause", {}), send("POST", "/v1/sinks/service/resume", {}),
-                send("PUT", "/v1/rules", {"files": [{"name": "new.json", "text": json.dumps(sinks.METRICS)}]})]
+                send("PUT", "/v1/rules?confirm=true",
+                     {"files": [{"name": "new.json", "text": json.dumps(sinks.METRICS)}]})]
     with copy_of(ARCHIVE, PROGRAM) as (hub, _):
         hub.start()
         for status, answer in tries():

@@ -5,6 +5,8 @@ causeway_test(rules_engine_test
   SOURCES engine/check_test.cc engine/evaluator_test.cc engine/events_test.cc engine/json_text_test.cc engine/random_test.cc
           engine/rule_set_test.cc engine/manual_test.cc engine/run_tests_test.cc
           engine/tools_test.cc engine/value_test.cc engine/definitions_test.cc engine/suspicions_test.cc
+          engine/payloads_test.cc
+          engine/validation_test.cc
   DEPS rules_engine)
 causeway_test(rules_memory_test SOURCES engine/births_test.cc engine/memory_model_test.cc engine/memory_test.cc
   DEPS rules_engine absl::strings)
@@ -13,6 +15,8 @@ causeway_test(rules_cases_test SOURCES engine/cases_test.cc DEPS rules_engine)
 set(oracle ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/engine/python_oracle_test.py $<TARGET_FILE:causeway>)
 causeway_add_test(rules_python_oracle_first COMMAND ${oracle} Numbers.test_prices_stay_as_they_are Numbers.test_rounding)
 causeway_add_test(rules_python_oracle LONG rules SECONDS 10 COMMAND ${oracle})
+causeway_add_test(rules_schema_oracle SECONDS 5
+  COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/engine/schema_oracle_test.py $<TARGET_FILE:causeway>)
 # It replaces operator new, which the sanitizers have replaced already.
 if(NOT CAUSEWAY_SANITIZE)
   causeway_test(rules_allocation_test LONG instructions SOURCES engine/allocation_test.cc DEPS rules_engine)

@@ -6,7 +6,9 @@
 #include <set>
 
 #include "core/base/seeded_bug.h"
+#include "core/message/level.h"
 #include "core/queue/name.h"
+#include "core/queue/parking.h"
 #include "core/state/queue/steps.h"
 
 namespace causeway::state {
@@ -188,8 +190,14 @@ void Consuming::make_dead_letter(const Place& place, std::string_view reason) {
         event.key = message.key;
         events_.emit(event);
     }
-    steps::given_up(context_, message.body, steps::queue(place.part.name), target, reason);
-    if (!target.empty()) {
+    // To reject a parked message is to discard it.
+    const bool parks = target.empty() && !place.part.parking && context_.parks() &&
+                       context_.since(kLevelOfKeptFailures);
+    const std::string to = parks ? parking_queue("queue", place.part.name) : target;
+    steps::given_up(context_, message.body, steps::queue(place.part.name), to, reason);
+    if (parks) {
+        messages_.park(to, Stored{message});
+    } else if (!target.empty()) {
         sending_.put(target, Stored{message}, 0, place.part.settings().holder);
     }
     messages_.end(place, QueueMessages::End::kDeadLetter);

@@ -34,11 +34,12 @@ mq::Settings with_written(const mq::Settings& held, const QueueDeclare& command,
     keep(command.left_out.dead_letter, &mq::Settings::dead_letter);
     keep(command.left_out.receive_count_max && !settings.dead_letter.empty(),
          &mq::Settings::receive_count_max);
-    keep(command.left_out.retention && !held.retention_is_declared, &mq::Settings::retention_s);
+    keep(command.left_out.retention && !held.chosen.retention_is_declared,
+         &mq::Settings::retention_s);
     if (command.unconfirmed && !is_empty && mq::is_shorter(command.retention_s, held.retention_s)) {
         settings.retention_s = held.retention_s;
     } else {
-        settings.retention_is_declared = command.retention_s != 0;
+        settings.chosen.retention_is_declared = command.retention_s != 0;
     }
     return settings;
 }
@@ -49,7 +50,7 @@ mq::Settings without_former_defaults(mq::Settings settings) {
     constexpr std::uint32_t kRetentionS = 345'600;
     constexpr std::uint64_t kMessagesMax = 1'000'000;
     constexpr std::uint64_t kBytesMax = 1U << 30U;
-    if (settings.retention_s == kRetentionS && !settings.retention_is_declared &&
+    if (settings.retention_s == kRetentionS && !settings.chosen.retention_is_declared &&
         (settings.messages_max != 0 || settings.message_bytes_max != 0)) {
         settings.retention_s = 0;
     }
@@ -72,8 +73,9 @@ mq::Fault Definitions::define(std::string_view name, const mq::Define& command,
     mq::Settings settings = command.settings;
     settings.holder =
         known == nullptr ? context_.holder_of(command.settings.holder) : known->settings().holder;
-    settings.retention_is_declared = known != nullptr && known->settings().retention_is_declared &&
-                                     known->settings().retention_s == settings.retention_s;
+    settings.chosen.retention_is_declared = known != nullptr &&
+                                            known->settings().chosen.retention_is_declared &&
+                                            known->settings().retention_s == settings.retention_s;
     if (known != nullptr && answer.number != 0 && known->settings() == settings) {
         return mq::Fault::kNone;
     }

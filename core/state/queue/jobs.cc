@@ -1,9 +1,14 @@
 #include "core/state/queue/jobs.h"
 
 #include <algorithm>
+#include <span>
+#include <utility>
 
 #include "core/base/seeded_bug.h"
+#include "core/keyed/model.h"
+#include "core/message/level.h"
 #include "core/queue/name.h"
+#include "core/state/queue/steps.h"
 
 namespace causeway::state {
 namespace {
@@ -14,9 +19,29 @@ using JobKind = mq::JobOrder::Kind;
 // leader.
 constexpr SetMs kJobCatchUpMs = 250;
 constexpr SetMs kJobWaitMs = 1'000;  // for room
+constexpr SetMs kRerunsWaitMs = 20;
 // Publishes wait behind what the rules have yet to see, so a redrive adds only so much to that.
 constexpr std::uint64_t kOriginalsMax = 8'192;
 constexpr std::uint64_t kOriginalBytesMax = 16U << 20;
+
+using Tally = std::uint64_t mq::Reruns::*;
+
+// A rule behind a republish parks that republish, and not the message of the redrive.
+Tally tally_of(std::string_view outputs) {
+    ByteReader in(outputs);
+    for (RouteOutput output; next_route_output(in, output);) {
+        if (output.kind == RouteKind::kParked && output.delay_s == 0) {
+            return output.retain ? &mq::Reruns::filtered : &mq::Reruns::parked_again;
+        }
+    }
+    return &mq::Reruns::delivered;
+}
+
+bool will_be_parked(const SelfItem& item) {
+    keyed::Recall recall;
+    return keyed::is_recall(item.event) && decode(item.event, recall) && recall.is_turned_away() &&
+           !recall.let_through;
+}
 
 }  // namespace
 
@@ -96,6 +121,10 @@ void Jobs::pass_time(Part& part, std::int64_t& budget) {
         const auto next = due_lists_.behind(part.storage, list, {work.cursor.at, work.cursor.n}, 1);
         if (next.empty() || work.cursor.n >= work.upto ||
             (sent_before != 0 && next.front().at >= sent_before)) {
+            if (job.reruns.waiting != 0) {
+                work.next_at_us = (context_.now() + kRerunsWaitMs) * 1000;
+                break;
+            }
             job.state = mq::Job::State::kDone;
             job.ended_at = context_.date();
             break;
@@ -126,7 +155,7 @@ bool Jobs::go_through(Part& part, Block& block, mq::Job& job) {
             if (work.next_at_us / 1000 > context_.now()) {
                 return false;
             }
-            const Handled handled = handle(place, order);
+            const Handled handled = handle(place, job);
             if (handled == Handled::kNoRoom) {
                 job.state = mq::Job::State::kTargetFull;
                 work.next_at_us = (context_.now() + kJobWaitMs) * 1000;
@@ -143,9 +172,10 @@ bool Jobs::go_through(Part& part, Block& block, mq::Job& job) {
     return true;
 }
 
-Jobs::Handled Jobs::handle(const Place& place, const mq::JobOrder& order) {
+Jobs::Handled Jobs::handle(const Place& place, mq::Job& job) {
+    const mq::JobOrder& order = job.order;
     if (order.kind == JobKind::kRedrive) {
-        return redrive(place, order);
+        return redrive(place, job);
     }
     const std::uint32_t retention_s = place.part.settings().retention_s;
     const SetMs sent_at = place.block.sent_at;
@@ -160,7 +190,7 @@ Jobs::Handled Jobs::handle(const Place& place, const mq::JobOrder& order) {
     return Handled::kDone;
 }
 
-bool Jobs::give_to_rule(const mq::Message& message) {
+bool Jobs::give_to_rule(const mq::Message& message, const Part& part, mq::Job& job) {
     Queue& self = outboxes_.open(QueueKind::kSelf, "self");
     const auto of_redrive = [](const FullTarget& one) { return one.rule.empty(); };
     if (std::ranges::any_of(context_.shortages.own.targets, of_redrive) ||
@@ -172,6 +202,11 @@ bool Jobs::give_to_rule(const mq::Message& message) {
     item.message = {message.topic, message.client_id, message.body};
     item.event = message.original;
     item.from_event = message.from_event;
+    if (context_.since(kLevelOfKeptFailures)) {
+        item.key = part.name;
+        item.lease = job.order.id;
+        ++job.reruns.waiting;
+    }
     const std::uint64_t n = outboxes_.send(self, item, 0);
     context_.out->self_items.push_back({n, std::string(message.topic), std::string(message.body),
                                         std::string(message.client_id), 0, false,
@@ -179,7 +214,42 @@ bool Jobs::give_to_rule(const mq::Message& message) {
     return true;
 }
 
-Jobs::Handled Jobs::redrive(const Place& place, const mq::JobOrder& order) {
+void Jobs::end_rerun(Part* part, const Item& item, std::string_view outputs,
+                     absl::FunctionRef<void()> perform) {
+    const std::span<mq::Job> jobs = part == nullptr ? std::span<mq::Job>() : part->work.jobs;
+    const auto job =
+        std::ranges::find_if(jobs, [&](const mq::Job& one) { return one.order.id == item.lease; });
+    if (job == jobs.end()) {
+        perform();
+        return;
+    }
+    Tally tally = tally_of(outputs);
+    const std::vector<SelfItem>& told = context_.out->self_items;
+    const std::size_t told_before = told.size();
+    if (tally == &mq::Reruns::filtered && job->order.discards_filtered) {
+        steps::dropped(context_, item.message.body, steps::queue(part->name),
+                       "filtered out, and discarded by a redrive");
+    } else {
+        perform();
+    }
+    if (std::ranges::any_of(std::span(told).subspan(told_before), will_be_parked)) {
+        tally = &mq::Reruns::parked_again;
+    }
+    ++(job->reruns.*tally);
+    job->reruns.waiting -= job->reruns.waiting == 0 ? 0 : 1;
+    put_row(context_.kv, key_of(Table::kJobs, part->name), part->work);
+}
+
+void Jobs::divide(Part& part) {
+    for (mq::Job& job : part.work.jobs) {
+        if (std::exchange(job.reruns.waiting, 0) != 0) {
+            put_row(context_.kv, key_of(Table::kJobs, part.name), part.work);
+        }
+    }
+}
+
+Jobs::Handled Jobs::redrive(const Place& place, mq::Job& job) {
+    const mq::JobOrder& order = job.order;
     mq::Message message = messages_.read(place).message;
     const std::string_view target = order.target.empty() ? message.source : order.target;
     if (target.empty() || place.mark().standing == mq::Standing::kLeased) {
@@ -189,7 +259,7 @@ Jobs::Handled Jobs::redrive(const Place& place, const mq::JobOrder& order) {
     message.delay_s = 0;
     if (!message.original.empty() &&
         (target.starts_with(mq::kRuleSource) || target.starts_with(mq::kSinkSource))) {
-        if (!CAUSEWAY_BUG(kRedriveForgetsOriginal) && !give_to_rule(message)) {
+        if (!CAUSEWAY_BUG(kRedriveForgetsOriginal) && !give_to_rule(message, place.part, job)) {
             return Handled::kNoRoom;
         }
     } else if (target.starts_with(mq::kSinkSource)) {

@@ -36,9 +36,13 @@ bool has_earlier_receipts(const mq::Command& command) {
 // The lowest at which a set knows all that it asks for.
 std::uint32_t level_of(const mq::Command& command) {
     if (const auto* define = std::get_if<mq::Define>(&command.action)) {
-        return define->settings.standby  ? kLevelOfCovers
-               : define->settings.spread ? kLevelOfSplits
-                                         : 0;
+        return define->settings.chosen.allow_qos0 ? kLevelOfWrittenAges
+               : define->settings.standby         ? kLevelOfCovers
+               : define->settings.spread          ? kLevelOfSplits
+                                                  : 0;
+    }
+    if (const auto* start = std::get_if<mq::StartJob>(&command.action)) {
+        return start->order.discards_filtered ? kLevelOfKeptFailures : 0;
     }
     return has_earlier_receipts(command) ? kLevelOfEarlierReceipts : 0;
 }
@@ -306,6 +310,7 @@ void QueueService::skip_numbers(std::uint64_t count) {
 void QueueService::divide() {
     for (auto& [name, part] : wiring_->parts.all()) {
         wiring_->definitions.divide(part);
+        wiring_->jobs.divide(part);
     }
     wiring_->topics.divide();
 }
@@ -345,6 +350,11 @@ void QueueService::park(std::string_view sink, const Item& item, std::string_vie
 
 void QueueService::park_failures(std::string_view outputs, const ItemMessage& message) {
     wiring_->parking.park_failures(outputs, message);
+}
+
+void QueueService::end_rerun(const Item& item, std::string_view outputs,
+                             absl::FunctionRef<void()> perform) {
+    wiring_->jobs.end_rerun(wiring_->parts.find(item.key), item, outputs, perform);
 }
 
 std::uint64_t QueueService::parked_bytes() const { return parking_use(wiring_->parts).bytes; }

@@ -61,6 +61,8 @@ private:
              std::string_view sink) override;
     void park(std::string_view sink, const Item& item, std::string_view reason) override;
     void park_failures(std::string_view outputs, const ItemMessage& message) override;
+    void end_rerun(const Item& item, std::string_view outputs,
+                   absl::FunctionRef<void()> perform) override;
     void discard(std::uint64_t id) override;
 
     struct Wiring;

@@ -489,14 +489,13 @@ shadow::Answer DeviceCalls::show(const shadow::Query& query) const {
 }
 
 shadow::Answer DeviceCalls::list(const shadow::Query& query) const {
-    return uses_.table.page(ShadowTable::Kind::kCommand, query, "commands",
-                            [&](auto id, std::string_view bytes) {
-                                shadow::CommandRow row;
-                                return decode(bytes, row) && query.wants(row.state)
-                                           ? command_json(query.subject, id, row,
-                                                          context_.calendar())
-                                           : std::string();
-                            });
+    return uses_.table.page(
+        ShadowTable::Kind::kCommand, query, "commands", [&](auto id, std::string_view bytes) {
+            shadow::CommandRow row;
+            return decode(bytes, row) && query.wants(row.state)
+                       ? command_json(query.subject, id, row, context_.calendar())
+                       : std::string();
+        });
 }
 
 }  // namespace causeway::state

@@ -46,7 +46,7 @@ struct Item {
     std::string_view event;   // of the self stream: an event (core/message/event.h)
                               // Of an outbox: its original (core/queue/parking.h), if it is kept.
     bool published = false;   // of the self stream: a will that only the rules have not seen yet
-    // Queues only.
+    // Queues only. An original in the self stream has its redrive's queue and job as key and lease.
     std::string_view key;
     std::string_view tags;  // { string }
     std::string_view reason;

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/message/delivery_id.h"
 #include "core/queue/parking.h"
 #include "core/state/table/rows.h"
 #include "core/state/table/steps.h"
@@ -58,7 +59,14 @@ void Outboxes::take_out(Queue& outbox, std::uint64_t n, const Item& item) {
     queues_.clear_heirs(outbox);
 }
 
-void Outboxes::give_up(Queue& outbox, const Item& item, const OutboxDone& command) {
+void Outboxes::give_up(Queue& outbox, Item item, const OutboxDone& command) {
+    std::string request;
+    if (context_.since(kLevelOfKeptFailures)) {
+        // Only the first set can be without a layout.
+        const std::uint64_t set = std::max<std::uint64_t>(context_.layout.self().value(), 1);
+        request = with_carried_id(item.message.body, id_in_outbox(set, outbox.name, command.n));
+        item.message.body = request;
+    }
     ++outbox.dead_lettered;
     ++context_.counters().sink_dead_lettered;
     const std::string_view queue = command.dead_letter;

@@ -37,7 +37,7 @@ public:
 private:
     ResultCode take_delivered(Queue& outbox, std::uint64_t first, std::uint64_t following);
     void take_out(Queue& outbox, std::uint64_t n, const Item& item);
-    void give_up(Queue& outbox, const Item& item, const OutboxDone& command);
+    void give_up(Queue& outbox, Item item, const OutboxDone& command);
     void let_overtake(Queue& outbox, std::uint64_t n);
     [[nodiscard]] bool is_full(const Queue& outbox) const;
 

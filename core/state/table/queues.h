@@ -94,6 +94,10 @@ public:
     virtual void park(std::string_view sink, const Item& item, std::string_view reason) = 0;
     // Effect: performs those of the outputs that are kParked. `message` is what they were made of.
     virtual void park_failures(std::string_view outputs, const ItemMessage& message) = 0;
+    // Effect: the redrive that has made this item of the self stream counts what the rule made of
+    // it. `perform` performs those outputs, and is called unless the redrive discards them.
+    virtual void end_rerun(const Item& item, std::string_view outputs,
+                           absl::FunctionRef<void()> perform) = 0;
     // Effect: steps erase the items of the queue with this id.
     virtual void discard(std::uint64_t id) = 0;
 };

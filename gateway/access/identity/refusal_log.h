@@ -27,6 +27,11 @@ public:
                  std::string_view remedy, MonoMs now) {
         tell({"refused", host, who, cause, remedy}, now);
     }
+    // Counts and logs, as refused() does, that a limit has kept a connected client from something.
+    void limited(std::string_view host, std::string_view who, std::string_view cause,
+                 std::string_view remedy, MonoMs now) {
+        tell({"limited", host, who, cause, remedy}, now);
+    }
     // Counts and logs, as refused() does, the closing of a client that was connected.
     void closed(std::string_view host, std::string_view who, std::string_view cause,
                 std::string_view remedy, MonoMs now) {

@@ -138,7 +138,9 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
     {"rule_failing",
      "These messages are acknowledged, and the rule's outputs for them are missing.",
      "`causeway rules status` shows the failures. Fix the rule, or what the devices send."},
-    {"parked", "A sink has given these messages up, or a rule has failed on them. They are kept.",
+    {"parked",
+     "A sink or a consumer has given these messages up, or a rule has failed on them. They are "
+     "kept.",
      "`causeway queue peek NAME` shows why. Fix that, and run `causeway queue redrive NAME "
      "--all`. `causeway queue purge NAME` deletes them."},
     {"parking_full",

@@ -41,7 +41,7 @@ bool worsens_at_once(Kind kind) { return kind == Kind::kBudgetFull || kind == Ki
 // within seconds.
 bool is_raised_at_once(Kind kind) {
     return kind == Kind::kMessagesLost || kind == Kind::kInboxFull || kind == Kind::kWaysFull ||
-           kind == Kind::kJobStopped || kind == Kind::kBacklogRoom ||
+           kind == Kind::kJobStopped || kind == Kind::kBacklogRoom || kind == Kind::kClockJumped ||
            kind == Kind::kMessagesExpired || worsens_at_once(kind);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "cluster/control/folder_rules.h"
 #include "core/message/level.h"
 #include "rules/engine/set_changes.h"
 
@@ -135,9 +136,9 @@ std::string canary_obstacle(const control::Model& model, std::span<const rules::
     if (model.level < kLevelOfRuleState) {
         return awaits_upgrade("a canary", kLevelOfRuleState);
     }
-    if (model.active_rules == 0) {
-        return "a canary runs beside an applied version, and the nodes still read their rules_dir; "
-               "first apply the rules that they run now";
+    if (model.active_rules == 0 && model.level < control::kLevelOfFolderRules) {
+        return awaits_upgrade("a canary beside the rules of rules_dir",
+                              control::kLevelOfFolderRules);
     }
     if (const Canary last = canary_in(model.documents);
         last.runs() && last.base == model.active_rules) {

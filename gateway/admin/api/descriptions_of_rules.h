@@ -13,7 +13,8 @@ Rule files may hold secrets, so `text` and `sql` are shown only to callers who m
 
 Answer:
 - `active`, `versions`: The number of the active version, and the versions that are kept. A canary
-  that was never promoted is marked `only_tried`.
+  that was never promoted is marked `only_tried`. A version that was made of a `rules_dir`
+  with an HTTP sink shows its texts only to an admin without `areas`. Others get `files_withheld`.
 - `nodes`: Each has the version that it runs as `active`, where 0 means its own `rules_dir`. Its
   `set` is the hash of its rules, which is empty if it has none and `null` if it does not say.
 - `evaluated`: The `rules`, `sinks` and `decoders` of the node that you asked. A rule may be marked
@@ -23,8 +24,8 @@ Answer:
   version. `evaluated.files_withheld` then says so.
 
 # PUT /v1/rules
-Makes a new version of the rules from rule files, and activates it on all nodes. **From the first
-version on, no node reads its `rules_dir` any more.** See docs/formats/rule-file.md.
+Makes a new version of the rules from rule files, and activates it on all nodes. **While a version
+is active, no node runs the rules of its `rules_dir`.** See docs/formats/rule-file.md.
 
     PUT /v1/rules {"files": [{"name": "a.json", "text": "[…]"}], "comment": "more"}
     200 {"active":3}
@@ -41,12 +42,18 @@ Request:
 - `canary`: Tries the version on some clients first, as in `{"percent": 5, "for_s": 300,
   "min_messages": 100, "manual": false}`. The answer then has `canary` too. See
   docs/rules/testing-rules.md.
-- `?confirm`: If true, a retention that the files declare may delete at once.
+- `?confirm`: If true, the files may lack running rules, and a retention that they declare may
+  delete at once.
+
+Answer:
+- `unchanged`: The files are those of the active version, so no new one was made.
+- `folder_version`: No version was active, and this one keeps the rules of the node's `rules_dir`.
 
 Statuses:
 - 409: Somebody else made a version at the same time, `base` is not the active version, the rules
   need a format level that is not in force yet, or the canary is refused. With the code
-  `would_delete`, a declaration would delete at once, and the error says how much.
+  `would_delete`, running rules would end or a declaration would delete at once. The error names
+  them.
 - 413: There are more than 1,000 files or 1 MiB.
 - 422: The files do not compile, or their sinks name something that they may not. `errors` is as for
   `POST /v1/rules/check`.
@@ -56,11 +63,13 @@ Activates one of the last 16 versions, which is how you roll back. Activating th
 running canary promotes it.
 
 Request:
-- `version`: The number of the version.
-- `?confirm`: If true, a retention that the version declares may delete at once.
+- `version`: The number of the version. With 0, each node returns to the rules of its `rules_dir`.
+- `?confirm`: If true, the version may lack running rules, and a retention that it declares may
+  delete at once.
 
 Statuses:
-- 409: With the code `would_delete`, a declaration would delete at once.
+- 409: The version is not kept, or a node cannot use its `rules_dir`. With the code `would_delete`,
+  running rules would end or a declaration would delete at once.
 - 422: The node would not accept this version now.
 
 # POST /v1/rules/check
@@ -90,7 +99,7 @@ Evaluates one message with the node's active rules. No action is run, and nothin
 
 Request:
 - `message`: A message as in the tests of a rule file. See docs/formats/rule-file.md.
-- `sql`, `files`: One query, or other rule files, to try instead of the active rules.
+- `sql`, `files`: One query in SQL version 2, or other rule files, to try instead of the active rules.
 - `all`: If true, the rules that the topic does not reach are listed too.
 
 Statuses:

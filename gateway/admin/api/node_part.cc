@@ -81,6 +81,16 @@ std::string rules_of(const EvaluatedRules& rules, std::string_view id) {
     return R"({"rules":[)" + all + "]}";
 }
 
+std::string folder_part_of(const FolderRules& folder) {
+    Json ids = Json::object();
+    if (folder.set) {
+        for (const rules::RuleInfo& rule : folder.set->rules()) {
+            ids[rule.id] = rule.enabled;
+        }
+    }
+    return compact_json(Json{{"rules", ids}, {"refused", folder.refused}});
+}
+
 }  // namespace
 
 std::string hash_text(const rules::RuleSet* set) {
@@ -104,6 +114,8 @@ void answer_part(io::Loop& loop, node::Node& node, const EvaluatedRules& rules,
         take(rules_of(rules, one ? question.substr(what.size() + 1) : ""));
     } else if (what == kRuleSetPart) {
         take(compact_json(Json{{"set", hash_text(rules.active().get())}}));
+    } else if (what == kFolderPart) {
+        take(folder_part_of(rules.folder()));
     } else {
         take("{}");
     }

@@ -20,6 +20,8 @@ inline constexpr std::string_view kQueuesPart = "queues";
 inline constexpr std::string_view kBriefQueuesPart = "queues brief";
 inline constexpr std::string_view kRulesPart = "rules";
 inline constexpr std::string_view kRuleSetPart = "rule-set";
+// {"rules": {ID: whether it is enabled}, "refused": …} of the node's rules_dir.
+inline constexpr std::string_view kFolderPart = "rule-folder";
 
 // The counts of a queue in the answer to kQueuesPart.
 inline constexpr std::array kListedCounts = {

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "core/io/http_server.h"
 #include "gateway/admin/api/api.h"
 #include "gateway/admin/api/canary.h"
+#include "gateway/admin/api/rule_changes.h"
 #include "gateway/admin/api/rule_notes.h"
 #include "gateway/admin/api/whole_lists.h"
 
@@ -25,36 +27,49 @@ public:
              Routes& routes, std::function<Apps&()> apps);
 
 private:
+    // A request for a new version.
+    struct Put {
+        control::RuleVersion rules;
+        std::uint64_t base = 0;
+        std::optional<Canary> canary;
+        std::uint64_t folder_version = 0;  // the version that was made of rules_dir for it
+    };
+    using Then = absl::AnyInvocable<void(io::HttpResponder)>;
+    using Set = std::shared_ptr<const rules::RuleSet>;
+
     void list(Call& call);
     // `sets`: the names of what the nodes evaluate; null: not known.
     [[nodiscard]] Json json_of(const node::ClusterView& view, std::map<NodeId, Json>& sets,
-                               bool files) const;
+                               bool files, bool admin) const;
     // Effect: `evaluated` gets the files of rules_dir, or the reason why not.
     void add_own_files(bool admin, Json& evaluated) const;
     // The files of the active version, or else those of this node.
     [[nodiscard]] std::vector<rules::SourceFile> in_force(const node::ClusterView& view) const;
     void check(Call& call, const Json& body);
     void put(Call& call, const Json& body);
-    // Effect: calls `then`, unless the files would delete something at once and `confirmed` is
-    // false. In that case the request is answered.
-    void unless_deleting(const std::vector<control::RuleFile>& files, bool confirmed,
-                         io::HttpResponder responder,
-                         absl::AnyInvocable<void(io::HttpResponder)> then);
-    // Effect: as store(), if the version fits the cluster as it is now.
-    void put_on(std::uint64_t base, control::PutRules command, std::optional<Canary> canary,
-                io::HttpResponder responder);
+    // Effect: calls `then`, unless `wanted` lacks a running rule or would delete something at
+    // once. In that case the request is answered.
+    void unless_deleting(const node::ClusterView& view, const Set& wanted,
+                         io::HttpResponder responder, Then then);
+    // The same, when the rules that would end are known.
+    void unless_deleting_with(const RuleIds& ended, const Set& wanted, io::HttpResponder responder,
+                              Then then);
+    // Why the version does not fit the cluster as it is now; empty: it fits.
+    [[nodiscard]] std::string obstacle_to(const Put& put, const node::ClusterView& view) const;
+    // Effect: as store(), unless there is an obstacle or the files are the active ones.
+    void put_on(Put put, io::HttpResponder responder);
+    // Effect: as store(), after `folder` has become the version before.
+    void store_behind(control::RuleVersion folder, node::ClusterView view, Put put,
+                      io::HttpResponder responder);
     // Effect: the files become the next version, which is activated or tried.
-    void store(const node::ClusterView& view, control::PutRules command,
-               std::optional<Canary> canary, io::HttpResponder responder);
-    void start_canary(const Canary& canary, RuleNotes notes, io::HttpResponder responder);
+    void store(const node::ClusterView& view, Put put, io::HttpResponder responder);
     void activate(Call& call, const Json& body);
-    // Why this node would not take the files: a fault, or a sink that names what it may not.
-    [[nodiscard]] std::optional<io::HttpResponse> refusal_of(
-        const std::vector<control::RuleFile>& files) const;
-    // `notes`: for the audit log.
-    void activate_version(std::uint64_t version,
-                          std::vector<std::pair<std::string, std::string>> notes,
+    void return_to_folders(node::ClusterView view, bool confirmed, io::HttpResponder responder);
+    // `notes`: for the audit log. `told`: what the answer has beside "active".
+    void activate_version(std::uint64_t version, RuleNotes notes, Json told,
                           io::HttpResponder responder);
+    // Effect: calls `then` when the command is applied, and otherwise answers the request.
+    void propose(control::Command command, io::HttpResponder responder, Then then);
 
     io::Loop& loop_;
     node::Node& node_;

@@ -115,7 +115,7 @@ std::vector<rules::Diagnostic> reach_faults(const rules::RuleSet& set,
 }
 
 constexpr std::string_view kSqlBefore =
-    R"({"id":"sql","actions":[{"queue":{"name":"output"}}],"sql":)";
+    R"({"id":"sql","sql_version":2,"actions":[{"queue":{"name":"output"}}],"sql":)";
 
 // A place in the JSON text around the SQL -> that in the SQL itself.
 rules::Diagnostic place_in_sql(std::string_view sql, const rules::Diagnostic& fault) {
@@ -138,7 +138,7 @@ rules::Diagnostic place_in_sql(std::string_view sql, const rules::Diagnostic& fa
 Compiled compile_sql(const std::string& sql) {
     const std::string quoted = compact_json(Json(sql));
     const rules::SourceFile file{"sql", std::string(kSqlBefore) + quoted + "}"};
-    auto set = rules::RuleSet::compile({&file, 1});
+    auto set = rules::RuleSet::compile_new({&file, 1});
     if (set) {
         return {std::move(*set), {}};
     }
@@ -167,7 +167,7 @@ Compiled chosen(const Json& body, const std::shared_ptr<const rules::RuleSet>& a
         }
         files.push_back({file["name"].get<std::string>(), file["text"].get<std::string>()});
     }
-    return compile(files);
+    return compile(files, Files::kNew);
 }
 
 struct Trial {
@@ -226,8 +226,9 @@ Json verdicts(const Trial& trial) {
 
 }  // namespace
 
-Compiled compile(std::span<const rules::SourceFile> files) {
-    auto set = rules::RuleSet::compile(files);
+Compiled compile(std::span<const rules::SourceFile> files, Files origin) {
+    auto set =
+        origin == Files::kNew ? rules::RuleSet::compile_new(files) : rules::RuleSet::compile(files);
     if (set) {
         return {std::move(*set), {}};
     }
@@ -343,7 +344,7 @@ std::optional<io::HttpResponse> beyond_reach(const rules::RuleSet& set,
 io::HttpResponse check_rules(std::span<const rules::SourceFile> files,
                              std::span<const rules::SourceFile> in_force,
                              const rules::SinkReach& reach) {
-    const auto set = rules::RuleSet::compile(files);
+    const auto set = rules::RuleSet::compile_new(files);
     Json answer{{"errors", diagnostics_json(set ? reach_faults(**set, reach) : set.error())}};
     if (!answer["errors"].empty()) {
         return ok(answer);

@@ -2,6 +2,7 @@
 // (docs/reference/rule-api.md). Inside this module.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
@@ -17,8 +18,10 @@ struct Compiled {
     std::shared_ptr<const rules::RuleSet> set;
     io::HttpResponse refusal;  // when there is no set
 };
+// New files are held to more than stored ones: see RuleSet::compile_new().
+enum class Files : std::uint8_t { kStored, kNew };
 // The answer is 422 with every fault on a line.
-Compiled compile(std::span<const rules::SourceFile> files);
+Compiled compile(std::span<const rules::SourceFile> files, Files origin = Files::kStored);
 
 // Effect: evaluates the request's message by its `sql`, its `files`, or, with neither, by `active`
 // (null: there are no rules). 200 with outputs; 412 when no rule fires; 400 and 422 when something

@@ -32,7 +32,7 @@ void CanaryKeeper::activated(std::uint64_t version) {
     follow();
     uses_.node.ping([this, version] {
         uses_.loop.post([this, version] {
-            untold_ = version == active_ ? version : untold_;
+            untold_ = version == active_ ? std::optional(version) : untold_;
             tell_node();
         });
     });
@@ -40,8 +40,9 @@ void CanaryKeeper::activated(std::uint64_t version) {
 
 // Only then may the node lead: the timers of the canary's rules must find them.
 void CanaryKeeper::tell_node() {
-    if (!loading_ && untold_ != 0) {
-        uses_.node.rules_active(std::exchange(untold_, 0));
+    if (!loading_ && untold_) {
+        uses_.node.rules_active(*untold_);
+        untold_.reset();
     }
 }
 
@@ -109,7 +110,9 @@ void CanaryKeeper::judge() {
                 const std::uint64_t active = view.model.active_rules;
                 if (canary.runs() && canary.base != active) {
                     end(canary, active == canary.version,
-                        "version " + std::to_string(active) + " was activated", nullptr);
+                        active == 0 ? "the nodes have returned to their rules_dir"
+                                    : "version " + std::to_string(active) + " was activated",
+                        nullptr);
                 }
             });
         }

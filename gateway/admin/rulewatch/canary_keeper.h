@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "core/io/http_server.h"
@@ -47,7 +48,7 @@ private:
     std::uint64_t trying_ = 0;  // the version that the router has, or is about to get
     std::string fault_;         // why the router does not have it
     bool loading_ = false;
-    std::uint64_t untold_ = 0;  // an active version of which the Node was not told yet
+    std::optional<std::uint64_t> untold_;  // an active version of which the Node was not told yet
     bool judging_ = false;
     io::Timer timer_;
 };

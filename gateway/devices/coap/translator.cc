@@ -176,9 +176,12 @@ void Translator::answer(std::string_view packets, MonoMs now, Output& out) {
 
 void Translator::take(const mqtt::Packet& packet, MonoMs now, Output& out) {
     if (const auto* puback = std::get_if<mqtt::Puback>(&packet)) {
-        conclude(puback->packet_id, puback->reason_code, now, out);
+        conclude(
+            puback->packet_id,
+            {puback->reason_code, {}, std::string(puback->properties.reason_string.value_or(""))},
+            now, out);
     } else if (const auto* suback = std::get_if<mqtt::Suback>(&packet)) {
-        conclude(suback->packet_id, suback->reason_codes.front(), now, out);
+        conclude(suback->packet_id, {suback->reason_codes.front()}, now, out);
     } else if (const auto* publish = std::get_if<mqtt::Publish>(&packet)) {
         answer_ = translation::answer_in(*publish);
         observations_.deliver(*publish, now, out);
@@ -207,16 +210,17 @@ void Translator::on_connack(const mqtt::Connack& connack, MonoMs now, Output& ou
     }
 }
 
-void Translator::conclude(std::uint16_t packet_id, mqtt::ReasonCode code, MonoMs now, Output& out) {
+void Translator::conclude(std::uint16_t packet_id, translation::Fate fate, MonoMs now,
+                          Output& out) {
     const auto found = std::ranges::find(waiting_, packet_id, &Waiting::packet_id);
-    translation::Fate fate{code, std::exchange(answer_, {})};
+    fate.answer = std::exchange(answer_, {});
     if (found == waiting_.end()) {
         return;
     }
     const Waiting request = std::move(*found);
     waiting_.erase(found);
     if (request.observation != 0 && !request.only_reads) {
-        return observations_.confirm(request.observation, code, request.exchange, now, out);
+        return observations_.confirm(request.observation, fate.code, request.exchange, now, out);
     }
     // A shadow can be observed before it exists.
     if (request.observation != 0 && fate.answer && fate.answer->status == 404) {

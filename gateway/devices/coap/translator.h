@@ -79,7 +79,7 @@ private:
     bool log_in(const translation::Login& login, Output& out);
     void take(const mqtt::Packet& packet, MonoMs now, Output& out);
     void on_connack(const mqtt::Connack& connack, MonoMs now, Output& out);
-    void conclude(std::uint16_t packet_id, mqtt::ReasonCode code, MonoMs now, Output& out);
+    void conclude(std::uint16_t packet_id, translation::Fate fate, MonoMs now, Output& out);
     // Effect: every unanswered request gets this response, and no further request is accepted.
     void end_with(const Message& response, Output& out);
     [[nodiscard]] std::uint16_t take_packet_id();

@@ -150,7 +150,8 @@ void Translator::answer(std::string_view packets, MonoMs /*now*/, Output& out) {
         const auto* connack = std::get_if<mqtt::Connack>(&decoded->packet);
         if (const auto* puback = std::get_if<mqtt::Puback>(&decoded->packet)) {
             fates_.at((puback->packet_id - 1U + kPacketIds - responded_ % kPacketIds) %
-                      kPacketIds) = {puback->reason_code, std::exchange(answer_, {})};
+                      kPacketIds) = {puback->reason_code, std::exchange(answer_, {}),
+                                     std::string(puback->properties.reason_string.value_or(""))};
             respond(out);
         } else if (const auto* publish = std::get_if<mqtt::Publish>(&decoded->packet)) {
             answer_ = translation::answer_in(*publish);

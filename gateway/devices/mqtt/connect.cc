@@ -60,6 +60,12 @@ void check_flags(Reader& in, std::uint8_t flags, Version version) {
     }
 }
 
+// MQTT 3.1 ignores its spare flag, and the will's flags without a will.
+std::uint8_t without_unused(std::uint8_t flags) {
+    const unsigned unused = kReservedFlag | ((flags & kWillFlag) == 0 ? kWillQos | kWillRetain : 0);
+    return static_cast<std::uint8_t>(flags & ~unused);
+}
+
 void read_will(Reader& in, std::uint8_t flags, Version version, Will& will) {
     will.qos = (flags & kWillQos) >> kWillQosShift;
     will.retain = (flags & kWillRetain) != 0;
@@ -88,7 +94,8 @@ std::uint8_t flags_of(const Connect& packet) {
 
 void parse(Reader& in, const Frame&, Connect& packet) {
     packet.version = read_version(in, packet.bridge);
-    const std::uint8_t flags = in.u8();
+    const bool v31 = packet.version == Version::k31;
+    const std::uint8_t flags = v31 ? without_unused(in.u8()) : in.u8();
     check_flags(in, flags, packet.version);
     packet.clean_start = (flags & kCleanStart) != 0;
     packet.keep_alive_s = in.u16();
@@ -103,10 +110,11 @@ void parse(Reader& in, const Frame&, Connect& packet) {
     if ((flags & kWillFlag) != 0) {
         read_will(in, flags, packet.version, packet.will.emplace());
     }
-    if ((flags & kUserNameFlag) != 0) {  // [MQTT-3.1.2-16]
+    // In MQTT 3.1 the packet may end before a user name or password that its flags announce.
+    if ((flags & kUserNameFlag) != 0 && !(v31 && in.at_end())) {  // [MQTT-3.1.2-16]
         packet.user_name = in.string();  // [MQTT-3.1.2-17] [MQTT-3.1.3-12]
     }
-    if ((flags & kPasswordFlag) != 0) {  // [MQTT-3.1.2-18]
+    if ((flags & kPasswordFlag) != 0 && !(v31 && in.at_end())) {  // [MQTT-3.1.2-18]
         packet.password = in.binary();   // [MQTT-3.1.2-19]
     }
 }

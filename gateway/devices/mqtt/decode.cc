@@ -40,13 +40,17 @@ bool other_direction(PacketType type, Sender sender) {
 }
 
 bool good_flags(PacketType type, std::uint8_t flags, Version version) {
+    if (version == Version::k31) {
+        return true;  // It calls the flags that a packet does not need unused, and not reserved.
+    }
     switch (type) {
+        case PacketType::kConnect:
+            return true;  // Its version decides: see check_connect_flags().
         case PacketType::kPubrel:
         case PacketType::kSubscribe:
         case PacketType::kUnsubscribe:
-            // MQTT 3.1 also has a DUP flag here.
             // [MQTT-3.6.1-1] [MQTT-3.8.1-1] [MQTT-3.10.1-1]
-            return flags == 0x02 || (version == Version::k31 && flags == 0x0A);
+            return flags == 0x02;
         case PacketType::kPublish:
             return true;
         default:
@@ -71,7 +75,7 @@ std::optional<DecodeError> check_first_byte(std::uint8_t byte, const DecodeOptio
         if ((flags & 0x06) == 0x06) {
             return malformed("MQTT-3.3.1-4");
         }
-        if ((flags & 0x06) == 0 && (flags & 0x08) != 0) {
+        if ((flags & 0x06) == 0 && (flags & 0x08) != 0 && options.version != Version::k31) {
             return malformed("MQTT-3.3.1-2");
         }
     }
@@ -111,6 +115,17 @@ HeaderResult read_fixed_header(std::string_view bytes, const DecodeOptions& opti
     }
     return error_of(ReasonCode::kMalformedPacket, "MQTT-1.5.5-1: remaining length", header.type,
                     options.version);
+}
+
+// For a CONNECT with flags in its first byte, which only MQTT 3.1 allows. Nullopt: it is of that.
+std::optional<DecodeResult> check_connect_flags(std::string_view bytes, const FixedHeader& header,
+                                                Version version) {
+    constexpr std::string_view kName31("\0\6MQIsdp", 8);
+    const std::string_view name = bytes.substr(header.size, kName31.size());
+    if (header.remaining < kName31.size() || !kName31.starts_with(name)) {
+        return error_of(ReasonCode::kMalformedPacket, "MQTT-2.1.3-1", header.type, version);
+    }
+    return name == kName31 ? std::nullopt : std::optional<DecodeResult>(NeedMore{bytes.size() + 1});
 }
 
 // Bodies of fixed size are refused before they arrive, so that nobody buffers for them.
@@ -189,6 +204,11 @@ DecodeResult decode(std::string_view bytes, const DecodeOptions& options) {
         return *error;
     }
     const auto& header = std::get<FixedHeader>(read);
+    if (header.type == PacketType::kConnect && (bytes[0] & 0x0F) != 0) {
+        if (auto other = check_connect_flags(bytes, header, options.version)) {
+            return std::move(*other);
+        }
+    }
     const std::size_t size = header.size + header.remaining;
     if (size > options.packet_bytes_max) {  // [MQTT-3.2.2-15]
         return too_large(bytes, header, options);

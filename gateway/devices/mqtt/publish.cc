@@ -118,7 +118,7 @@ void write_head(Writer& out, Version version, const PublishHead& head) {
 void parse(Reader& in, const Frame& frame, Publish& packet) {
     packet.qos = (frame.flags >> kQosShift) & 3;
     packet.retain = (frame.flags & kRetainBit) != 0;
-    packet.duplicate = (frame.flags & kDuplicateBit) != 0;
+    packet.duplicate = (frame.flags & kDuplicateBit) != 0 && packet.qos != 0;  // as in MQTT 3.1
     packet.topic = in.string();  // [MQTT-3.3.2-1]
     if (packet.qos > 0) {        // [MQTT-2.2.1-2]
         packet.packet_id = read_packet_id(in);

@@ -90,10 +90,12 @@ void bound_connections_of(Connection& connection, Connection::Shared& shared) {
 }
 
 // Nothing else would tell the operator why a client is closed again and again.
-void log_if_slow(const history::Note& note, RefusalLog* log, MonoMs now) {
+void log_if_limited(const history::Note& note, RefusalLog* log, MonoMs now) {
     if (log != nullptr &&
         (note.cause == Cause::kNotReading || note.cause == Cause::kNotAcknowledging ||
-         note.cause == Cause::kNoMemory)) {
+         note.cause == Cause::kNoMemory || note.cause == Cause::kPacketTooLarge ||
+         note.cause == Cause::kTooManyItems || note.cause == Cause::kReceiveMaximum ||
+         note.cause == Cause::kTopicLimit)) {
         log->closed(note.address, note.client_id, history::reason(note.cause, {}),
                     history::remedy(note.cause, {}), now);
     }
@@ -118,6 +120,12 @@ void enforce_early_limit(Connection& connection, Connection::Shared& shared, std
         connection.session().on_decode_error(*error, shared.effects);
         shared.host.perform(connection);
     }
+}
+
+bool awaits_permit(Connection& connection, Connection::Shared& shared, const mqtt::Packet& packet) {
+    const auto* subscribe = std::get_if<mqtt::Subscribe>(&packet);
+    return subscribe != nullptr && connection.session().online() && shared.knows_permits &&
+           !shared.knows_permits(connection, *subscribe);
 }
 
 }  // namespace
@@ -189,7 +197,7 @@ void Connection::note_end(history::Note note) {
         }
         note.kind = history::Kind::kDisconnected;
         shared_.history.add(note);
-        log_if_slow(note, shared_.options.auth.refusals.get(), shared_.loop.now_ms());
+        log_if_limited(note, shared_.options.auth.refusals.get(), shared_.loop.now_ms());
         return;
     }
     std::string certificate;
@@ -345,7 +353,8 @@ std::size_t Connection::take_packets(std::string_view bytes) {
             shared_.has_turns =
                 core.is_braked(core.sets().front()) || core.slow_readers().version != 0;
         }
-        if (shared_.has_turns && !session_.has_its_turn(decoded.packet, core, shared_.effects)) {
+        if (awaits_permit(*this, shared_, decoded.packet) ||
+            (shared_.has_turns && !session_.has_its_turn(decoded.packet, core, shared_.effects))) {
             shared_.host.perform(*this);
             shared_.host.pause(*this);
             return taken;

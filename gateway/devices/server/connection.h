@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -56,6 +57,8 @@ public:
         Translators translators{loop,
                                 [this](std::uint64_t nonce) { host.on_translator_due(nonce); }};
         Stopwatch stopwatch{loop, status};
+        // False: the SUBSCRIBE must wait for a queue's home. Null: none waits.
+        std::function<bool(Connection&, const mqtt::Subscribe&)> knows_permits{};
         session::Effects effects{};               // of the step that is being made
         bool has_turns = false;  // There are several sets, or the only one has braked.
         bool reads = true;                        // false: the gateway shuts down

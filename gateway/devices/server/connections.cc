@@ -105,7 +105,8 @@ void Connections::perform(Connection& connection) {
     const bool queue_room = effects.queues.room;
     const session::End end = effects.end;
     if (end != session::End::kNone || !effects.report.denials.empty()) {
-        note_report(effects, connection, shared_.history);
+        note_report(effects, connection, shared_.history, shared_.options.auth.refusals.get(),
+                    shared_.loop.now_ms());
     }
     effects.clear();
     shared_.memory.note(connection);
@@ -197,7 +198,7 @@ void Connections::on_result(const CommandTag& tag, ResultCode code, std::string_
         return;
     }
     const bool waited = !connection->session().takes_packets();
-    shared_.stopwatch.answered(tag.token, detail);
+    shared_.stopwatch.answered(tag.token, code == ResultCode::kRejected ? "" : detail);
     connection->session().on_result(Stopwatch::plain(tag.token), code, detail, shared_.effects,
                                     shared_.loop.now_ms());
     perform(*connection);

@@ -27,13 +27,18 @@ public:
     // The references must outlive this object. `released` is called whenever a connection is gone.
     Connections(io::Loop& loop, const ShardOptions& options, ShardStatus& status,
                 QueueConsumers& queues, SeenFeed& seen, io::Task released);
-    // Call once, before the first connection.
-    void attach(Submitter& submitter) {
+    // Call once, before the first connection. A SUBSCRIBE waits while `knows_permits` is false,
+    // and is offered again by resume_if_ready().
+    void attach(Submitter& submitter,
+                decltype(Connection::Shared::knows_permits) knows_permits = nullptr) {
+        shared_.knows_permits = std::move(knows_permits);
         submitter_ = &submitter;
         shared_.effects.run.core = &submitter;
         memory_->attach(submitter);
         shared_.has_turns = submitter.sets().size() > 1;
     }
+    // Resumes reading unless the connection waits for its session or for room.
+    void resume_if_ready(Connection& connection);
 
     void add(transport::Lobby::Guest guest);
     [[nodiscard]] const transport::Slots<Connection>& slots() const { return slots_; }
@@ -80,8 +85,6 @@ private:
     void on_translator_due(std::uint64_t nonce) override;
 
     void on_timer(std::uint64_t nonce);
-    // Resumes reading if the connection was waiting only for its session.
-    void resume_if_ready(Connection& connection);
     // While shutting down: ends the connection if nothing is to be done for it any more.
     void end_if_done(Connection& connection);
 

@@ -35,6 +35,29 @@ history::Client::Login login_of_client(Connection& connection) {
     return membership.proof.user ? Login::kUser : Login::kDevice;
 }
 
+// What a client of MQTT 5.0 is told of a denial.
+mqtt::ReasonCode code_of(history::Cause cause) {
+    using enum mqtt::ReasonCode;
+    switch (cause) {
+        case history::Cause::kNotStored:
+        case history::Cause::kSubscriptionsFull:
+        case history::Cause::kGroupsFull:
+            return kQuotaExceeded;
+        case history::Cause::kSubscribeTimeout:
+            return kUnspecifiedError;
+        case history::Cause::kRejected:
+            return kPayloadFormatInvalid;
+        case history::Cause::kTopicLimit:
+            return kTopicNameInvalid;
+        case history::Cause::kTakesTooLittle:
+            return kPacketTooLarge;
+        case history::Cause::kQueueAtQos0:
+            return kImplementationSpecificError;
+        default:
+            return kNotAuthorized;
+    }
+}
+
 }  // namespace
 
 history::Note completed(history::Note note, Connection& connection) {
@@ -63,18 +86,16 @@ history::Note completed(history::Note note, Connection& connection) {
     return note;
 }
 
-void note_report(const session::Effects& effects, Connection& connection, history::History& past) {
+void note_report(const session::Effects& effects, Connection& connection, history::History& past,
+                 identity::RefusalLog* log, MonoMs now) {
     const session::Effects::Report& report = effects.report;
     const bool ends = effects.end != session::End::kNone;
     history::Note end{.cause = report.cause,
                       .code = static_cast<std::uint8_t>(report.code),
                       .detail = report.detail};
     for (const session::Denied& denied : report.denials) {
-        const bool full = denied.cause == history::Cause::kNotStored;
-        const auto code =
-            full ? mqtt::ReasonCode::kQuotaExceeded : mqtt::ReasonCode::kNotAuthorized;
         history::Note note{.cause = denied.cause,
-                           .code = static_cast<std::uint8_t>(code),
+                           .code = static_cast<std::uint8_t>(code_of(denied.cause)),
                            .detail = denied.topic,
                            .objection = denied.objection,
                            .matched = denied.matched};
@@ -82,7 +103,15 @@ void note_report(const session::Effects& effects, Connection& connection, histor
             end = note;
         } else {
             note.kind = history::Kind::kDenied;
-            past.add(completed(note, connection), denied.count);
+            note = completed(note, connection);
+            past.add(note, denied.count);
+            // A client may ignore the code. An alarm tells of rejections and of a full hub.
+            if (log != nullptr && denied.objection.kind == auth::Objection::Kind::kNone &&
+                denied.cause != history::Cause::kRejected &&
+                denied.cause != history::Cause::kNotStored) {
+                log->limited(note.address, note.client_id, history::reason(note.cause, {}),
+                             history::remedy(note.cause, {}), now);
+            }
         }
     }
     if (ends) {

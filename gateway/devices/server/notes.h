@@ -2,6 +2,7 @@
 #pragma once
 
 #include "gateway/access/history/history.h"
+#include "gateway/access/identity/refusal_log.h"
 #include "gateway/devices/session/types.h"
 
 namespace causeway::net {
@@ -13,6 +14,7 @@ class Connection;
 [[nodiscard]] history::Note completed(history::Note note, Connection& connection);
 
 // Effect: notes the denials of one step of the session, and the end of the connection if it ends.
-void note_report(const session::Effects& effects, Connection& connection, history::History& past);
+void note_report(const session::Effects& effects, Connection& connection, history::History& past,
+                 identity::RefusalLog* log, MonoMs now);
 
 }  // namespace causeway::net

@@ -11,6 +11,7 @@
 #include "core/message/submitter.h"
 #include "gateway/devices/server/connections.h"
 #include "gateway/devices/server/queue_consumers.h"
+#include "gateway/devices/server/queue_permits.h"
 
 namespace causeway::net {
 
@@ -29,6 +30,10 @@ public:
     }
 
     [[nodiscard]] QueueConsumers& consumers() { return consumers_; }
+    [[nodiscard]] const QueuePermits& permits() const { return permits_; }
+    // False: the packet names a queue at QoS 0 whose home is being asked. Its connection is
+    // resumed at the answer.
+    bool knows_permits(Connection& connection, const mqtt::Subscribe& packet);
     // Effect: sends the clients' acknowledgements, and sets the timer. Call as each turn ends.
     void end_turn();
     // Effect: leases no more messages.
@@ -45,12 +50,14 @@ private:
     [[nodiscard]] bool stands_back(std::uint64_t nonce, std::string_view queue) override;
     [[nodiscard]] std::string_view client_id(std::uint64_t nonce) override;
     void deliver(std::uint64_t nonce, const session::LeasedMessage& leased) override;
+    void on_permit(std::uint64_t nonce);
 
     io::Loop& loop_;
     std::uint32_t output_bytes_max_;
     Submitter* submitter_ = nullptr;
     Connections* connections_ = nullptr;
     QueueConsumers consumers_;
+    QueuePermits permits_;
     io::Timer timer_;
     MonoMs timer_at_ = 0;
     bool stopped_ = false;

@@ -50,6 +50,7 @@ Shard::Shard(const ShardOptions& options, identity::SlowWorkers& workers,
         features.offers = features.commands && catalogue->level >= kLevelOfOffers;
         return features;
     };
+    options_.limits.allows_qos0 = std::bind_front(&QueuePermits::allows, &queues_.permits());
     options_.limits.memory.bodies = &connections_.memory().bodies();
     options_.limits.memory.may_reread = [this] {
         const auto catalogue = authenticator_.memberships().known_catalogue();
@@ -65,7 +66,7 @@ void Shard::attach(const MakeSubmitter& make_submitter) {
     guest_.submitter = submitter_.get();
     authenticator_.attach(*submitter_);
     options_.limits.quotas = memberships().rate_quotas();
-    connections_.attach(*submitter_);
+    connections_.attach(*submitter_, std::bind_front(&QueueFeed::knows_permits, &queues_));
     queues_.attach(*submitter_, connections_);
     seen_.attach(*submitter_, connections_.slots());
     hook_ = loop_.at_turn_end([this] { end_turn(); });

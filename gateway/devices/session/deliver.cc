@@ -279,6 +279,7 @@ bool Outbound::write_publish(Context& c, const Delivery& delivery, std::uint16_t
     if ((c.terms.packet_bytes_max != 0 && size > c.terms.packet_bytes_max) ||
         !mqtt::encode_publish_head(head, c.terms.version, out.bytes)) {
         ++c.counters->deliveries_dropped_too_large;
+        report_refusal(Cause::kTakesTooLittle, {}, out);
         c.tally.dropped_qos0 += delivery.qos == 0 ? 1 : 0;
         trace_loss(c, message.body.view(), "it is larger than the client's Maximum Packet Size",
                    out);

@@ -14,8 +14,9 @@ namespace causeway::session {
 
 struct Context;
 
-// A QoS 2 packet id of the client, from PUBLISH to PUBCOMP.
-enum class Stage : std::uint8_t { kUnanswered, kReceived, kReleasing };
+// A QoS 2 packet id of the client, until it has had both PUBREC and PUBREL. A PUBLISH behind the
+// PUBREL is a new message, so a client that does not wait may have one id several times.
+enum class Stage : std::uint8_t { kUnanswered, kReceived, kReleasedEarly };
 struct Receiving {
     std::uint16_t packet_id = 0;
     Stage stage = Stage::kUnanswered;
@@ -25,8 +26,10 @@ class Inbound {
 public:
     void on_publish(Context& c, const mqtt::Publish& packet, Effects& out);
     void on_pubrel(Context& c, const mqtt::Pubrel& packet, Effects& out);
-    // These four take the results of the core. `packet_ids` is as in SubmitterEvents::on_result().
-    void published(Context& c, std::uint64_t what, ResultCode code, Effects& out);
+    // These five take the results of the core. `packet_ids` is as in SubmitterEvents::on_result().
+    void published(Context& c, std::uint64_t what, ResultCode code, Effects& out,
+                   std::string_view why = {});
+    void rejected(Context& c, std::uint64_t what, std::string_view detail, Effects& out);
     void run_published(Context& c, std::string_view packet_ids, ResultCode code, Effects& out);
     void requested(Context& c, std::uint64_t what, ResultCode code, std::string_view answer,
                    Effects& out);
@@ -64,12 +67,10 @@ private:
     // For a publish at QoS 1 whose body is in `out`. False: its set takes no runs.
     bool join_run(Context& c, const mqtt::Publish& packet, std::string_view topic, Effects& out);
     bool begin_run(Context& c, GroupId set, std::string_view topic, Effects& out);
-    // Null: the client has no such QoS 2 packet in flight.
-    Receiving* find_receiving(Context& c, std::uint16_t packet_id);
-    void erase_receiving(Context& c, std::uint16_t packet_id);
+    void erase_receiving(Context& c, const Receiving& item);
 
     MonoMs held_until_ = 0;
-    std::uint32_t receiving_ = 0;  // QoS 1 and 2 publishes, until PUBACK or PUBCOMP
+    std::uint32_t receiving_ = 0;  // QoS 1 and 2 publishes, until PUBACK or PUBREL
     std::uint32_t unanswered_ = 0;
 };
 

@@ -64,8 +64,9 @@ void report_denied_will(const Context& c, Effects& out);
 // Effect: reports why the client may not subscribe, unless this step has reported enough denials.
 void report_denied_filter(const Context& c, std::string_view filter, std::uint8_t qos,
                           Effects& out);
-// Effect: reports one more publish that a limit or quota has refused.
-void report_not_stored(Effects& out);
+// Effect: reports one more thing that a limit or a rule has refused the client, unless this step
+// has reported enough others. `detail` is a topic or a reason.
+void report_refusal(Cause cause, std::string_view detail, Effects& out);
 // The result has views into the client's Admission and into `readable`, which this fills.
 [[nodiscard]] Opener opener(const Context& c, std::string& readable);
 // Effect: the core is told what the client may read now, if that has changed.

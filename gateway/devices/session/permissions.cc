@@ -79,12 +79,15 @@ void report_denied_filter(const Context& c, std::string_view filter, std::uint8_
     }
 }
 
-void report_not_stored(Effects& out) {
+void report_refusal(Cause cause, std::string_view detail, Effects& out) {
     std::vector<Denied>& denials = out.report.denials;
-    if (!denials.empty() && denials.back().cause == Cause::kNotStored) {
-        ++denials.back().count;
-    } else {
-        denials.push_back({Cause::kNotStored});
+    detail = detail.substr(0, kDeniedTopicBytesMax);
+    const auto same = std::ranges::find_if(
+        denials, [&](const Denied& one) { return one.cause == cause && one.topic == detail; });
+    if (same != denials.end()) {
+        ++same->count;
+    } else if (denials.size() < history::kDenialsOfClientMax) {
+        denials.push_back({cause, {}, std::string(detail)});
     }
 }
 

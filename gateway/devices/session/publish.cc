@@ -1,9 +1,11 @@
 // What the client publishes: PUBLISH at QoS 0, 1 and 2, and PUBREL (MQTT 5.0 §4.3).
 #include <algorithm>
+#include <span>
 
 #include "core/base/hash.h"
 #include "core/base/seeded_bug.h"
 #include "core/message/body.h"
+#include "core/message/run.h"
 #include "core/message/topic.h"
 #include "gateway/access/auth/registry.h"
 #include "gateway/devices/session/parts.h"
@@ -61,22 +63,39 @@ MonoMs charge(Context& c, auth::Traffic sent) {
     return wait_ms;
 }
 
-}  // namespace
-
-Receiving* Inbound::find_receiving(Context& c, std::uint16_t packet_id) {
+// The client's QoS 2 messages with this packet id, the oldest first.
+std::span<Receiving> with_packet_id(Context& c, std::uint16_t packet_id) {
     if (!c.rare) {
-        return nullptr;
+        return {};
     }
     auto& all = c.rare->receiving;
-    const auto at =
-        std::lower_bound(all.begin(), all.end(), packet_id,
-                         [](const Receiving& a, std::uint16_t b) { return a.packet_id < b; });
-    return at != all.end() && at->packet_id == packet_id ? &*at : nullptr;
+    return {std::ranges::lower_bound(all, packet_id, {}, &Receiving::packet_id),
+            std::ranges::upper_bound(all, packet_id, {}, &Receiving::packet_id)};
 }
 
-void Inbound::erase_receiving(Context& c, std::uint16_t packet_id) {
-    std::erase_if(c.rare->receiving,
-                  [&](const Receiving& other) { return other.packet_id == packet_id; });
+// The one of them that has had no PUBREL; null: there is none.
+Receiving* find_unreleased(Context& c, std::uint16_t packet_id) {
+    const std::span<Receiving> all = with_packet_id(c, packet_id);
+    return all.empty() || all.back().stage == Stage::kReleasedEarly ? nullptr : &all.back();
+}
+
+// A reason that the client does not want or cannot take is left out [MQTT-3.4.2-2] [MQTT-3.1.2-29].
+mqtt::AckProperties with_reason(const Context& c, std::string_view why) {
+    constexpr std::size_t kAckHeadMax = 11;
+    const bool fits =
+        c.terms.packet_bytes_max == 0 || kAckHeadMax + why.size() <= c.terms.packet_bytes_max;
+    mqtt::AckProperties properties;
+    if (!why.empty() && fits && !c.terms.no_problem_information) {
+        properties.reason_string = why;
+    }
+    return properties;
+}
+
+}  // namespace
+
+void Inbound::erase_receiving(Context& c, const Receiving& item) {
+    auto& all = c.rare->receiving;
+    all.erase(all.begin() + (&item - all.data()));
     --receiving_;
     c.drop_idle_extras();
 }
@@ -120,7 +139,7 @@ void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) 
     }
     const bool v5 = c.terms.version == Version::k5;
     if (packet.qos == 2) {
-        if (const Receiving* known = find_receiving(c, packet.packet_id)) {
+        if (const Receiving* known = find_unreleased(c, packet.packet_id)) {
             ++c.counters->publishes_repeated;
             if (known->stage == Stage::kReceived) {  // [MQTT-4.3.3-10]
                 c.send(mqtt::Pubrec{packet.packet_id, ReasonCode::kSuccess, {}}, out);
@@ -145,6 +164,7 @@ void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) 
          topic_level_count(topic) > c.limits->topic_levels_max)) {
         ++c.counters->limits.topic;
         trace_refusal(c, mark, "the topic is too long or has too many levels", out);
+        report_refusal(Cause::kTopicLimit, topic, out);
         refuse_topic(c, packet, ReasonCode::kTopicNameInvalid, out);
         return;
     }
@@ -294,56 +314,72 @@ void Inbound::pass_on(Context& c, const mqtt::Publish& packet, std::string_view 
 }
 
 // PUBACK or PUBREC: apply has decided.
-void Inbound::published(Context& c, std::uint64_t what, ResultCode code, Effects& out) {
+void Inbound::published(Context& c, std::uint64_t what, ResultCode code, Effects& out,
+                        std::string_view why) {
     const auto packet_id = static_cast<std::uint16_t>(what);
     const bool qos2 = (what & kQos2Bit) != 0;
     --unanswered_;
     const bool ok = code == ResultCode::kOk || code == ResultCode::kNoSubscribers;
     ++(ok ? c.counters->publishes_ok : c.counters->publishes_refused);
-    trace_answer(c, packet_id, qos2, ok, out);
+    // 3.1.1 cannot be told of a rejection, and would send the message again for ever.
+    const bool taken = ok || (code == ResultCode::kRejected && c.terms.version != Version::k5);
+    trace_answer(c, packet_id, qos2, taken, out);
     ReasonCode reason = ReasonCode::kSuccess;
     if (code == ResultCode::kNoSubscribers) {
         reason = ReasonCode::kNoMatchingSubscribers;
+    } else if (code == ResultCode::kRejected) {
+        reason = ReasonCode::kPayloadFormatInvalid;
     } else if (!ok) {
         if (code == ResultCode::kQuotaExceeded) {
             ++c.tally.refused_publishes;
-            report_not_stored(out);
+            report_refusal(Cause::kNotStored, {}, out);
         }
         reason = code == ResultCode::kQuotaExceeded ? ReasonCode::kQuotaExceeded
                                                     : ReasonCode::kUnspecifiedError;
     }
-    if (!ok && c.terms.version != Version::k5) {
+    if (!taken && c.terms.version != Version::k5) {
         c.commands.refused = true;
     } else if (!qos2) {
         --receiving_;  // [MQTT-4.3.2-5]
         // [MQTT-3.3.4-1] [MQTT-4.3.2-4] [MQTT-2.2.1-5]
-        c.send(mqtt::Puback{packet_id, reason, {}}, out);
+        c.send(mqtt::Puback{packet_id, reason, with_reason(c, why)}, out);
     } else {
-        if (Receiving* item = find_receiving(c, packet_id); item != nullptr && ok) {
-            item->stage = Stage::kReceived;
-        } else if (item != nullptr) {
-            erase_receiving(c, packet_id);  // [MQTT-4.3.3-9]
+        const std::span<Receiving> all = with_packet_id(c, packet_id);
+        if (!all.empty() && taken && all.front().stage != Stage::kReleasedEarly) {
+            all.front().stage = Stage::kReceived;
+        } else if (!all.empty()) {
+            erase_receiving(c, all.front());  // [MQTT-4.3.3-9]
         }
-        c.send(mqtt::Pubrec{packet_id, reason, {}}, out);  // [MQTT-4.3.3-8]
+        c.send(mqtt::Pubrec{packet_id, reason, with_reason(c, why)}, out);  // [MQTT-4.3.3-8]
     }
     // 3.1.1 cannot say no, and silence would stall the client: it sends again after connecting.
     // Under a spread prefix earlier answers may still be due, and without them it would never get on.
     if (c.commands.refused &&
         (unanswered_ == 0 || out.run.core == nullptr || out.run.core->spread().empty())) {
-        c.fail(ok ? ReasonCode::kQuotaExceeded : reason, "a publish was refused: quota exceeded", out,
-               Cause::kNotStored);
+        c.fail(taken ? ReasonCode::kQuotaExceeded : reason, "a publish was refused: quota exceeded",
+               out, Cause::kNotStored);
     }
 }
 
+void Inbound::rejected(Context& c, std::uint64_t what, std::string_view detail, Effects& out) {
+    if (what == 0) {  // It was part of a run.
+        what = ByteReader(detail).u16();
+        detail.remove_prefix(2);
+    }
+    report_refusal(Cause::kRejected, reason_in(detail), out);
+    published(c, what, ResultCode::kRejected, out, reason_in(detail));
+}
+
+// The core performs this before a PUBLISH that follows it, so the id is free [MQTT-4.3.3-12].
 void Inbound::on_pubrel(Context& c, const mqtt::Pubrel& packet, Effects& out) {
-    Receiving* item = find_receiving(c, packet.packet_id);
-    if (item != nullptr && item->stage == Stage::kReceived) {
-        item->stage = Stage::kReleasing;
+    if (Receiving* item = find_unreleased(c, packet.packet_id)) {
+        if (item->stage == Stage::kReceived) {
+            erase_receiving(c, *item);
+        } else {
+            item->stage = Stage::kReleasedEarly;
+        }
     }
     if (CAUSEWAY_BUG(kPubcompBeforeRelease)) {
-        if (item != nullptr) {
-            erase_receiving(c, packet.packet_id);
-        }
         c.send(mqtt::Pubcomp{packet.packet_id, ReasonCode::kSuccess, {}}, out);
     }
     causeway::Release release;
@@ -361,11 +397,6 @@ void Inbound::released(Context& c, std::uint16_t packet_id, ResultCode code, Eff
         // repetition of this one.
         c.fail(ReasonCode::kQuotaExceeded, "a PUBREL could not be noted", out, Cause::kNotStored);
         return;
-    }
-    const Receiving* item = find_receiving(c, packet_id);
-    // An unanswered one is a message that came behind this PUBREL.
-    if (item != nullptr && item->stage != Stage::kUnanswered) {
-        erase_receiving(c, packet_id);  // [MQTT-4.3.3-12]
     }
     const ReasonCode reason = code == ResultCode::kNotFound ? ReasonCode::kPacketIdentifierNotFound
                                                             : ReasonCode::kSuccess;

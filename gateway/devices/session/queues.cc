@@ -13,6 +13,7 @@
 #include "core/queue/attributes.h"
 #include "core/queue/name.h"
 #include "core/trace/context.h"
+#include "gateway/access/history/history.h"
 #include "gateway/devices/session/parts.h"
 
 namespace causeway::session {
@@ -169,6 +170,13 @@ std::optional<ReasonCode> subscribe_queue(Context& c, const mqtt::Subscription& 
     if (c.terms.queue_use == QueueUse::kRefused) {
         return ReasonCode::kImplementationSpecificError;
     }
+    if (qos == 0 && !(c.limits->allows_qos0 && c.limits->allows_qos0(name))) {
+        if (out.report.denials.size() < history::kDenialsOfClientMax) {
+            out.report.denials.push_back(
+                {.cause = Cause::kQueueAtQos0, .topic = std::string(name)});
+        }
+        return ReasonCode::kImplementationSpecificError;
+    }
     if (c.terms.queue_use == QueueUse::kOfSession) {
         provide_consumer(c);  // now: the answer may come behind deliveries that it knows nothing of
         command.filters.push_back(SubscriptionRequest{subscription.filter, identifier, qos});
@@ -176,6 +184,7 @@ std::optional<ReasonCode> subscribe_queue(Context& c, const mqtt::Subscription& 
         return std::nullopt;
     }
     if (find_queue(c, name) == nullptr && queues(c).size() >= kSessionQueuesMax) {
+        report_refusal(Cause::kGroupsFull, {}, out);
         return ReasonCode::kQuotaExceeded;
     }
     if (c.terms.queue_use == QueueUse::kUndecided) {

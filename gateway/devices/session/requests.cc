@@ -140,6 +140,9 @@ void Outbound::offered(Context& c, std::string_view detail, MonoMs now, Effects&
 void Inbound::requested(Context& c, std::uint64_t what, ResultCode code, std::string_view answer,
                         Effects& out) {
     if (what == kRequestAtQos0) {
+        if (code == ResultCode::kQuotaExceeded) {
+            report_refusal(Cause::kNotStored, {}, out);
+        }
         return;
     }
     // A new leader may know only the result's code, which is the same for a rejected request.

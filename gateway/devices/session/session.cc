@@ -20,6 +20,9 @@ Cause cause_of(const mqtt::DecodeError& error, bool first_packet) {
     if (error.reason_code == ReasonCode::kPacketTooLarge) {
         return Cause::kPacketTooLarge;
     }
+    if (error.reason_code == ReasonCode::kQuotaExceeded) {
+        return Cause::kTooManyItems;
+    }
     if (first_packet && error.reason_code == ReasonCode::kUnsupportedProtocolVersion) {
         return Cause::kVersion;
     }
@@ -147,7 +150,8 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
         }
         return;
     }
-    const std::size_t answers = commands_answered(ticket_of(token), detail);
+    const std::size_t answers =
+        code == ResultCode::kRejected ? 1 : commands_answered(ticket_of(token), detail);
     context_.commands.due -=
         static_cast<std::uint32_t>(std::min<std::size_t>(context_.commands.due, answers));
     context_.turn.wait_for_result(false);
@@ -186,7 +190,9 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
     }
     switch (ticket_of(token)) {
         case Ticket::kPublish:
-            if (detail.empty()) {
+            if (code == ResultCode::kRejected) {
+                context_.inbound.rejected(context_, what_of(token), detail, out);
+            } else if (detail.empty()) {
                 context_.inbound.published(context_, what_of(token), code, out);
             } else {
                 context_.inbound.run_published(context_, detail, code, out);

@@ -18,6 +18,8 @@ namespace {
 constexpr std::string_view kOwnConnection =
     "consume queues with a connection of their own: Clean Start, no session expiry, no $share "
     "at QoS 1 or 2";
+constexpr std::string_view kQueueNeedsQos1 =
+    "consume the queue at QoS 1, or give it the setting allow_qos0";
 constexpr std::size_t kSubackHeadMax = 14;  // without reason text and codes
 
 }  // namespace
@@ -32,6 +34,7 @@ void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out) {
         if (subscription.filter.size() > c.limits->topic_bytes_max ||
             topic_level_count(subscription.filter) > c.limits->topic_levels_max) {
             ++c.counters->limits.topic;
+            report_refusal(Cause::kTopicLimit, subscription.filter, out);
             pending.codes.push_back(ReasonCode::kTopicFilterInvalid);
             continue;
         }
@@ -63,6 +66,7 @@ void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out) {
         }
         if (c.access() != nullptr && is_shared_filter(subscription.filter) &&
             !note_shared(c, subscription)) {
+            report_refusal(Cause::kGroupsFull, {}, out);
             pending.codes.push_back(ReasonCode::kQuotaExceeded);
             continue;
         }
@@ -119,6 +123,11 @@ void subscribed(Context& c, std::uint16_t packet_id, ResultCode code, std::strin
             const bool decided = code == ResultCode::kOk && next < detail.size();
             // [MQTT-3.8.4-7] [MQTT-3.9.3-1]
             reason = decided ? static_cast<ReasonCode>(detail[next++]) : refused;
+            if (reason == ReasonCode::kQuotaExceeded) {
+                report_refusal(Cause::kSubscriptionsFull, {}, out);
+            } else if (reason == ReasonCode::kUnspecifiedError) {
+                report_refusal(Cause::kSubscribeTimeout, {}, out);
+            }
         }
         packet.reason_codes.push_back(*reason);  // [MQTT-3.8.4-6]
     }
@@ -132,10 +141,13 @@ void send_suback(Context& c, mqtt::Suback& packet, Effects& out) {
         std::count(codes.begin(), codes.end(), ReasonCode::kQuotaExceeded));
     const bool refused = std::find(codes.begin(), codes.end(),
                                    ReasonCode::kImplementationSpecificError) != codes.end();
-    const std::size_t size = kSubackHeadMax + kOwnConnection.size() + codes.size();
+    const bool shares =
+        c.terms.queue_use == QueueUse::kRefused || c.terms.queue_use == QueueUse::kWithoutInbox;
+    const std::string_view why = shares ? kOwnConnection : kQueueNeedsQos1;
+    const std::size_t size = kSubackHeadMax + why.size() + codes.size();
     const bool fits = c.terms.packet_bytes_max == 0 || size <= c.terms.packet_bytes_max;
     if (refused && fits && !c.terms.no_problem_information) {  // [MQTT-3.9.2-1] [MQTT-3.1.2-29]
-        packet.properties.reason_string = kOwnConnection;
+        packet.properties.reason_string = why;
     }
     c.send(packet, out);
 }

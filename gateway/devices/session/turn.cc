@@ -108,7 +108,9 @@ void Turn::on_split(Context& c, GroupId parent, GroupId child, const Submitter& 
     UnderWay::Kinds kinds{c.inbound.unanswered() != 0, false, page_ended_};
     if (c.rare) {
         const auto at_qos2 = static_cast<std::uint32_t>(
-            std::ranges::count(c.rare->receiving, Stage::kUnanswered, &Receiving::stage));
+            c.rare->receiving.size() -
+            static_cast<std::size_t>(
+                std::ranges::count(c.rare->receiving, Stage::kReceived, &Receiving::stage)));
         kinds.direct = c.inbound.unanswered() > at_qos2;
         kinds.forwarded = at_qos2 != 0;
         kinds.filters = page_ended_ || !c.rare->subscribes.empty() || !c.rare->unsubscribes.empty();

@@ -60,6 +60,8 @@ struct Limits {
     bool close_denied = true;
     const AuthMethods* authentication = nullptr;  // null: no method is known
     shadow::FeaturesOf features_of{};             // null: no product has any
+    // Whether a client may consume the queue at QoS 0; null: none may.
+    std::function<bool(std::string_view queue)> allows_qos0{};
     struct {
         KeptBodies* bodies = nullptr;        // null: a body stays where it came in
         std::function<bool()> may_reread{};  // The core answers Reread; null: it does not.
@@ -145,8 +147,8 @@ struct LeasedMessage {
 // A publish, subscription or will that was turned down, for the client's history.
 struct Denied {
     Cause cause = Cause::kUnknown;
-    auth::Objection objection{};  // none for Cause::kNotStored
-    std::string topic{};          // or filter; only the start of a long one
+    auth::Objection objection{};  // only if permissions have denied it
+    std::string topic{};          // or filter, or a rule's reason; only the start of a long one
     std::string matched{};        // the filter of the objection's permission
     std::uint32_t count = 1;
 };

@@ -94,6 +94,10 @@ std::optional<Refusal> refusal_of(const Fate& fate, bool only_reads) {
             return std::nullopt;
         case ReasonCode::kNotAuthorized:
             return Refusal{403, "no permission allows this publish at QoS 1"};
+        case ReasonCode::kPayloadFormatInvalid:
+            return Refusal{422, std::string("a rule has rejected the message")
+                                    .append(fate.reason.empty() ? "" : ": ")
+                                    .append(fate.reason)};
         case ReasonCode::kTopicNameInvalid:
             return Refusal{400, "the topic is too long or has too many levels"};
         case ReasonCode::kImplementationSpecificError:

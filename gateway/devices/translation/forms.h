@@ -52,6 +52,7 @@ bool read_option(std::string_view option, Message& message);
 struct Fate {
     mqtt::ReasonCode code{};
     std::optional<shadow::Answer> answer{};  // to a request for a shadow or about a command
+    std::string reason{};                    // that a rule has given for rejecting it
 };
 // The answer that belongs to the next PUBACK; nullopt: `publish` is an ordinary delivery.
 [[nodiscard]] std::optional<shadow::Answer> answer_in(const mqtt::Publish& publish);

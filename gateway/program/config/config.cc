@@ -176,10 +176,9 @@ void read_top_level_keys(Section& section, Config& out) {
                  "file once, so you can mount a Kubernetes ConfigMap here. While a link to a "
                  "folder is broken, the rules from that folder stay active. Changes are loaded "
                  "when the folder has been unchanged for half a second, and one error rejects "
-                 "all rule files. The folder is no longer read once rules have been [applied "
-                 "through the API](rule-api.md#put-a-version-of-rules). The option `--rules` "
-                 "overrides this key and "
-                 "its variable.");
+                 "all rule files. If all files are gone, the last good rules stay. The folder does "
+                 "not count while [a version](rule-api.md#put-a-version-of-rules) is active. The "
+                 "option `--rules` overrides this key and its variable.");
     section.text("rules_secrets_dir", out.rules.secrets_dir,
                  "The only folder from which sinks [may read "
                  "files](../formats/rule-file.md#what-sinks-may-name) if the rules were applied "
@@ -250,6 +249,8 @@ std::string read_config(const Json& json, Config& out) {
 // Where the program's default is not that of the module.
 Config::Config() {
     node.data_dir = "data";
+    // Home Assistant subscribes to each entity by itself, and ignores a refusal.
+    node.limits.subscriptions_per_session_max = 20'000;
     // An inbox is bound by its bytes: an app may be away for minutes, and comes back to every
     // message.
     node.limits.inbox.messages_max = 1'000'000'000;

@@ -148,7 +148,8 @@ void read_session_limits(Section& section, Config& out) {
                    "refused with 0x97. Existing sessions are still resumed.");
     section.number("subscriptions_per_session_max", state.subscriptions_per_session_max, 1,
                    1'000'000,
-                   "The subscriptions of one session. A further filter is refused with 0x97.");
+                   "The subscriptions of one session. A further filter is refused with 0x97, "
+                   "which `causeway client why` and the log report.");
     section.number("unfolded_filters_max", state.peer.unfolded_filters_max, 0, 1'000'000'000,
                    "The filters in a set that differ only in their subscriber's client id, and "
                    "that another set holds one by one. Further ones are "

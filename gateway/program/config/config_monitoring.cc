@@ -60,7 +60,7 @@ std::string read_alarms(const Json& json, alarms::Options& out) {
                    "Raises `disk` when less than this is free beyond "
                    "`store.disk_reserve_bytes`. A full disk raises it even with 0.");
     section.seconds(
-        "backlog_room_s", out.backlog_room_ms, 0, 365 * 86'400,
+        "backlog_room_s", out.backlog_room_ms, 0, 31'536'000,
         "Raises `backlog_room` when a quarter of the [room for "
         "backlogs](#shares-of-the-disk) is used, and the rest will last less than this.");
     section.number("fsync_ms", out.fsync_ms, 0, 600'000,

@@ -16,6 +16,7 @@
 
 #include "core/base/digits.h"
 #include "core/base/hash.h"
+#include "gateway/program/config/rules_directory.h"
 #include "gateway/program/serve/data_folder.h"
 
 namespace causeway::root {
@@ -56,6 +57,26 @@ tl::unexpected<Error> unwritten(const std::string& path) {
 }
 
 std::string place_of_copy(const std::string& name) { return "last-good " + name; }
+
+// `key` names the member that is to be a file's path. Older copies have only "path".
+std::optional<std::vector<rules::SourceFile>> rules_in_copy(const std::optional<std::string>& text,
+                                                            const char* key) {
+    const Json files = text ? Json::parse(*text, nullptr, false) : Json();
+    if (!files.is_array()) {
+        return std::nullopt;
+    }
+    std::vector<rules::SourceFile> sources;
+    for (const Json& file : files) {
+        const char* path = file.contains(key) ? key : "path";
+        const bool known = file.is_object() && file.contains(path) && file[path].is_string() &&
+                           file.contains("text") && file["text"].is_string();
+        if (!known) {
+            return std::nullopt;
+        }
+        sources.push_back({file[path].get<std::string>(), file["text"].get<std::string>()});
+    }
+    return sources;
+}
 
 // Null: the system refuses.
 std::shared_ptr<std::FILE> file_in_memory(const std::string& bytes) {
@@ -138,6 +159,15 @@ Result<> KeptFiles::keep_as(const std::string& file, const std::string& bytes) {
     return enabled_ ? write(name_of(kFiles, {file}) + ".0", bytes) : Result<>();
 }
 
+std::string KeptFiles::kept_as(const std::string& file) {
+    if (!enabled_) {
+        return {};
+    }
+    const std::string name = name_of(kFiles, {file}) + ".0";
+    used_.insert(name);
+    return read_copy(name).value_or("");
+}
+
 std::optional<std::vector<std::string>> KeptFiles::copies_of(
     const std::vector<std::string>& files) {
     if (!enabled_) {
@@ -175,7 +205,8 @@ Result<> KeptFiles::keep_rules(const std::string& dir,
     }
     Json files = Json::array();
     for (const rules::SourceFile& source : sources) {
-        files.push_back({{"path", source.path}, {"text", source.text}});
+        files.push_back(
+            {{"path", source.path}, {"name", name_below(dir, source.path)}, {"text", source.text}});
     }
     return write(name_of(kRules, {dir}),
                  files.dump(-1, ' ', false, Json::error_handler_t::replace));
@@ -187,21 +218,17 @@ std::optional<std::vector<rules::SourceFile>> KeptFiles::rules_of(const std::str
     }
     const std::string name = name_of(kRules, {dir});
     used_.insert(name);
-    const auto text = read_copy(name);
-    const Json files = text ? Json::parse(*text, nullptr, false) : Json();
-    if (!files.is_array()) {
-        return std::nullopt;
-    }
-    std::vector<rules::SourceFile> sources;
-    for (const Json& file : files) {
-        const bool known = file.is_object() && file.contains("path") && file["path"].is_string() &&
-                           file.contains("text") && file["text"].is_string();
-        if (!known) {
-            return std::nullopt;
+    return rules_in_copy(read_copy(name), "path");
+}
+
+std::optional<std::vector<rules::SourceFile>> KeptFiles::rules_of_any_folder() const {
+    for (const fs::path& file : files_in(folder_)) {
+        const std::string name = file.filename();
+        if (enabled_ && name.starts_with(kRules) && !file.has_extension()) {
+            return rules_in_copy(read_copy(name), "name");
         }
-        sources.push_back({file["path"].get<std::string>(), file["text"].get<std::string>()});
     }
-    return sources;
+    return std::nullopt;
 }
 
 void KeptFiles::forget_others() {

@@ -45,6 +45,8 @@ public:
     Result<> keep(const std::vector<std::string>& files);
     // Effect: the copy of `file` has these bytes, instead of those of the file.
     Result<> keep_as(const std::string& file, const std::string& bytes);
+    // What keep_as() was given; empty: there is no such copy.
+    [[nodiscard]] std::string kept_as(const std::string& file);
     // The copies in the order of `files`; nullopt: there are none of just these. A sealed copy
     // is opened into a file in memory, which lives until that copy is asked for with other content.
     [[nodiscard]] std::optional<std::vector<std::string>> copies_of(
@@ -58,6 +60,8 @@ public:
     // Keeps copies of the rule files of `dir`, with the content that `sources` has.
     Result<> keep_rules(const std::string& dir, const std::vector<rules::SourceFile>& sources);
     [[nodiscard]] std::optional<std::vector<rules::SourceFile>> rules_of(const std::string& dir);
+    // The copies of whichever folder the hub last ran with, by their names below that folder.
+    [[nodiscard]] std::optional<std::vector<rules::SourceFile>> rules_of_any_folder() const;
 
     // Effect: removes copies that this object was not asked for: the configuration does not name
     // their files any more.

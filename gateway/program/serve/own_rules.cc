@@ -1,17 +1,45 @@
 #include "gateway/program/serve/own_rules.h"
 
+#include <algorithm>
+#include <filesystem>
 #include <utility>
 
+#include <absl/strings/str_join.h>
 #include <spdlog/spdlog.h>
 
+#include "cluster/backup/backup_cut.h"
+#include "core/base/digits.h"
+#include "core/base/hash.h"
 #include "gateway/program/config/rules_directory.h"
+#include "gateway/program/serve/data_folder.h"
+#include "rules/engine/set_changes.h"
 
 namespace causeway::root {
+namespace {
 
 constexpr int kReadsMax = 3;
+constexpr const char* kBaselineCopy = "digest of rules_dir";
+
+bool defines_anything(OwnRules::Files files) {
+    return !rules::changes_between({}, files).added.empty();
+}
+
+// The names and the order of the files do not count.
+std::string digest_of_texts(OwnRules::Files files) {
+    std::uint64_t sum = 0;
+    for (const rules::SourceFile& file : files) {
+        sum += hash64(file.text);
+    }
+    return hex_of(sum);
+}
+
+}  // namespace
 
 // Read again if they have changed meanwhile. What changes after the last time shows up later.
 Result<std::vector<rules::SourceFile>> OwnRules::read_files() {
+    if (dir_.empty()) {
+        return {};
+    }
     for (int reads = 1;; ++reads) {
         fingerprint_ = fingerprint(dir_);
         auto sources = read_rules(dir_);
@@ -23,6 +51,8 @@ Result<std::vector<rules::SourceFile>> OwnRules::read_files() {
 
 Result<OwnRules::Set> OwnRules::read() {
     const auto sources = read_files();
+    read_ = digest_of_texts(sources ? Files(*sources) : Files());
+    emptied_ = sources && sources->empty() && defines_anything(sources_);
     if (!sources) {
         fingerprint_ = 0;  // tried again: it may be this process that cannot, not the files
         fault_ = sources.error().message;
@@ -30,6 +60,13 @@ Result<OwnRules::Set> OwnRules::read() {
     }
     if (std::string away = what_is_away(); !away.empty()) {
         fault_ = std::move(away);
+        return fail(fault_);
+    }
+    if (emptied_) {  // as on a volume that is not mounted
+        fault_ = (dir_.empty() ? "the configuration names no rules_dir"
+                               : "there is no *.json below " + dir_) +
+                 ", but the hub had rules: put them back into rules_dir, or end them with a file "
+                 "there that holds []";
         return fail(fault_);
     }
     auto set = rules::RuleSet::compile(*sources);
@@ -41,21 +78,29 @@ Result<OwnRules::Set> OwnRules::read() {
         return fail(fault_);
     }
     fault_.clear();
-    if (changed_) {
-        changed_(sources_, *sources);
+    if (active_.empty()) {
+        note_change(*sources);
     }
     sources_ = *sources;
-    version_ = (*set)->version();
-    if (sources->empty()) {  // as meant, or the disk is away
+    set_ = std::move(*set);
+    note_paths(*sources);
+    warn_unless_kept(kept_.keep_rules(dir_, *sources));
+    return set_;
+}
+
+void OwnRules::note_change(Files sources) {
+    if (changed_) {
+        changed_(sources_, sources);
+    }
+    if (const auto removed = rules::changes_between(sources_, sources).removed; !removed.empty()) {
+        spdlog::warn("rules: removed from {}: {}", dir_, absl::StrJoin(removed, ", "));
+    }
+    if (sources.empty()) {
         spdlog::warn("rules: there is no *.json below {}: no rule is evaluated", dir_);
     }
     for (const std::string& path : misnamed_rules(dir_)) {
         spdlog::warn("rules: {} is not read: the name of a rule file ends in .json", path);
     }
-    emptied_ = sources->empty() && (emptied_ || !paths_.empty());
-    note_paths(*sources);
-    warn_unless_kept(kept_.keep_rules(dir_, *sources));
-    return std::move(*set);
 }
 
 void OwnRules::note_paths(const std::vector<rules::SourceFile>& sources) {
@@ -87,11 +132,23 @@ std::vector<rules::SourceFile> OwnRules::named_sources() const {
     return named;
 }
 
+void OwnRules::add_to(node::BackupFiles& files, const keyring::Keyring& keys) const {
+    for (const rules::SourceFile& file : named_sources()) {
+        const std::string place = keyring::place_of_backed_up_rules(file.path);
+        files.rules.push_back({file.path, keys.seal(place, file.text)});
+    }
+}
+
 Standing OwnRules::standing() const {
-    if (fault_.empty() && emptied_) {
-        return {"rules", "there is no *.json below " + dir_ + " any more",
-                "the folder of the rules holds none any more, and no rule is evaluated; if that is "
-                "meant, put a file there that holds []"};
+    if (!active_.empty()) {
+        return {"rules", ignored_change_ ? dir_ + " has changed, and is not in force" : "",
+                "rules_dir has changed, but a version of the cluster is active instead; apply the "
+                "folder, run `causeway rules use-folder`, or move its files away"};
+    }
+    if (emptied_) {
+        return {"rules", fault_,
+                "the folder of the rules holds none any more, so the last good ones run; put the "
+                "files back, or end the rules with a file there that holds []"};
     }
     return {"rules", fault_};
 }
@@ -99,11 +156,6 @@ Standing OwnRules::standing() const {
 bool OwnRules::are_still() {
     const std::uint64_t before = std::exchange(seen_, fingerprint(dir_));
     return seen_ == before;
-}
-
-Result<OwnRules::Set> OwnRules::read_copies() {
-    const auto sources = kept_.rules_of(dir_);
-    return sources ? compile(*sources) : fail("there are no copies");
 }
 
 // They are kept, too: the next start is to find the same.
@@ -126,22 +178,34 @@ Result<OwnRules::Set> OwnRules::compile(const std::vector<rules::SourceFile>& so
         return fail(rules::to_string(set.error().front()));
     }
     sources_ = sources;
-    version_ = (*set)->version();
-    return std::move(*set);
+    set_ = std::move(*set);
+    return set_;
 }
 
-Result<OwnRules::Set> OwnRules::open(bool ran_before) {
-    if (dir_.empty()) {
-        return nullptr;
+Result<OwnRules::Set> OwnRules::open(bool ran_before, std::vector<rules::SourceFile> restored) {
+    baseline_ = kept_.kept_as(kBaselineCopy);
+    auto former = kept_.rules_of(dir_);
+    if (!former && !holds_rules(dir_)) {
+        auto named = kept_.rules_of_any_folder().value_or(std::move(restored));
+        for (rules::SourceFile& file : named) {
+            file.path = std::filesystem::path(dir_) / file.path;
+        }
+        if (defines_anything(named)) {
+            former = std::move(named);
+        }
     }
-    if (const auto before = kept_.rules_of(dir_)) {
-        note_paths(*before);
+    if (former) {
+        sources_ = *former;
+        note_paths(sources_);
+    }
+    if (dir_.empty() && !defines_anything(sources_)) {
+        return nullptr;
     }
     auto set = read();
     if (set) {
         return set;
     }
-    auto before = read_copies();
+    auto before = former ? compile(*former) : fail("there are no copies");
     if (!before && ran_before) {
         if (auto rest = read_without_links()) {
             spdlog::error(
@@ -154,7 +218,11 @@ Result<OwnRules::Set> OwnRules::open(bool ran_before) {
     if (!before) {
         return fail(set.error().message + "; causeway rules check " + dir_ + " lists all");
     }
-    spdlog::error("rules: {}; the set is refused, the last good one is used", set.error().message);
+    warn_unless_kept(kept_.keep_rules(dir_, sources_));  // They may be of another folder.
+    if (!emptied_ || baseline_.empty()) {  // Else a version was active, and no files are needed.
+        spdlog::error("rules: {}; the set is refused, the last good one is used",
+                      set.error().message);
+    }
     return before;
 }
 
@@ -162,7 +230,12 @@ OwnRules::Set OwnRules::read_again(bool always) {
     if (dir_.empty() || (!always && fingerprint(dir_) == fingerprint_)) {
         return nullptr;
     }
-    const std::uint64_t active = version_;
+    if (!active_.empty()) {
+        static_cast<void>(read());
+        compare_with_baseline();
+        return nullptr;
+    }
+    const std::uint64_t active = set_ ? set_->version() : 0;
     const std::string before = fault_;
     auto set = read();
     if (!set) {
@@ -172,7 +245,91 @@ OwnRules::Set OwnRules::read_again(bool always) {
         }
         return nullptr;
     }
-    return version_ == active ? nullptr : std::move(*set);
+    if (set_->version() == active) {
+        return nullptr;
+    }
+    set_baseline({});  // This node may have been down when the others returned to their folders.
+    return set_;
+}
+
+void OwnRules::set_aside(Files active) {
+    if (active_.empty() && !dir_.empty()) {
+        spdlog::warn(
+            "rules: the cluster has rules of its own: {} does not count until `causeway rules "
+            "use-folder`",
+            dir_);
+    }
+    active_ = digest_of_texts(active);
+    if (set_) {
+        compare_with_baseline();
+    }
+}
+
+OwnRules::Set OwnRules::take_up() {
+    read_again(false);
+    active_.clear();
+    ignored_change_ = false;
+    set_baseline({});
+    if (!fault_.empty()) {
+        spdlog::error("rules: {}; the set is refused, the last good one is used", fault_);
+    }
+    return set_ ? set_ : *compile({});
+}
+
+api::FolderRules OwnRules::newest() {
+    if (!active_.empty()) {
+        read_again(false);
+    }
+    return {set_, !active_.empty() && !fault_.empty()};
+}
+
+void OwnRules::compare_with_baseline() {
+    if (baseline_.empty() || read_ == active_) {
+        set_baseline(read_);
+    }
+    const bool changed = read_ != baseline_ && read_ != digest_of_texts({});
+    if (!std::exchange(ignored_change_, changed) && changed) {
+        spdlog::warn(
+            "rules: {} has changed, but a version of the cluster is active instead; run `causeway "
+            "rules apply {}` or `causeway rules use-folder`",
+            dir_, dir_);
+    }
+}
+
+void OwnRules::set_baseline(const std::string& digest) {
+    if (std::exchange(baseline_, digest) != digest) {
+        warn_unless_kept(kept_.keep_as(kBaselineCopy, digest));
+    }
+}
+
+void log_activation(const rules::RuleSet& set) {
+    for (const rules::Diagnostic& warning : set.warnings()) {
+        spdlog::warn("rules: {}", rules::to_string(warning));
+    }
+    spdlog::info("rules: version {:016x} with {} rules, {} sinks is active", set.version(),
+                 set.rules().size(), set.sinks().size());
+}
+
+std::vector<rules::SourceFile> restored_rules(const std::string& data_dir,
+                                              const std::string& node_name,
+                                              const keyring::Keyring& keys) {
+    const std::filesystem::path restored = std::filesystem::path(data_dir) / "restored";
+    auto nodes = files_in(restored / "nodes");
+    std::ranges::sort(nodes);
+    nodes.insert(nodes.begin(), restored / node::folder_of_node(node_name));
+    for (const std::filesystem::path& folder : nodes) {
+        const std::string dir = folder / "rules";
+        auto files = read_rules(dir).value_or(std::vector<rules::SourceFile>());
+        bool opened = !files.empty();
+        for (rules::SourceFile& file : files) {
+            file.path = name_below(dir, file.path);
+            opened = opened && keys.open(keyring::place_of_backed_up_rules(file.path), file.text);
+        }
+        if (opened) {
+            return files;
+        }
+    }
+    return {};
 }
 
 }  // namespace causeway::root

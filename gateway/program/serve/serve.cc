@@ -11,12 +11,14 @@
 
 #include "cluster/backup/backup_cut.h"
 #include "cluster/backup/backup_origin.h"
+#include "cluster/control/folder_rules.h"
 #include "cluster/node/node.h"
 #include "core/crypto/crypto.h"
 #include "core/io/clock.h"
 #include "core/io/processors.h"
 #include "core/io/signals.h"
 #include "gateway/admin/api/audit_search.h"
+#include "gateway/admin/api/canary.h"
 #include "gateway/admin/api/node_part.h"
 #include "gateway/admin/api/questions.h"
 #include "gateway/admin/campus/campus_api.h"
@@ -29,7 +31,6 @@
 #include "gateway/admin/tracing/ring.h"
 #include "gateway/admin/tracing/tracing.h"
 #include "gateway/devices/server/gateway.h"
-#include "gateway/program/config/rules_directory.h"
 #include "gateway/program/serve/alarm_setup.h"
 #include "gateway/program/serve/api_server.h"
 #include "gateway/program/serve/auth_setup.h"
@@ -101,14 +102,15 @@ private:
     Result<> open_gateway();
     Result<> open_api();
     void open_sealing();
-    // `own_files`: they are those of rules_dir.
+    // `own_files`: they are those of rules_dir, or a version that was made of one.
     void activate(const std::shared_ptr<const rules::RuleSet>& set, bool own_files);
     [[nodiscard]] rules::SinkReach reach(bool own_files) const {
         return sink_reach(config_, own_files, descriptors_.limit(), node_->sets().size());
     }
     [[nodiscard]] api::EvaluatedRules evaluated() {
         return {[this] { return router_.active(); }, [this] { return router_.statistics(); },
-                reach(false), [this] { return own_rules_.named_sources(); }};
+                reach(false), [this] { return own_rules_.named_sources(); },
+                [this] { return own_rules_.newest(); }};
     }
     void take_rules(const control::RuleVersion& version);
     void try_canary(const std::shared_ptr<const rules::RuleSet>& set, std::uint32_t share);
@@ -197,8 +199,7 @@ private:
     io::SignalWatcher reload_signal_;
     Readiness readiness_;
     Watchdog watchdog_{admin_};
-    std::uint64_t cluster_rules_ = 0;  // the version the cluster has active; 0: the directory's
-    std::string cluster_rules_fault_;  // of a newer one
+    ClusterRules cluster_;
 };
 
 Result<> Hub::open() {
@@ -226,9 +227,10 @@ Result<> Hub::open() {
         config_.node.sets = origin->sets;
     }
     // A node alone leads as soon as it runs, and what waited there is for the rules.
+    const std::string& data = config_.node.data_dir;
     std::error_code unknown;
-    auto loaded =
-        own_rules_.open(std::filesystem::exists(config_.node.data_dir + "/identity", unknown));
+    auto loaded = own_rules_.open(std::filesystem::exists(data + "/identity", unknown),
+                                  restored_rules(data, config_.node.name, *keys_.ring()));
     if (!loaded) {
         return tl::unexpected(loaded.error());
     }
@@ -297,7 +299,7 @@ Result<> Hub::open() {
 void Hub::open_sealing() {
     const auto seal_own_copies = [this] {
         kept_.seal_anew();
-        offer_to_backups(cluster_rules_ == 0);
+        offer_to_backups(cluster_.version == 0);
     };
     sealing_.emplace(sealing::Keeper::Parts{
         admin_, *node_, routes_, *questions_, seal_own_copies, [this] { return keys_.leftovers(); },
@@ -417,21 +419,17 @@ Result<> Hub::open_gateway() {
 
 void Hub::activate(const std::shared_ptr<const rules::RuleSet>& set, bool own_files) {
     upkeep_.queues().use(*node_, set, nullptr, own_files);
-    offer_to_backups(own_files);
+    offer_to_backups(cluster_.version == 0);
     // Sinks first: a delivery the new rules owe finds its sink.
     sinks_.use(set, reach(own_files));
     router_.activate(set);
     upkeep_.on_rules();
-    for (const rules::Diagnostic& warning : set->warnings()) {
-        spdlog::warn("rules: {}", rules::to_string(warning));
-    }
-    spdlog::info("rules: version {:016x} with {} rules, {} sinks is active", set->version(),
-                 set->rules().size(), set->sinks().size());
+    log_activation(*set);
 }
 
 void Hub::try_canary(const std::shared_ptr<const rules::RuleSet>& set, std::uint32_t share) {
-    upkeep_.queues().use(*node_, router_.active(), set, cluster_rules_ == 0);
-    sinks_.use(router_.active(), reach(false), set.get());
+    upkeep_.queues().use(*node_, router_.active(), set, cluster_.own_files);
+    sinks_.use(router_.active(), reach(cluster_.own_files && !set), set.get());
     router_.try_canary(set, share);
     if (set) {
         spdlog::info("rules: version {:016x} is tried on {} % of the clients", set->version(),
@@ -442,38 +440,36 @@ void Hub::try_canary(const std::shared_ptr<const rules::RuleSet>& set, std::uint
 void Hub::offer_to_backups(bool own_rules) {
     node::BackupFiles files{{}, config_.node.data_dir + "/audit"};
     if (own_rules) {
-        for (const rules::SourceFile& file : own_rules_.named_sources()) {
-            const std::string place = keyring::place_of_backed_up_rules(file.path);
-            files.rules.push_back({file.path, keys_.ring()->seal(place, file.text)});
-        }
+        own_rules_.add_to(files, *keys_.ring());
     }
     node_->set_backup_files(files);
 }
 
 // What the cluster has decided goes before the directory of this node.
 void Hub::take_rules(const control::RuleVersion& version) {
-    std::vector<rules::SourceFile> sources;
-    for (const control::RuleFile& file : version.files) {
-        sources.push_back(rules::SourceFile{file.name, file.text});
-    }
-    auto set = rules::RuleSet::compile(sources);
-    cluster_rules_fault_ = set ? "" : rules::to_string(set.error().front());
-    if (!set) {
-        spdlog::error("rules: version {} of the cluster is refused here: {}", version.version,
-                      cluster_rules_fault_);
+    if (version.version == 0) {
+        cluster_ = {};
+        activate(own_rules_.take_up(), true);
+        rule_watch_.activated(0);
         return;
     }
-    if (cluster_rules_ == 0 && !config_.rules_dir.empty()) {
-        spdlog::warn("rules: the cluster has rules of its own: {} is not read any more",
-                     config_.rules_dir);
+    const auto sources = api::sources_of(version.files);
+    auto set = rules::RuleSet::compile(sources);
+    cluster_.fault = set ? "" : rules::to_string(set.error().front());
+    if (!set) {
+        spdlog::error("rules: version {} of the cluster is refused here: {}", version.version,
+                      cluster_.fault);
+        return;
     }
-    cluster_rules_ = version.version;
-    activate(*set, false);
+    cluster_.version = version.version;
+    cluster_.own_files = control::is_from_folder(version);
+    own_rules_.set_aside(sources);
+    activate(*set, cluster_.own_files);
     rule_watch_.activated(version.version);
 }
 
 void Hub::reload_rules(bool always) {
-    if (cluster_rules_ != 0 || !(always || own_rules_.are_still())) {
+    if (!always && !own_rules_.are_still()) {
         return;
     }
     if (auto set = own_rules_.read_again(always)) {
@@ -498,11 +494,11 @@ std::string Hub::more_metrics() {
 
 std::vector<Standing> Hub::standings() const {
     std::vector<Standing> all{config_watch_.standing(), sinks_.standing(), keys_.standing()};
-    if (cluster_rules_ != 0 || !cluster_rules_fault_.empty()) {
-        all.push_back({"rules", cluster_rules_fault_,
+    if (!cluster_.fault.empty()) {
+        all.push_back({"rules", cluster_.fault,
                        "this node refuses the cluster's version and has the one before it; the log "
                        "says why"});
-    } else if (!own_rules_.dir().empty()) {
+    } else if (router_.active()) {
         all.push_back(own_rules_.standing());
     }
     for (const std::vector<Standing>& some :

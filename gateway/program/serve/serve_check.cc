@@ -146,7 +146,7 @@ private:
         for (const std::string& path : misnamed_rules(config_.rules_dir)) {
             warn("rules", path + " is not read: the name of a rule file ends in .json");
         }
-        const auto set = rules::RuleSet::compile(*sources);
+        const auto set = rules::RuleSet::compile_new(*sources);
         if (!set) {
             for (const rules::Diagnostic& diagnostic : set.error()) {
                 refuse("rules", rules::to_string(diagnostic));

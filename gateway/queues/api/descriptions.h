@@ -121,8 +121,8 @@ Request:
 
 # POST /v1/queues/{queue}/reject
 Makes dead letters of received messages at once, and needs the right `receive`. Without a
-`dead_letter` queue they are dropped. It answers like an acknowledgement, with the count as
-`rejected`.
+`dead_letter` queue they are parked in `parked.queue.NAME`. It answers like an acknowledgement, with
+the count as `rejected`.
 
 Request:
 - `receipts`: 1 to 1,000 receipts.
@@ -277,6 +277,8 @@ Request:
   browsing.
 - `rate_per_s`: The most messages a second, up to 1,000,000. The default is 0, for no limit. The
   sets that have messages share the rate, with at least one message a second each.
+- `discard_filtered`: If true, a parked message that its rule now filters out is dropped. By default
+  it stays parked.
 
 # GET /v1/queues/{queue}/jobs
 Lists the last ten rewinds and redrives of a queue, oldest first. A queue runs one job at a time,
@@ -289,7 +291,9 @@ Answer:
 - `state`: It is `running`, `target_full` while the target queue is full, `done` or `cancelled`.
 - `total`, `seen`: How many messages the job has to look at, and how many it has looked at.
 - `done`, `skipped`: How many it has moved or brought back, and how many it has skipped.
-- `to`, `consumer`, `since_ms`: What the job was started with, if it has them.
+- `delivered`, `filtered`, `parked_again`: Of the messages that a redrive gave to their rule, how
+  many the rule took, filtered out, and failed on again. The job is done when the rule has seen all.
+- `to`, `consumer`, `since_ms`, `discard_filtered`: What the job was started with, if it has them.
 
 # DELETE /v1/queues/{queue}/jobs/{id}
 Cancels a rewind or redrive, and needs the right `manage`. What the job has done stays done.
@@ -366,8 +370,12 @@ Statuses:
 # DELETE /v1/topics/{topic}/subscriptions/{name}
 Ends a subscription. It needs the rights that making it needs, or `manage` on the topic.
 
+Request:
+- `?confirm`: If true, the messages that wait for the subscription's endpoint are deleted with it.
+
 Statuses:
 - 404: The topic has no such subscription.
+- 409: With the code `would_delete`, messages wait for the endpoint. The error says how many.
 )md";
 
 }  // namespace causeway::api

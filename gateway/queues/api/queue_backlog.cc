@@ -135,6 +135,14 @@ Json job_json(const mq::Job& job) {
               {"seen", job.seen},
               {"done", job.done},
               {"skipped", job.skipped}};
+    if (job.reruns.any()) {
+        json["delivered"] = job.reruns.delivered;
+        json["filtered"] = job.reruns.filtered;
+        json["parked_again"] = job.reruns.parked_again;
+    }
+    if (order.discards_filtered) {
+        json["discard_filtered"] = true;
+    }
     if (!order.target.empty()) {
         json["to"] = order.target;
     }
@@ -170,7 +178,7 @@ void answer_started(const QueueRequestPtr& request, const mq::JobOrder& order) {
         const Json json = job_json(started);
         io::HttpResponse response = ok(json, 202);
         response.notes = {{"job", std::to_string(order.id)}};
-        for (const char* key : {"to", "consumer", "since_ms", "total"}) {
+        for (const char* key : {"to", "consumer", "since_ms", "discard_filtered", "total"}) {
             if (const auto value = json.find(key); value != json.end()) {
                 response.notes.emplace_back(
                     key, value->is_string() ? value->get<std::string>() : value->dump());
@@ -313,6 +321,7 @@ void redrive(const QueueRequestPtr& request) {
     const GroupId only = read_message_id(body, request->client.sets.all(), order.filter);
     order.rate_per_s = body.number("rate_per_s", 0, kJobRateMax).value_or(0);
     order.target = body.queue_name("to");
+    order.discards_filtered = body.flag("discard_filtered");
     if (order.target == request->queue) {
         body.refuse("to", "must be another queue than this one");
     }

@@ -52,8 +52,9 @@ Error pattern_of(mq::Fault fault) {
             return Error::of(CallError::kDiskFull, kLevelOfQueues);
         case F::kUpgrading:
             return {503, "upgrading",
-                    "nothing was done: this needs level 3, spread level 9 and standby level 10; "
-                    "try again when the upgrade is finished"};
+                    "nothing was done: this needs level 3, spread level 9, standby level 10 and "
+                    "discard_filtered and allow_qos0 level 22; try again when the upgrade is "
+                    "finished"};
         case F::kUnavailable:
             return Error::of(CallError::kUnavailable, kLevelOfQueues);
         case F::kMoved:

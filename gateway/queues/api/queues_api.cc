@@ -129,7 +129,8 @@ void add_queue_routes(const QueuesApi& api, Routes& routes) {
         "declared:[text] topic oldest_sent_at_ms:int missing_sets:[int] counts:{messages:int ready:int "
         "leased:int delayed:int bytes:int sent:int acknowledged:int dead_lettered:int ...} ...");
     routes.define("QueueJob", "{id! kind! state! started_at_ms:int ended_at_ms:int total:int seen:int "
-        "done:int skipped:int to consumer since_ms:int ...}");
+        "done:int skipped:int delivered:int filtered:int parked_again:int discard_filtered:bool "
+        "to consumer since_ms:int ...}");
     routes.add("reference/queue-api.md", {
         {"GET /v1/queues/{queue}", kQueueUser, for_queue(api, op::describe), "Describe a queue",
          "Queue"},
@@ -148,7 +149,8 @@ void add_queue_routes(const QueuesApi& api, Routes& routes) {
          "Rewind a queue", "QueueJob", "{to!:any consumer rate_per_s:int}"},
         {"POST /v1/queues/{queue}/redrive", kQueueOwner, for_queue(api, op::redrive),
          "Redrive dead letters", "QueueJob",
-         "{to id:any filter:{from:any before:any key tag reason source} rate_per_s:int}"},
+         "{to id:any filter:{from:any before:any key tag reason source} rate_per_s:int "
+         "discard_filtered:bool}"},
         {"GET /v1/queues/{queue}/jobs?limit", kQueueUser, for_queue(api, op::show_jobs), "List jobs",
          "{jobs!:[QueueJob]}"},
         {"GET /v1/queues/{queue}/jobs/{id}", kQueueUser, for_queue(api, op::show_jobs),

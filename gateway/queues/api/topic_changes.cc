@@ -176,9 +176,10 @@ void put_subscription(TopicRequest& request, mq::Subscription wanted) {
 }
 
 // What waits for an endpoint goes with its queue.
-void replace_endpoint(const TopicRequestPtr& request) {
+template <QueueOperation Then>
+void store_without_endpoint(const TopicRequestPtr& request) {
     if (!has_own_queue(*request) || request->query().switched_on("confirm")) {
-        store_topic(request, erase_own_queue<show_stored_topic>);
+        store_topic(request, erase_own_queue<Then>);
         return;
     }
     const std::string own = own_queue(*request);
@@ -191,7 +192,7 @@ void replace_endpoint(const TopicRequestPtr& request) {
         } else if (waiting.unknown || found.fault == mq::Fault::kUnavailable) {
             request->refuse(queue_error(mq::Fault::kUnavailable, own));
         } else {
-            store_topic(request, erase_own_queue<show_stored_topic>);
+            store_topic(request, erase_own_queue<Then>);
         }
     });
 }
@@ -209,7 +210,7 @@ void subscribe_queue(const TopicRequestPtr& request, mq::Subscription wanted) {
                            " is for an HTTP subscription; name another, or give a url"));
     } else {
         put_subscription(*request, std::move(wanted));
-        replace_endpoint(request);
+        store_without_endpoint<show_stored_topic>(request);
     }
 }
 
@@ -336,7 +337,7 @@ void topic_operations::unsubscribe(const QueueRequestPtr& asked) {
     }
     std::erase_if(request->topic.settings.subscriptions,
                   [&](const auto& one) { return one.name == request->id; });
-    store_topic(request, erase_own_queue<show_deletion>);
+    store_without_endpoint<show_deletion>(request);
 }
 
 }  // namespace causeway::api

@@ -218,7 +218,7 @@ void add_topic_routes(const QueuesApi& api, Routes& routes) {
         {"PUT /v1/topics/{topic}/subscriptions/{name}?revision:int confirm:bool", on_topic(queues::kMayReceive),
          for_topic(api, change::subscribe), "Subscribe to a topic", "Topic",
          "{queue url tags:[text] binding_keys:[text] ...}"},
-        {"DELETE /v1/topics/{topic}/subscriptions/{name}?revision:int",
+        {"DELETE /v1/topics/{topic}/subscriptions/{name}?revision:int confirm:bool",
          on_topic(queues::kMayReceive), for_topic(api, change::unsubscribe),
          "Unsubscribe from a topic", "{deleted!}"},
     }, &ApiLatencies::publish);

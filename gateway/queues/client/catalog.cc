@@ -36,6 +36,10 @@ void add_job(const mq::Job& part, std::vector<mq::Job>& jobs) {
     job->seen += part.seen;
     job->done += part.done;
     job->skipped += part.skipped;
+    job->reruns.waiting += part.reruns.waiting;
+    job->reruns.delivered += part.reruns.delivered;
+    job->reruns.filtered += part.reruns.filtered;
+    job->reruns.parked_again += part.reruns.parked_again;
 }
 
 void add_part(const mq::QueueView& part, bool home, Description& whole) {

@@ -42,6 +42,9 @@ std::vector<Setting> delivery_and_storage(mq::Settings& s, Document& d) {
         {"standby", &s.standby, "Standby set",
          "[Another set takes the sends](../operate/standby.md) while the home has lost its "
          "majority. It needs format level 10.", {}, {}, "Delivery"},
+        {"allow_qos0", &s.chosen.allow_qos0, "Allow MQTT at QoS 0",
+         "MQTT clients may [consume at QoS 0](../apps/queues.md#consume-over-mqtt), which loses "
+         "what they do not read. It needs format level 22.", {}, {}, "Delivery"},
         {"deduplicate_by_content", &d.deduplicate_by_content, "Deduplicate by content",
          "A message without a `deduplication_id` gets the SHA-256 of its payload as one, whatever "
          "its key.", {}, {}, "Delivery"},

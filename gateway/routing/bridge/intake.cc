@@ -99,7 +99,9 @@ void Intake::on_result(std::uint64_t token, std::optional<ResultCode> code, Mono
     }
     Held& held = held_[token - first_];
     --submitted_;
-    const bool taken = code == ResultCode::kOk || code == ResultCode::kNoSubscribers;
+    // What a rule has rejected is parked, and would only be rejected again.
+    const bool taken = code == ResultCode::kOk || code == ResultCode::kNoSubscribers ||
+                       code == ResultCode::kRejected;
     held.state = taken ? State::kDone : State::kFailed;
     held.no_room = code == ResultCode::kQuotaExceeded;
     if (!taken) {

@@ -16,8 +16,6 @@
 #include "core/streaming/command.h"
 #include "gateway/devices/mqtt/property.h"
 #include "rules/engine/codecs/births.h"
-#include "rules/engine/fingerprint.h"
-#include "rules/engine/memory/kept_message.h"
 #include "rules/sink/http_request.h"
 
 namespace causeway::router {
@@ -61,7 +59,7 @@ void append_parked(const rules::RuleSet& set, const rules::Evaluation& evaluatio
             append_body({}, *one.payload, body = mark);
         }
         append_route_output({RouteKind::kParked, set.rules()[one.rule].id, one.cause, body,
-                             one.republish, 0, false, one.original},
+                             one.republish, 0, one.filtered, one.original},
                             outputs);
     }
     if (evaluation.unparked != 0) {
@@ -74,6 +72,15 @@ void append_parked(const rules::RuleSet& set, const rules::Evaluation& evaluatio
                              false,
                              {}},
                             outputs);
+    }
+}
+
+void retire(LaneRouter::Set set, std::vector<LaneRouter::Set>& formers) {
+    constexpr std::size_t kFormerSetsMax = 8;
+    if (set && set->has_memory()) {
+        std::erase_if(formers, [&](const auto& one) { return one->version() == set->version(); });
+        formers.insert(formers.begin(), std::move(set));
+        formers.resize(std::min(formers.size(), kFormerSetsMax));
     }
 }
 
@@ -113,15 +120,15 @@ LaneRouter::LaneRouter(std::string node_id, std::uint64_t seed, const rules::Eva
 
 void LaneRouter::activate(Set rules) {
     const std::lock_guard lock(mutex_);
-    wanted_.active = std::move(rules);
-    wanted_.canary = nullptr;
+    retire(std::exchange(wanted_.canary, nullptr), wanted_.formers);
+    retire(std::exchange(wanted_.active, std::move(rules)), wanted_.formers);
     wanted_.activated = true;
     changed_.store(true, std::memory_order_release);
 }
 
 void LaneRouter::try_canary(Set rules, std::uint32_t share) {
     const std::lock_guard lock(mutex_);
-    wanted_.canary = std::move(rules);
+    retire(std::exchange(wanted_.canary, std::move(rules)), wanted_.formers);
     wanted_.share = share;
     changed_.store(true, std::memory_order_release);
 }
@@ -164,17 +171,11 @@ void LaneRouter::adopt() const {
     }
     const std::lock_guard lock(mutex_);
     if (trial_.canary.set != wanted_.canary) {
-        if (trial_.canary.set && trial_.canary.set->has_memory()) {
-            former_ = std::move(trial_.canary);
-        }
         trial_.canary = InUse(wanted_.canary);
         trial_.compared = InUse(wanted_.canary ? wanted_.active : nullptr);
         trial_.tried = 0;
     }
     if (std::exchange(wanted_.activated, false)) {
-        if (using_.set && using_.set->has_memory()) {
-            former_ = std::move(using_);
-        }
         using_ = InUse(wanted_.active);
     }
     trial_.share = wanted_.share;
@@ -378,65 +379,6 @@ std::uint64_t LaneRouter::evaluate(rules::MessageView& message, std::string_view
     return run(in_charge_of(message), message, nullptr, {now, random_}, outputs);
 }
 
-// A message is seen through by the rules that have observed it. A timer is for those of today.
-std::uint64_t LaneRouter::route_recall(std::string_view bytes, SetMs /*now*/,
-                                       std::string& outputs) {
-    adopt();
-    keyed::Recall recall;
-    rules::KeptMessage message;
-    if (!decode(bytes, recall) || !rules::read_kept_message(recall.message, message)) {
-        return 0;
-    }
-    const bool timer = recall.occasion == keyed::Occasion::kTimer;
-    message.view.mark = timer ? std::string_view() : message.view.mark;
-    const auto takes_it = [&](const InUse* one) { return one->set && one->set->rule_for(recall); };
-    InUse* chosen = &in_charge_of(message.view);
-    if (!takes_it(chosen)) {
-        chosen = takes_it(&using_) ? &using_ : !timer && takes_it(&former_) ? &former_ : nullptr;
-    }
-    if (chosen == nullptr) {
-        untaken_.fetch_add(1, std::memory_order_relaxed);
-        return 0;
-    }
-    return run(*chosen, message.view, &recall, {recall.at, random_}, outputs);
-}
-
-std::uint64_t LaneRouter::route_again(std::string_view bytes, std::string_view body, SetMs now,
-                                      std::string& outputs) {
-    adopt();
-    rules::Original original;
-    rules::KeptMessage message;
-    keyed::Recall recall;
-    if (!decode(bytes, original) || !rules::read_kept_message(original.message, message) ||
-        (!original.recall.empty() && !decode(original.recall, recall))) {
-        return 0;
-    }
-    if (!original.has_payload) {
-        message.view.payload = parse_body(body).payload;
-    }
-    InUse& rules = in_charge_of(message.view);
-    const auto found = rules::find_enabled(rules.set.get(), original.rule);
-    // A rule that asks for no birth any more simply runs.
-    const bool recalled = found && !original.recall.empty() && rules.set->rule_for(recall);
-    if (!found || (!recalled && !original.recall.empty() && recall.name.rule != rules::kBirthsId)) {
-        append_route_output(
-            {.kind = RouteKind::kParked,
-             .target = original.rule,
-             .key = found ? "the rule has another key or other functions with memory by now"
-                          : "the active rules have no such rule, or it is disabled",
-             .body = {},
-             .tags = bytes},
-            outputs);
-        return 0;
-    }
-    if (recalled) {
-        recall.message = rules::keep_message(message.view, true);
-    }
-    const rules::RunAgain again{found->index, recalled ? &recall : nullptr, message.view,
-                                original.owed};
-    return run(rules, message.view, again.recall, {now, random_}, outputs, &again);
-}
-
 void LaneRouter::count(InUse& rules, const rules::MessageView& message, const keyed::Recall* recall,
                        const rules::EvalContext& context) {
     if (recall == nullptr) {
@@ -476,6 +418,10 @@ std::uint64_t LaneRouter::run(InUse& rules, const rules::MessageView& message,
     const SetMs made_at = again == nullptr    ? context.now_ms
                           : recall != nullptr ? recall->at
                                               : message.timestamp_ms;
+    if (evaluation_.rejected) {
+        const rules::Output& said = evaluation_.rejection();
+        append_route_output({RouteKind::kRejection, {}, said.body, {}, 0, 0, false, {}}, outputs);
+    }
     for (const rules::Output& output : evaluation_.outputs) {
         append(output, made_at, outputs);
     }
@@ -525,6 +471,8 @@ void LaneRouter::append(const rules::Output& output, SetMs now, std::string& out
     scratch_.body = steps_.mark();
     scratch_.tags.clear();
     switch (output.kind) {
+        case rules::ActionKind::kReject:
+            return;
         case rules::ActionKind::kQueue:
             route.kind = RouteKind::kQueue;
             append_body(steps_.carried(), output.body, scratch_.body);

@@ -139,6 +139,7 @@ private:
         bool activated = false;  // since adopt()
         Set confirmed;
         std::set<std::string> waiting;
+        std::vector<Set> formers;  // the last few that had memory, the newest first
     } wanted_{};
     // Only the lane's loop writes these, when changed_ says so, and reads them without the lock.
     mutable InUse using_;
@@ -148,7 +149,7 @@ private:
         std::uint32_t share = 0;
         std::uint64_t tried = 0;
     } trial_{};
-    mutable InUse former_;  // for the recalls of messages that it has observed
+    InUse former_;  // the former set that has last taken a recall
     mutable std::uint64_t generation_ = 0;
     mutable bool has_streams_ = false;
 };

@@ -22,6 +22,7 @@ constexpr MonoMs kFirstPauseMs = 100;
 // Then the next broker is tried beside one that is silent.
 constexpr MonoMs kHeadStartMs = 500;
 constexpr MonoMs kRoutesAgeMsMax = 300'000;
+constexpr std::size_t kLearnedBrokersMax = 16;
 constexpr std::size_t kKnownTopicsMax = 4'096;
 // An answer about so many keeps within kafka::kItemsMax, with hundreds of partitions in each.
 constexpr std::size_t kAskedTopicsMax = 16;
@@ -100,6 +101,9 @@ public:
         return true;
     }
 
+    [[nodiscard]] std::vector<std::string> learned_servers() const override { return learned_; }
+    void inherit_servers(const std::vector<std::string>& servers) override { learned_ = servers; }
+
     std::vector<TrialStep> examine(const Record* sample, Deadline& deadline) override {
         std::vector<TrialStep> steps = examine_link(deadline);
         if (steps.back().passed) {
@@ -140,11 +144,14 @@ private:
         return tries < kKafkaTries && !deadline.over();
     }
 
-    // A link that is ready. Otherwise the fault of a seed, and rather of one that could be reached.
+    // A link that is ready, to a seed or else to a broker that was learned of. Otherwise the fault
+    // of one, and rather of one that could be reached.
     OrFault<KafkaLink*> any_link(const Deadline& deadline) {
         if (!tls_) {
             return tl::unexpected(to_retry("tls: " + tls_.error().message));
         }
+        std::vector<std::string> places = seeds_;
+        places.insert(places.end(), learned_.begin(), learned_.end());
         std::vector<KafkaLink*> tried;
         const auto failed = [](KafkaLink* link) { return link->session().fault() != nullptr; };
         for (MonoMs next_at = 0; !deadline.over(); loop_.turn()) {
@@ -153,12 +160,12 @@ private:
                     return &link;
                 }
             }
-            if (tried.size() == seeds_.size() && std::ranges::all_of(tried, failed)) {
+            if (tried.size() == places.size() && std::ranges::all_of(tried, failed)) {
                 break;
             }
-            if (tried.size() < seeds_.size() &&
+            if (tried.size() < places.size() &&
                 (loop_.now_ms() >= next_at || failed(tried.back()))) {
-                tried.push_back(&link_to(seeds_[tried.size()]));
+                tried.push_back(&link_to(places[tried.size()]));
                 next_at = loop_.now_ms() + kHeadStartMs;
             }
         }
@@ -197,7 +204,22 @@ private:
         }
         deadline.renew();
         routes_.learn(names, response);
+        note_brokers();
         return {};
+    }
+
+    // A broker that has just started may name none, and then the former ones stay.
+    void note_brokers() {
+        if (routes_.brokers.empty()) {
+            return;
+        }
+        learned_.clear();
+        for (const auto& [id, broker] : routes_.brokers) {
+            if (std::string place = place_of(broker);
+                learned_.size() < kLearnedBrokersMax && std::ranges::count(seeds_, place) == 0) {
+                learned_.push_back(std::move(place));
+            }
+        }
     }
 
     // Effect: the topics of the pending records are known. Only the sink's own may be created, so
@@ -311,6 +333,7 @@ private:
 
     KafkaSettings settings_;
     std::vector<std::string> seeds_;
+    std::vector<std::string> learned_;  // other brokers; they outlast routes_
     KafkaLogin login_;
     Result<std::shared_ptr<ssl_ctx_st>> tls_;  // null: in the clear
     io::Loop loop_;

@@ -24,7 +24,7 @@ io::ConnectOptions options_for(std::string_view place, std::shared_ptr<ssl_ctx_s
     io::ConnectOptions options{.host = {}, .tls = std::move(tls), .server_name = {}};
     const std::string_view host = place.substr(0, place.rfind(':'));
     std::from_chars(host.end() + 1, place.end(), options.port);
-    options.server_name = host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
+    options.host = host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
     return options;
 }
 
@@ -39,20 +39,7 @@ KafkaLink::KafkaLink(io::Loop& loop, const std::string& place, std::shared_ptr<s
                      const KafkaLogin& login)
     : loop_(loop),
       session_(login, place, to_hex(crypto::random_bytes(24))),
-      options_(options_for(place, std::move(tls))),
-      lookup_(loop, options_.server_name, [this](Result<std::vector<std::string>> found) {
-          if (!found) {
-              return session_.end("name", found.error().message, kSeeAddress);
-          }
-          addresses_ = std::move(*found);
-          connect_next();
-      }) {}
-
-void KafkaLink::connect_next() {
-    options_.host = std::move(addresses_.front());
-    addresses_.erase(addresses_.begin());
-    stream_ = io::TcpStream::connect(loop_, options_, *this);
-}
+      stream_(io::TcpStream::connect(loop, options_for(place, std::move(tls)), *this)) {}
 
 void KafkaLink::flush() {
     used_at_ = loop_.now_ms();
@@ -92,9 +79,6 @@ void KafkaLink::on_bytes(io::Stream& /*stream*/, std::string_view bytes) {
 }
 
 void KafkaLink::on_end(io::Stream& /*stream*/, io::StreamEnd end, std::string_view why) {
-    if (end == io::StreamEnd::kConnectFailed && !addresses_.empty()) {
-        return connect_next();
-    }
     if (end == io::StreamEnd::kConnectFailed) {
         session_.end("connect", why, kSeeAddress);
     } else if (end == io::StreamEnd::kTlsFailed || !open_) {

@@ -5,9 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <vector>
 
-#include "core/io/name_lookup.h"
 #include "core/io/tcp_stream.h"
 #include "rules/destination/kafka/session.h"
 
@@ -38,7 +36,6 @@ public:
     [[nodiscard]] bool throttled() const { return loop_.now_ms() < throttled_until_; }
 
 private:
-    void connect_next();
     void flush();
     void on_open(io::Stream& stream) override;
     void on_bytes(io::Stream& stream, std::string_view bytes) override;
@@ -47,9 +44,6 @@ private:
 
     io::Loop& loop_;
     KafkaSession session_;
-    io::ConnectOptions options_;
-    std::vector<std::string> addresses_;  // those that are left to try
-    io::NameLookup lookup_;
     io::StreamPtr stream_;
     bool open_ = false;
     std::string tls_text_;

@@ -103,8 +103,7 @@ std::optional<std::int64_t> microseconds_of(SqlValue value) {
         const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), us);
         return read.ec == std::errc() ? std::optional(us) : std::nullopt;
     }
-    const auto time = time_in_text(value.text);
-    return time ? std::optional(absl::ToUnixMicros(*time)) : std::nullopt;
+    return std::nullopt;
 }
 
 void append_digits(std::int64_t number, std::size_t count, std::string& out) {
@@ -116,10 +115,15 @@ void append_digits(std::int64_t number, std::size_t count, std::string& out) {
 
 std::string_view append_time(const SqlColumn& column, SqlDialect dialect, SqlValue value,
                              std::string& out) {
-    if (const auto number = exact_number(value.json); number && !power_of(*number, value.unit)) {
+    const auto written = time_in_text(value.text);
+    if (const auto number = exact_number(value.json);
+        number && !written && !power_of(*number, value.unit)) {
         return kNeedsTimeUnit;
     }
-    const auto us = microseconds_of(value);
+    if (may_be_clock(value.json, value.unit)) {
+        return kMayBeClock;
+    }
+    const auto us = written ? std::optional(absl::ToUnixMicros(*written)) : microseconds_of(value);
     if (!us || *us < kYear1Us || *us >= kYear10000Us) {
         return "is no time in milliseconds or RFC 3339";
     }

@@ -31,7 +31,8 @@ std::optional<std::uint64_t> digits_of(std::string_view text, int base = 10) {
 // needs a unit.
 std::optional<std::string> in_milliseconds(std::string_view time, TimeUnit unit) {
     const std::size_t dot = std::min(time.find('.'), time.size());
-    if (dot == 0 || time.find_first_not_of("0123456789.") != std::string_view::npos) {
+    if (dot == 0 || time.find_first_not_of("0123456789.") != std::string_view::npos ||
+        time_in_text(time)) {
         return std::string(time);
     }
     const auto power = power_to_ms(static_cast<std::int64_t>(dot), unit);
@@ -107,6 +108,8 @@ public:
         const auto time = in_ms ? nanoseconds_of(record_, *in_ms) : std::nullopt;
         if (!in_ms) {
             fault(concat("the time ", shown(record_.property(":time")), " ", kNeedsTimeUnit));
+        } else if (may_be_clock(record_.property(":time"), format_.time_unit)) {
+            fault(concat("the time ", shown(record_.property(":time")), " ", kMayBeClock));
         } else if (!time) {
             fault(concat("the time ", shown(record_.property(":time")),
                          " is neither in milliseconds since 1970 nor in RFC 3339"));

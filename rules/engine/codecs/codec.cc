@@ -116,7 +116,7 @@ Value ValueBuilder::object_of(std::span<const Value> parts) {
     for (std::size_t i = 0; i + 1 < parts.size(); i += 2) {
         members[i / 2] = {want_printable(machine_, parts[i]), parts[i + 1]};
     }
-    return Value::object({members, parts.size() / 2});
+    return rules::object_of({members, parts.size() / 2});
 }
 
 bool ValueBuilder::close() {

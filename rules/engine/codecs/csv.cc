@@ -44,10 +44,11 @@ public:
     }
 
 private:
-    // "007" stays text, since it is more likely an id than a number. So do too many digits.
+    // "007" and "+49171" stay text, since they are more likely ids than numbers. So do too many
+    // digits.
     static Value field_value(Machine& machine, std::string_view field) {
         const bool padded = field.size() > 1 && field[0] == '0' && field[1] != '.';
-        const Value number = padded ? Value{} : number_of(field);
+        const Value number = padded || field.starts_with('+') ? Value{} : number_of(field);
         if (number.is(Type::kInteger) ||
             (!number.undefined() && field.find_first_of(".eE") != std::string_view::npos)) {
             return number;

@@ -105,7 +105,7 @@ Value collected(Machine& machine, std::size_t count, const Part& part) {
         return {};
     }
     if constexpr (std::is_same_v<Made, Member>) {
-        return Value::object({parts, count});
+        return object_of({parts, count});
     } else {
         return Value::array({parts, count});
     }

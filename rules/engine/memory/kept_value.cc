@@ -7,6 +7,7 @@
 #include "core/base/encoding.h"
 #include "core/base/hash.h"
 #include "rules/engine/functions.h"
+#include "rules/sql/printer.h"
 
 namespace causeway::rules {
 namespace {
@@ -43,12 +44,14 @@ bool append_normal(const Value& value, std::string& out) {
         }
         return out.append("}").size() <= kTextMax;
     }
-    const bool whole = value.is(Type::kDecimal) && value.as_wide() == nullptr &&
-                       std::abs(value.as_decimal()) < 0x1p63 &&
-                       std::trunc(value.as_decimal()) == value.as_decimal();
-    return append_json(
-        whole ? Value::integer(static_cast<std::int64_t>(value.as_decimal())) : value, kTextMax,
-        out);
+    if (!value.is(Type::kDecimal) || value.as_wide() != nullptr) {
+        return append_json(value, kTextMax, out);
+    }
+    // This text is compared with stored ones, so it keeps its spelling.
+    const double number = value.as_decimal();
+    const bool whole = std::abs(number) < 0x1p63 && std::trunc(number) == number;
+    out += whole ? std::to_string(static_cast<std::int64_t>(number)) : sql::print_decimal(number);
+    return out.size() <= kTextMax;
 }
 
 }  // namespace

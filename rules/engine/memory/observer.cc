@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/hash.h"
+#include "core/keyed/key.h"
 #include "core/message/level.h"
 #include "core/message/topic.h"
 #include "rules/engine/date_text.h"
@@ -13,6 +14,7 @@
 #include "rules/engine/memory/kept_message.h"
 #include "rules/engine/memory/kept_value.h"
 #include "rules/engine/memory/zoned_window.h"
+#include "rules/sql/printer.h"
 
 namespace causeway::rules {
 namespace {
@@ -31,6 +33,8 @@ std::string key_of(Machine& machine, const Keeping& keeping) {
         std::string text;
         if (part.is(Type::kBytes) && !valid_utf8(part.text())) {
             append_base64(part.text().substr(0, keyed::kKeyBytesMax), text);  // as in JSON
+        } else if (part.is(Type::kDecimal) && part.as_wide() == nullptr) {
+            text = sql::print_decimal(part.as_decimal());  // as in the keys that are stored
         } else {
             append_text(part, keyed::kKeyBytesMax + 1, text);
         }
@@ -58,12 +62,13 @@ void wrong_type(Machine& machine, std::uint32_t node, std::string_view wanted, c
                         (sent_as_text ? "; read it with float(x)" : ""));
 }
 
-keyed::Number number_for(Machine& machine, std::uint32_t node, const Value& value) {
+keyed::Number number_for(Machine& machine, std::uint32_t node, const Value& given) {
+    const Value value = given.text_like() ? number_of(given.text()) : given;
     if (value.is(Type::kInteger)) {
         return keyed::Number::of(value.as_integer());
     }
     if (!value.number()) {
-        wrong_type(machine, node, "a number", value);
+        wrong_type(machine, node, "a number", given);
     } else if (std::abs(value.as_decimal()) >
                1e290) {  // Or one device could overflow a shared sum.
         machine.fail_at(node, FailReason::kArithmetic, "the number is too large");
@@ -244,14 +249,30 @@ Observed observe_message(Machine& machine, const Rule& rule, keyed::Observation&
         follow_zone(*keeping.zone, out.at, out.window);
     }
     out.message = keep_message(message, keeping.needs_payload);
+    out.cuts_windows = machine.context().level >= kLevelOfKeptFailures;
+    const bool parks = out.cuts_windows && machine.context().parks;
+    const std::string_view payload = keeping.needs_payload ? "" : message.payload;
     if (only_once_per) {
-        return ask_once_per(
+        const Observed asked = ask_once_per(
             machine, rule,
             {out.name, out.key, keyed::Occasion::kMessage, false, out.at, 0, 0, {}, out.message},
             out);
+        out.payload = parks ? std::optional(payload) : std::nullopt;
+        return asked;
     }
+    out.payload = parks ? std::optional(payload) : std::nullopt;
     out.always = keeping.window.size == 0 && may_fire_without_a_flag(machine, keeping);
     return says_something || out.always ? Observed::kObservation : Observed::kNothing;
+}
+
+void fail_if_late(Machine& machine, const Rule& rule, const keyed::Observation& observation) {
+    keyed::Totals totals;
+    const keyed::Change change = keyed::observe({}, observation, machine.context().now_ms, totals);
+    if (totals.late != 0 && !change.recalls.empty()) {
+        const Keeping& keeping = *rule.program.keeping;
+        machine.fail_at(keeping.time.value_or(0), FailReason::kLate,
+                        why_late(keeping, change.recalls.back()));
+    }
 }
 
 Observed observe_recall(Machine& machine, const Rule& rule, const keyed::Recall& recall,

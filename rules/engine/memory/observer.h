@@ -22,4 +22,8 @@ enum class Observed : std::uint8_t {
 [[nodiscard]] Observed observe_recall(Machine& machine, const Rule& rule,
                                       const keyed::Recall& recall, keyed::Observation& out);
 
+// Effect: the machine fails if the message is late by now, whatever its key remembers. So a redrive
+// learns of it, even if the key is in another set.
+void fail_if_late(Machine& machine, const Rule& rule, const keyed::Observation& observation);
+
 }  // namespace causeway::rules

@@ -101,10 +101,27 @@ std::string key_json(const RuleSet& set, std::size_t rule, std::string_view key,
     }
     std::string cells = "[";
     for (const keyed::Cell& cell : row.cells) {
+        if (row.has_all_cells && cell.panes.empty()) {
+            continue;
+        }
         cells.append(cells.size() > 1 ? "," : "")
             .append(cell_json(*set.impl().rules[rule].program.keeping, row, cell, strings));
     }
     return out.raw("functions", cells + "]").text();
+}
+
+std::string window_json(const keyed::Recall& recall) {
+    std::string functions = "[";
+    for (const keyed::Result& result : recall.results) {
+        ObjectText one;
+        describe_window(result.summary, one);
+        functions.append(functions.size() > 1 ? "," : "").append(one.text());
+    }
+    return ObjectText()
+        .value("key", Value::bytes(recall.key))
+        .number("window_end_ms", recall.window_end)
+        .raw("functions", functions + "]")
+        .text();
 }
 
 }  // namespace causeway::rules

@@ -14,4 +14,7 @@ namespace causeway::rules {
 [[nodiscard]] std::string key_json(const RuleSet& set, std::size_t rule, std::string_view key,
                                    std::string_view row, bool strings);
 
+// A JSON object with what the recall of a window holds, for which no rule is needed.
+[[nodiscard]] std::string window_json(const keyed::Recall& recall);
+
 }  // namespace causeway::rules

@@ -38,6 +38,13 @@ TEST_F(Content, RulesAreReplacedFromTheFirstThatDiffersAndComeBeforeDocuments) {
                     control::PutDocument{"product", "new", control::kAnyDocument, "3"}});
 }
 
+TEST_F(Content, AReturnToTheFoldersIsFollowed) {
+    own.rules = first.rules = {rules(1, "a")};
+    own.active_rules = 1;
+    own.level = 22;
+    expect_adopted({control::ActivateRules{0}});
+}
+
 TEST_F(Content, AlarmsStayInTheirCampus) {
     const std::uint64_t digest = digest_of(first);
     put(own, "alarms", "here", "1");

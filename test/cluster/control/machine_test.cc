@@ -195,6 +195,18 @@ TEST(ControlMachine, RulesAreVersionsThatFollowEachOther) {
     EXPECT_EQ(rig.model().active_rules, 1U);
 }
 
+TEST(ControlMachine, ReturnsToTheFoldersFromLevel22On) {
+    Rig rig = created();
+    rig.apply(rules(1));
+    rig.apply(ActivateRules{1});
+    rig.apply(RaiseLevel{21, true});
+    EXPECT_EQ(rig.code(ActivateRules{0}), Code::kUnknownVersion);
+    rig.apply(RaiseLevel{22, true});
+    EXPECT_EQ(rig.code(ActivateRules{0}), Code::kOk);
+    EXPECT_EQ(rig.model().active_rules, 0U);
+    EXPECT_EQ(rig.model().rules.size(), 1U);
+}
+
 TEST(ControlMachine, OldVersionsGoButNeverTheActiveOne) {
     Rig rig = created();
     rig.apply(rules(1));

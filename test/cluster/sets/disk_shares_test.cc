@@ -137,7 +137,8 @@ TEST(DiskShares, SpareRecordsTakeNothingFromOthersAndGiveWay) {
     EXPECT_EQ(disk.log(1).streams_bytes_max, pool);
     EXPECT_EQ(disk.log(2).queues_bytes_max, pool);
     disk.used(2).queues = pool / 4 * 3;
-    EXPECT_NEAR(disk.log(1).streams_bytes_max, pool / 4, pool / 50);
+    EXPECT_GE(disk.log(1).streams_bytes_max, pool / 4 - pool / 50);
+    EXPECT_LE(disk.log(1).streams_bytes_max, pool / 4 + pool / 50);
 }
 
 TEST(DiskShares, ADiskThatOthersHaveFilledHoldsBackOnlyWhatCanRefuse) {

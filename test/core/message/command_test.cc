@@ -563,7 +563,7 @@ TEST(RouteOutputs, ComeBackInOrderAndBadBytesFail) {
     EXPECT_EQ(output.kind, RouteKind::kSink);
     EXPECT_FALSE(next_route_output(in, output));
     EXPECT_FALSE(in.failed());
-    for (const char kind : {'\0', '\x09', '\xFF'}) {
+    for (const char kind : {'\0', '\x0A', '\xFF'}) {
         std::string bad = bytes;
         bad[0] = kind;
         ByteReader bad_in(bad);

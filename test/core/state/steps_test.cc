@@ -103,8 +103,9 @@ TEST_P(Traced, CopiesOfATopicShareTheBodyAndKeepTheMark) {
     q.settle(q.one());
     EXPECT_EQ(told(), Lines{"settled q: number 1"});
     r.settle(r.one(), mq::Receipt::Action::kReject, 0, "bad");
-    EXPECT_EQ(told(), (Lines{"released r: rejected: bad",
-                             "!dropped r: there is no dead-letter queue: bad"}));
+    EXPECT_EQ(told(),
+              (Lines{"released r: rejected: bad", "!dead r: to the queue parked.queue.r: bad",
+                     "queued parked.queue.r: number 1"}));
 }
 
 TEST_P(Traced, APurgeTellsOnlyOfWhatWasStillThere) {

@@ -117,7 +117,7 @@ TEST_P(Declaring, ItsOwnRetentionGoesWithItsLine) {
     declare_retention(60, false);
     mq::Settings settings = q.describe().settings;
     settings.delay_s = 1;
-    settings.retention_is_declared = false;
+    settings.chosen.retention_is_declared = false;
     q.define(settings);
     EXPECT_EQ(retention_s(), 60U);
     rig.run(0, QueueDeclare{.queue = "q", .left_out = kAllLeftOut});

@@ -46,12 +46,12 @@ TEST(SqlVersion, OnlyTheSecondReadsAllTextFromTheBytes) {
     };
     for (const Case& one :
          {Case{"concat(payload, '!')", "[1.10, 2]", "[1.1,2]!", "[1.10, 2]!"},
-          Case{"base64_encode(payload)", "[ ]", "W10=", "WyBd"},
-          Case{"encode(payload(), 'base64')", "[ ]", "W10=", "WyBd"},
+          Case{"base64_encode(payload)", "[ ]", "WyBd", "WyBd"},
+          Case{"encode(payload(), 'base64')", "[ ]", "WyBd", "WyBd"},
           Case{"upper(payload)", R"("on")", "ON", R"("ON")"},
           Case{"strlen(payload)", "[1, 2]", "2", "6"}, Case{"length(payload)", "[1, 2]", "2", "2"},
-          Case{"payload = '0'", "0", "false", "true"},
-          Case{"payload IN ('1', '2')", "2", "false", "true"},
+          Case{"payload = 'true'", "true", "false", "true"},
+          Case{"payload IN ('1', '2')", "2.0", "true", "false"},
           Case{"payload LIKE '{%'", "{}", "false", "true"},
           Case{"payload > 5", "6", "true", "true"}, Case{"payload", "[1.10]", "[1.1]", "[1.1]"},
           Case{"json_encode(payload)", "[ ]", "[]", "[]"}}) {

@@ -106,19 +106,33 @@ TEST(Evaluator, BytesGoThroughUnchanged) {
 
 TEST(Evaluator, MissingIsEmptyOrAnError) {
     Bench bench(rule("SELECT payload.x AS x FROM '#'",
-                     R"({"queue": {"name": "empty", "body": "[${x}]"}},
-                        {"queue": {"name": "error", "body": "[${x}]", "missing": "error"}})"));
+                     R"({"queue": {"name": "empty", "body": "<${x}>"}},
+                        {"queue": {"name": "error", "body": "<${x}>", "missing": "error"}})"));
     const Evaluation& out = bench.run("a", "{}");
-    EXPECT_THAT(Bench::lines(out), ElementsAre("queue empty []"));
+    EXPECT_THAT(Bench::lines(out), ElementsAre("queue empty <>"));
     ASSERT_EQ(out.failures.size(), 1U);
     EXPECT_EQ(out.failures[0].reason, FailReason::kMissing);
     EXPECT_EQ(out.failures[0].action, "queue");
     EXPECT_EQ(out.failures[0].resource, "error");
     EXPECT_THAT(Bench::lines(bench.run("a", R"({"x": null})")),
-                ElementsAre("queue empty [null]", "queue error [null]"));
+                ElementsAre("queue empty <null>", "queue error <null>"));
     EXPECT_EQ(bench.counters(0).actions[1].failed, 1U);
     EXPECT_EQ(bench.counters(0).actions[1].sent, 1U);
     bench.expect_sums();
+}
+
+TEST(Evaluator, JsonThatIsWrittenAsTextKeepsItsMembers) {
+    Bench bench(rule("SELECT payload.x AS x FROM '#'",
+                     R"({"queue": {"name": "q", "body": "{\"a\\\"\":\"${x}\",\"b\":${x}}"}},
+                        {"queue": {"name": "q", "body": "[${x},${$.payload}]"}})"));
+    EXPECT_THAT(
+        Bench::lines(bench.run("a", R"({"x": "1.50"})")),
+        ElementsAre(R"(queue q {"a\"":"1.50","b":1.50})", R"(queue q [1.50,{"x": "1.50"}])"));
+    EXPECT_THAT(
+        Bench::lines(bench.run("a", R"({"x":"1,\""})")),
+        ElementsAre(R"(queue q {"a\"":"1,\"","b":"1,\""})", R"(queue q ["1,\"",{"x":"1,\""}])"));
+    EXPECT_THAT(Bench::lines(bench.run("a", "{}")),
+                ElementsAre(R"(queue q {"a\"":"","b":null})", "queue q [null,{}]"));
 }
 
 // What a device sends must not forge topic levels, headers, URLs or QoS.
@@ -206,7 +220,7 @@ TEST(Evaluator, PayloadThatIsNotJsonIsCountedAndHarmless) {
     Bench bench(
         rule("SELECT payload.x AS x FROM '#' WHERE payload.x = 1", R"({"queue": {"name": "q"}})"));
     EXPECT_THAT(bench.run("a", "not json").outputs, IsEmpty());
-    EXPECT_THAT(bench.run("a", R"({"x": 1)").outputs, IsEmpty());
+    EXPECT_THAT(bench.run("a", "nan").outputs, IsEmpty());
     EXPECT_THAT(bench.run("a", "").outputs, IsEmpty());
     EXPECT_EQ(bench.run("a", R"({"x": 1})").outputs.size(), 1U);
     EXPECT_EQ(bench.counters(0).not_json, 3U);

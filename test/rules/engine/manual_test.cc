@@ -52,10 +52,22 @@ std::vector<Block> blocks_of_manual() {
           "docs/rules/stream-rules.md", "docs/devices/shadows.md", "docs/rules/testing-rules.md",
           "docs/rules/http.md", "docs/rules/postgresql.md", "docs/rules/mysql.md",
           "docs/rules/kafka.md", "docs/rules/mqtt-bridge.md", "docs/rules/influxdb.md",
-          "docs/rules/s3.md"}) {
+          "docs/rules/s3.md", "docs/rules/validation.md"}) {
         add_blocks(page, blocks);
     }
     return blocks;
+}
+
+std::vector<std::string> split(const std::string& text, const std::string& separator) {
+    std::vector<std::string> parts;
+    std::size_t from = 0;
+    for (std::size_t at = text.find(separator); at != std::string::npos;
+         at = text.find(separator, from)) {
+        parts.push_back(text.substr(from, at - from));
+        from = at + separator.size();
+    }
+    parts.push_back(text.substr(from));
+    return parts;
 }
 
 TEST(Manual, RulesPassTheirTests) {
@@ -67,6 +79,8 @@ TEST(Manual, RulesPassTheirTests) {
         }
         SCOPED_TRACE(block.place);
         const auto set = compile_or_fail(block.text);
+        const auto count = [&](const char* key) { return split(block.text, key).size(); };
+        EXPECT_EQ(count(R"("sql_version": 2)"), count(R"("sql":)"));
         const TestReport report = run_tests(*set);
         EXPECT_EQ(report.failed, 0U) << to_text(report);
         EXPECT_EQ(report.rules_without_tests, 0U);
@@ -85,18 +99,6 @@ std::string payload_of(const std::string& text) {
     std::string bytes;
     EXPECT_TRUE(decode_base64(std::string_view(text).substr(kBase64.size()), bytes)) << text;
     return bytes;
-}
-
-std::vector<std::string> split(const std::string& text, const std::string& separator) {
-    std::vector<std::string> parts;
-    std::size_t from = 0;
-    for (std::size_t at = text.find(separator); at != std::string::npos;
-         at = text.find(separator, from)) {
-        parts.push_back(text.substr(from, at - from));
-        from = at + separator.size();
-    }
-    parts.push_back(text.substr(from));
-    return parts;
 }
 
 void expect_result(const Evaluation& evaluation, const std::string& result) {
@@ -138,7 +140,7 @@ TEST(Manual, QueriesGiveWhatIsSaid) {
             const std::string message = line.substr(3, arrow - 3);
             const std::size_t blank = message.find(' ');
             ASSERT_NE(blank, std::string::npos);
-            std::string file = "{\"id\": \"r\", \"sql\": ";
+            std::string file = R"({"id": "r", "sql_version": 2, "sql": )";
             append_json_string(sql, file);
             Bench bench(file + ", \"actions\": [{\"queue\": {\"name\": \"q\"}}]}");
             const std::string topic = message.substr(0, blank);

@@ -136,7 +136,7 @@ TEST(Memory, WrongValuesFailTheRuleAndLeaveTheStateAlone) {
     Remembering sum(
         rule_with("SELECT VALUE sum(payload.n) FROM '#' GROUP BY payload.k, sliding('1h')"));
     EXPECT_THAT(sum.send(R"({"k": 1, "n": 2})"), ElementsAre("2"));
-    EXPECT_THAT(sum.send(R"({"k": 1, "n": "3"})"), ElementsAre(HasSubstr("read it with float(x)")));
+    EXPECT_THAT(sum.send(R"({"k": 1, "n": "n/a"})"), ElementsAre(HasSubstr("found string")));
     EXPECT_THAT(sum.send(R"({"k": 1, "n": 1e308})"), ElementsAre(HasSubstr("too large")));
     EXPECT_THAT(sum.send(R"({"n": 3})"), ElementsAre(HasSubstr("the key is undefined")));
     EXPECT_THAT(sum.send("{\"k\": \"" + std::string(257, 'k') + "\"}"),

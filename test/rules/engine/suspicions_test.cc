@@ -8,7 +8,6 @@
 
 #include "rules/engine/check.h"
 #include "rules/engine/constants.h"
-#include "rules/engine/explain.h"
 #include "rules/engine/replay.h"
 #include "rules/engine/value.h"
 #include "rules/sql/parser.h"
@@ -41,14 +40,11 @@ TEST(Suspicions, AreTold) {
     const std::string messages = "SELECT topic(2) AS unit FROM 'a/+' WHERE ";
     const std::string gone = "SELECT clientid FROM '$events/client/disconnected' WHERE ";
     const std::pair<std::string, const char*> cases[] = {
-        {messages + "qos = '1'",
-         "a number with text, so <> is always true and all else false. Leave"},
-        {messages + "unit > 30", "Read the number from the text with float(x)"},
-        {messages + "user_properties.n BETWEEN 'a' AND 2", "text with a number"},
+        {messages + "qos = 'one'", "a number with text, so <> is always true and all else false"},
+        {messages + "qos BETWEEN 'a' AND 2", "a number with text"},
         {messages + "retain IN (true, 1)", "a boolean with a number"},
         {messages + "CASE qos WHEN 'one' THEN true END", "a number with text"},
-        {messages + "payload.t > '30'", "'9' is above '10'"},
-        {messages + "payload = '0'", "a payload that looks like a number"},
+        {messages + "payload = 'true'", "the payload true is JSON"},
         {messages + "payload.kind = \"device\"", "Write 'device' for the text"},
         {messages + "'a/' + unit = topic", "concat(a, b)"},
         {messages + "unit * 2 > 1", "arithmetic fails the rule on text"},
@@ -168,6 +164,7 @@ TEST(Suspicions, AMinusInANameIsExplainedAlsoWhereItIsAnError) {
 TEST(Suspicions, SpareWhatCanBeMeant) {
     for (const char* sql :
          {"SELECT topic FROM 'a' WHERE payload.t = '5' AND float(topic(1)) > 3 AND qos IN (1, 2)",
+          "SELECT to_hex(payload) FROM 'a' WHERE qos = '1' AND topic(1) > 3 AND payload.t > '30'",
           "SELECT payload.n-1 AS m FROM 'a'",
           "SELECT topic FROM 'a' WHERE format_date('second', 'Europe/Oslo', '%F') > '2000-01'",
           "SELECT topic FROM 'a' WHERE payload = 'on' AND payload.at > '2024-01' AND NOT retain",
@@ -179,7 +176,7 @@ TEST(Suspicions, SpareWhatCanBeMeant) {
     }
 }
 
-TEST(Suspicions, ANumberSentAsTextIsCountedAndExplained) {
+TEST(Suspicions, ANumberSentAsTextIsCounted) {
     Bench bench(R"({"id": "r", "sql": "SELECT topic FROM 'a' WHERE payload.t > 30"})");
     for (const char* payload : {R"({"t": 31})", R"({"t": "hot"})", "{}"}) {
         bench.run("a", payload);
@@ -188,8 +185,7 @@ TEST(Suspicions, ANumberSentAsTextIsCountedAndExplained) {
     const MessageView message = message_on("a", R"({"t": "31.5"})");
     bench.run(message, {.random = bench.random()});
     EXPECT_EQ(bench.counters(0).number_as_text, 1U);
-    EXPECT_THAT(explain(bench.set(), message, {.random = bench.random()}, true).at(0).reason,
-                HasSubstr("read it with float(x)"));
+    EXPECT_EQ(bench.counters(0).passed, 2U);
 }
 
 TEST(Suspicions, TheSearchForLoopsCanBeBounded) {

@@ -25,7 +25,7 @@ TEST(Value, IntegersAndDecimalsCompareExactly) {
     EXPECT_TRUE(equal(Value::integer(kMin), Value::decimal(-0x1p63)));
     EXPECT_TRUE(order(Value::integer(2), Value::decimal(2.5)) < 0);
     EXPECT_TRUE(order(Value::integer(-2), Value::decimal(-2.5)) > 0);
-    EXPECT_TRUE(order(Value::integer(1), Value::string("1")) == std::partial_ordering::unordered);
+    EXPECT_TRUE(order(Value::integer(1), Value::string("a")) == std::partial_ordering::unordered);
 }
 
 TEST(Value, UndefinedEqualsNothingAndNullItself) {

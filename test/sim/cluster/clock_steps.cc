@@ -25,7 +25,7 @@ ClockSteps::ClockSteps(SimCluster& cluster, Fleet& fleet)
       date_at_zero_(cluster.nodes.front()->wall_ms() - cluster.nodes.front()->wall_offset_ms() -
                     world_.now() / kMs) {}
 
-void ClockSteps::run() {
+void ClockSteps::run(bool is_light) {
     world_.note("the clocks are stepped");
     expect_dates(0);
     if (!leave_witness()) {
@@ -35,7 +35,7 @@ void ClockSteps::run() {
         round();
     }
     // Waiting out a doubt costs more than all the rest.
-    if (had_gap_ && world_.random.chance(1, 8)) {
+    if (is_light && had_gap_ && world_.random.chance(1, 8)) {
         wait(Calendar::kDoubtMs * kMs * 11 / 10, never);
     }
     expect_witness();

@@ -17,8 +17,9 @@ public:
     // Precondition: the cluster is healed and settled, and its sets have kLevelOfTwoTimes.
     ClockSteps(SimCluster& cluster, Fleet& fleet);
 
-    // Effect: the world runs until all is judged, or has failed.
-    void run();
+    // Effect: the world runs until all is judged, or has failed. Only a light run can afford to
+    // wait until a gap is beyond doubt.
+    void run(bool is_light);
 
 private:
     // Effect: the world runs until `done`, for at most so long. Every clock shows the true time

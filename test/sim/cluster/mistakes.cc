@@ -13,6 +13,11 @@ namespace {
 constexpr std::string_view kPickySink = "picky";
 constexpr std::string_view kFlakyRule = "flaky";
 
+// What the consumers of queues have rejected is not mended here.
+bool is_parked_mistake(std::string_view queue) {
+    return queue == parking_queue("rule", kFlakyRule) || queue == parking_queue("sink", kPickySink);
+}
+
 }  // namespace
 
 void Mistakes::keep_to_level(std::uint32_t level) {
@@ -70,7 +75,7 @@ void Mistakes::call_sink(SimNode& leader, GroupId set) {
          leader.machine(set).read_outbox(kPickySink, 0, 16U << 10U)) {
         OutboxDone done{kPickySink, item.n, mended_ || world_.random.chance(3, 4), "why", {}};
         if (done.delivered) {
-            delivered_.insert(item.request);
+            delivered_.emplace(parse_body(item.request).payload);
         } else {
             done.fate = world_.random.chance(1, 8) ? OutboxDone::Fate::kOvertaken
                                                    : OutboxDone::Fate::kParked;
@@ -78,7 +83,7 @@ void Mistakes::call_sink(SimNode& leader, GroupId set) {
         encode(CommandHeader{}, done, commands.emplace_back());
     }
     for (const QueueStatus& queue : leader.machine(set).statistics().queues) {
-        if (queue.name.starts_with(kParkedPrefix) && queue.messages != 0 &&
+        if (is_parked_mistake(queue.name) && queue.messages != 0 &&
             (mended_ || world_.random.chance(1, 6))) {
             mq::JobOrder order;
             order.id = ++numbers_;
@@ -101,7 +106,7 @@ std::vector<state::Statistics> Mistakes::statistics() const {
 std::string Mistakes::unfinished() const {
     const std::vector<state::Statistics> all = statistics();
     const auto waits = [](const QueueStatus& one) {
-        return one.messages != 0 && (one.name == kPickySink || one.name.starts_with(kParkedPrefix));
+        return one.messages != 0 && (one.name == kPickySink || is_parked_mistake(one.name));
     };
     const bool busy = std::ranges::any_of(all, [&](const state::Statistics& set) {
         return std::ranges::any_of(set.outboxes, waits) || std::ranges::any_of(set.queues, waits) ||
@@ -116,7 +121,7 @@ std::uint64_t Mistakes::parked() const {
     std::uint64_t count = 0;
     for (const state::Statistics& set : statistics()) {
         for (const QueueStatus& queue : set.queues) {
-            count += queue.name.starts_with(kParkedPrefix) ? queue.sent : 0;
+            count += is_parked_mistake(queue.name) ? queue.sent : 0;
         }
     }
     return count;
@@ -124,7 +129,7 @@ std::uint64_t Mistakes::parked() const {
 
 std::string Mistakes::judge(const std::vector<state::OutboxItem>& tokens) const {
     for (const state::OutboxItem& token : tokens) {
-        if (!delivered_.contains(token.request)) {
+        if (!delivered_.contains(std::string(parse_body(token.request).payload))) {
             return "INV-parking: message " + std::string(parse_body(token.request).payload) +
                    " never reached the sink";
         }

@@ -19,7 +19,8 @@ std::uint64_t bytes_of_rows(const MemoryKv::Table& rows) {
 }  // namespace
 
 bool SimNode::takes_room(GroupId set) const {
-    return settings_.small_disks && set && set.value() <= settings_.sets;
+    return settings_.small_disks && !settings_.small_disks->all_are_large() && set &&
+           set.value() <= settings_.sets;
 }
 
 void SimNode::note_size(GroupId set) {

@@ -563,7 +563,8 @@ bool ClusterRun::queues_empty() {
     for (const GroupId set : sets()) {
         const state::Statistics statistics = voters(set).front()->machine(set).statistics();
         for (const auto& queue : statistics.queues) {
-            if (queue.messages != 0 && !(sender_ && queue.name == sender_->queue()) &&
+            const bool rejected = queue.name.starts_with("parked.queue.");  // Those stay.
+            if (queue.messages != 0 && !rejected && !(sender_ && queue.name == sender_->queue()) &&
                 queue.name != spread_outputs_.queue()) {
                 return false;
             }
@@ -935,7 +936,7 @@ RunResult ClusterRun::run() {
     }
     if (world_.failure.empty() && options_.seed % 5 == 2 && !campuses_ &&
         has_level(kLevelOfTwoTimes)) {
-        ClockSteps(founded_, *this).run();
+        ClockSteps(founded_, *this).run(options_.workload == Workload::kLight);
     }
     collect(totals_);
     RunResult result;

@@ -92,8 +92,11 @@ void draw_spreading(Random& random, NodeSettings& settings) {
 }
 
 // Short logs make every absence end with a snapshot.
-void draw_small_disks(std::uint64_t seed, NodeSettings& settings) {
-    if (Random dice(seed * 0x9E37'79B9U + 86); settings.founders > 1 && dice.chance(1, 3)) {
+void draw_small_disks(const RunOptions& options, NodeSettings& settings) {
+    if (options.campus || options.covers) {
+        return;
+    }
+    if (Random dice(options.seed * 0x9E37'79B9U + 86); settings.founders > 1 && dice.chance(1, 3)) {
         settings.small_disks = std::make_shared<SmallDisks>(dice.next());
         settings.bounds.kept_entries = std::min(settings.bounds.kept_entries, dice.below(32));
     }
@@ -164,9 +167,7 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     if (options.campus) {
         draw_campuses(random, options.workload, settings);
     }
-    if (!options.campus && !options.covers) {
-        draw_small_disks(options.seed, settings);
-    }
+    draw_small_disks(options, settings);
     if (options.covers) {
         draw_covers(random, settings);
     }

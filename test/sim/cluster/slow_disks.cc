@@ -32,6 +32,8 @@ SlowDisks::SlowDisks(SimCluster& cluster, Fleet& fleet)
 
 void SlowDisks::judge() {
     cluster_.faults.put_clocks_right();
+    // The end of a slow spell from the time of the faults would make a disk quick again.
+    world_.run_until(world_.now() + (8 * kSecond));
     await_rounds(1);
     all_are_slow();
     if (is_redundant()) {

@@ -30,11 +30,13 @@ public:
             percents_[node] =
                 random_.chance(2, 3) ? kFullestPercent : random_.between(kFullestPercent, 250);
         }
-        return kSpareBytes + backlog * (all_large_ ? kLargePercent : percents_[node]) / 100;
+        const bool large = all_large_ || percents_[node] == kLargePercent;
+        return large ? 1ULL << 40U : kSpareBytes + backlog * percents_[node] / 100;
     }
     // Effect: an operator gives the node, or all of them, a much larger disk.
     void enlarge(NodeId node) { percents_[node] = kLargePercent; }
     void enlarge_all() { all_large_ = true; }
+    [[nodiscard]] bool all_are_large() const { return all_large_; }
 
     std::set<NodeId> given_up;
 

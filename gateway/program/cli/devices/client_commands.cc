@@ -64,7 +64,7 @@ void add_client_verbs(const Verbs& verbs) {
     verb = verbs.add("refused", "The last refusals of any client", refused);
     verb->add_option("--prefix", call.query["prefix"], "Only ids that begin with this");
     verbs.add_limit(verb);
-    verb = verbs.add("denied", "The last denied publishes, subscriptions and wills", denied);
+    verb = verbs.add("denied", "What permissions, limits and rules have lately denied", denied);
     verb->add_option("--prefix", call.query["prefix"],
                      "Only ids, devices or addresses that begin with this");
     verbs.add_limit(verb);

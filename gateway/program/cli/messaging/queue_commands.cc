@@ -151,6 +151,9 @@ void add_operator_verbs(const Family& queue) {
     redriving.app->add_flag("--all", redriving.call->all, "All of them");
     add_filter_options(redriving);
     redriving.option("--to", "to", kWord, "The queue to move them to [where each came from]");
+    redriving.app->add_flag_callback(
+        "--discard-filtered", [to = redriving.call] { to->body["discard_filtered"] = true; },
+        "Drop the parked messages that their rule now filters out");
     for (const Verb& verb : {rewinding, redriving}) {
         verb.option("--rate", "rate_per_s", kNumber, "At most so many messages a second");
         verb.app->add_flag("--detach", verb.call->detach, "Print the job's id and do not wait");
@@ -177,8 +180,8 @@ void add_queue_verbs(const Family& queue) {
         "  causeway queue browse failed --from 2h\n"
         "  causeway queue redrive failed --reason timeout --rate 100\n"
         "A DURATION is seconds, or like 90s, 1h30m or 7d. With --json, each message is a line.\n"
-        "Exit code: 0 done; 1 no message, a receipt that did nothing, a cancelled job, or you\n"
-        "said no; 2 the request failed.");
+        "Exit code: 0 done; 1 no message, a receipt that did nothing, a cancelled job, a redrive\n"
+        "that left some parked, or you said no; 2 the request failed.");
     queue.add("list", "Every queue with its numbers", list_queues);
     add_definition_verbs(queue);
     const Verb sending = queue.add("send", "Send one message", send_message);
@@ -209,11 +212,11 @@ void add_topic_verbs(const Family& topic) {
                    "Only matching routing keys: * is one word, # any number");
     joining.app->add_option("--settings", joining.call->settings,
                             "More in the JSON of the API, such as a secret, or @FILE with it");
-    topic
-        .add("unsubscribe", "End a subscription; what waits for an endpoint is dropped",
-             unsubscribe)
-        .id("NAME", "Name of the subscription")
-        ->required();
+    const Verb leaving =
+        topic.add("unsubscribe", "End a subscription; it asks if messages wait for its endpoint",
+                  unsubscribe);
+    leaving.id("NAME", "Name of the subscription")->required();
+    leaving.asks();
     const Verb publishing = topic.add("publish", "Send one message", publish);
     add_message_options(publishing);
     publishing.option("--routing-key", "routing_key", kText, "Words with dots between them");

@@ -220,7 +220,7 @@ int subscribe(const Call& call) {
 }
 
 int unsubscribe(const Call& call) {
-    return call.report(call.ask("DELETE", "/subscriptions/" + escape_url(call.id)),
+    return call.change("DELETE", "/subscriptions/" + escape_url(call.id), Json::object(),
                        "unsubscribed " + call.id + " from topic " + call.name);
 }
 

@@ -17,10 +17,34 @@ bool is_running(const Json& job) {
     return job.at("state") != "done" && job.at("state") != "cancelled";
 }
 
+std::uint64_t count_in(const Json& job, const char* key) {
+    return job.value(key, std::uint64_t{0});
+}
+
+// The messages that their rule has filtered out, and that are still parked.
+std::uint64_t still_filtered(const Json& job) {
+    return job.contains("discard_filtered") ? 0 : count_in(job, "filtered");
+}
+
+std::string result_of(const Json& job) {
+    if (!job.contains("delivered")) {
+        return (job.at("kind") == "redrive" ? "moved " : "brought back ") +
+               counted(job.at("done"), "message");
+    }
+    const std::uint64_t judged =
+        count_in(job, "delivered") + count_in(job, "filtered") + count_in(job, "parked_again");
+    const std::uint64_t others = count_in(job, "done") - std::min(judged, count_in(job, "done"));
+    return "delivered " + counted(job.at("delivered"), "message") +
+           (job.contains("discard_filtered") ? ", filtered out and discarded "
+                                             : ", filtered out ") +
+           cell(job, "filtered") + ", parked again " + cell(job, "parked_again") +
+           (others == 0 || is_running(job) ? "" : ", moved " + std::to_string(others) + " more");
+}
+
 std::string progress_of(const Json& job) {
     const bool redrive = job.at("kind") == "redrive";
-    std::string text = (redrive ? "moved " : "brought back ") + counted(job.at("done"), "message") +
-                       ", looked at " + cell(job, "seen") + " of " + cell(job, "total");
+    std::string text =
+        result_of(job) + ", looked at " + cell(job, "seen") + " of " + cell(job, "total");
     if (job.at("skipped") != 0) {
         text += ", skipped " + cell(job, "skipped") +
                 (redrive ? " (leased, or in need of --to)" : " (older than the retention)");
@@ -83,7 +107,12 @@ int start_job(const Call& call) {
         return call.report(job, cell(job, "id"));
     }
     const int code = call.report(job, progress_of(job));
-    return job.at("state") == "cancelled" || (one && job.at("done") == 0) ? 1 : code;
+    if (still_filtered(job) != 0) {
+        std::cerr << "What the rule filters out stays parked. Fix its FROM or WHERE, or redrive "
+                     "with --discard-filtered.\n";
+    }
+    const bool parked = still_filtered(job) + count_in(job, "parked_again") != 0;
+    return job.at("state") == "cancelled" || parked || (one && job.at("done") == 0) ? 1 : code;
 }
 
 int jobs(const Call& call) {
@@ -95,8 +124,9 @@ int jobs(const Call& call) {
     if (answer.is_null() || call.json) {
         return call.report(answer, "");
     }
-    print_table(answer.at("jobs"), {"id", "kind", "state", "started_at_ms", "total", "seen", "done",
-                                    "skipped", "to", "consumer"});
+    print_table(answer.at("jobs"),
+                {"id", "kind", "state", "started_at_ms", "total", "seen", "done", "skipped",
+                 "delivered", "filtered", "parked_again", "to", "consumer"});
     warn_of_missing_sets(answer);
     return 0;
 }

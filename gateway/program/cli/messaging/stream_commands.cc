@@ -106,8 +106,7 @@ void add_stream_verbs(const Family& stream) {
     const Verb setting = stream.add("set", "Change the settings that you name", change_stream);
     add_settings(setting);
     setting.asks();
-    stream.add("show", "Its settings, partitions and consumer groups", show_stream)
-        .app->alias("describe");
+    stream.add("show", "Its settings, partitions and consumer groups", show_stream);
     add_record_verbs(stream);
     const Verb cutting =
         stream.add("truncate", "Remove the oldest records, or all", truncate_stream);

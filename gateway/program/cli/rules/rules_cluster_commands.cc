@@ -1,5 +1,5 @@
-// `causeway rules apply|activate|rollback|versions|pull|status`: the rules of a running hub or
-// cluster, by its HTTP API.
+// `causeway rules apply|activate|rollback|use-folder|versions|pull|status`: the rules of a running
+// hub or cluster, by its HTTP API.
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
@@ -27,6 +27,7 @@
 #include "gateway/program/cli/shared/queue_call.h"
 #include "gateway/program/cli/shared/table.h"
 #include "gateway/program/config/rules_directory.h"
+#include "rules/engine/set_changes.h"
 
 namespace causeway::root {
 namespace {
@@ -63,6 +64,8 @@ tl::expected<Json, int> get(const std::string& url) {
 
 // Waits until every node that answers evaluates the version.
 int wait_for(const RulesClusterArguments& arguments, std::uint64_t version) {
+    const std::string what =
+        version == 0 ? "rules_dir" : "rules version " + std::to_string(version);
     const auto end = std::chrono::steady_clock::now() + kSwitchMax;
     while (true) {
         const auto rules = get(arguments.api + "/v1/rules");
@@ -76,14 +79,13 @@ int wait_for(const RulesClusterArguments& arguments, std::uint64_t version) {
             }
         }
         if (behind.empty()) {
-            std::cout << "rules version " << version << " is active on " << (*rules)["nodes"].size()
-                      << " node(s)\n";
+            std::cout << what << " is active on " << (*rules)["nodes"].size() << " node(s)\n";
             warn_of_unmade_sinks(arguments.api);
             return 0;
         }
         if (std::chrono::steady_clock::now() >= end) {
-            std::cerr << "rules version " << version << " is decided; not yet evaluated by node(s)"
-                      << behind << ": see their logs\n";
+            std::cerr << what << " is decided; not yet evaluated by node(s)" << behind
+                      << ": see their logs\n";
             return 1;
         }
         std::this_thread::sleep_for(kAskEvery);
@@ -99,6 +101,13 @@ int send(const RulesClusterArguments& arguments, const std::string& path, const 
         return answer.error();
     }
     const Json& done = *answer;
+    if (done.contains("unchanged")) {
+        std::cout << "the files are unchanged, so no new version was made\n";
+    }
+    if (done.contains("folder_version")) {
+        std::cout << "the rules of rules_dir are kept as version " << done["folder_version"]
+                  << "\n";
+    }
     return done.contains("canary") ? follow_canary(arguments.api, done["canary"]["version"])
                                    : wait_for(arguments, done["active"].get<std::uint64_t>());
 }
@@ -155,42 +164,64 @@ int apply(const RulesClusterArguments& arguments) {
     return send(arguments, "/v1/rules", body, true);
 }
 
-// Null: the hub does not show its files, or this program cannot read them.
-std::shared_ptr<const rules::RuleSet> stored_version(const RulesClusterArguments& arguments) {
-    const Json rules = Json::parse(fetch(arguments.api, "/v1/rules").value_or(""), nullptr, false);
+// Nothing: the version is not kept, or the hub does not show its files.
+std::optional<std::vector<rules::SourceFile>> stored_files(const Json& rules,
+                                                           std::uint64_t number) {
     for (const Json& version : rules.is_object() ? rules.value("versions", Json()) : Json()) {
-        if (version.value("version", std::uint64_t{0}) == arguments.version) {
+        if (version.value("version", std::uint64_t{0}) == number) {
             std::vector<rules::SourceFile> sources;
             for (const Json& file : version.value("files", Json())) {
+                if (!file.contains("text")) {
+                    return std::nullopt;
+                }
                 sources.push_back({file.value("name", ""), file.value("text", "")});
             }
-            return rules::RuleSet::compile(sources).value_or(nullptr);
+            return sources;
         }
     }
-    return nullptr;
+    return std::nullopt;
 }
 
+// Version 0 is each node's rules_dir.
 int activate(const RulesClusterArguments& arguments) {
-    if (const auto set = stored_version(arguments)) {
-        warn_of_backlogs(arguments.api, *set);
+    const Json rules = Json::parse(fetch(arguments.api, "/v1/rules").value_or(""), nullptr, false);
+    if (const auto files = stored_files(rules, arguments.version)) {
+        if (const auto set = rules::RuleSet::compile(*files)) {
+            warn_of_backlogs(arguments.api, **set);
+        }
     }
     return send(arguments, "/v1/rules/activate", Json{{"version", arguments.version}}, false);
 }
 
-// The newest version below the active one, unless it was a canary that did not make it.
+bool define_the_same(const Json& rules, std::uint64_t one, std::uint64_t other) {
+    const auto first = stored_files(rules, one);
+    const auto second = stored_files(rules, other);
+    if (!first || !second) {
+        return false;
+    }
+    const rules::SetChanges changes = rules::changes_between(*first, *second);
+    return changes.added.empty() && changes.changed.empty() && changes.removed.empty();
+}
+
+// The newest version below the active one that has other rules, and was more than a canary.
 int rollback(const RulesClusterArguments& arguments) {
     const auto rules = get(arguments.api + "/v1/rules");
     if (!rules) {
         return rules.error();
     }
+    const auto active = (*rules)["active"].get<std::uint64_t>();
     RulesClusterArguments to = arguments;
     for (const Json& version : (*rules)["versions"]) {
-        if (version["version"] < (*rules)["active"] && !version.contains("only_tried")) {
-            to.version = std::max(to.version, version["version"].get<std::uint64_t>());
+        const auto number = version["version"].get<std::uint64_t>();
+        if (number < active && !version.contains("only_tried") &&
+            !define_the_same(*rules, number, active)) {
+            to.version = std::max(to.version, number);
         }
     }
     if (to.version == 0) {
-        std::cerr << "there is no version before " << (*rules)["active"]
+        std::cerr << (active == 0 ? "no version is active, since the nodes run their rules_dir"
+                                  : "there is no version before " + std::to_string(active) +
+                                        " with other rules")
                   << "; causeway rules versions lists what is kept\n";
         return 1;
     }
@@ -428,9 +459,10 @@ void add_rules_cluster_commands(CLI::App& rules, int& exit_code) {
     activating->add_option("VERSION", arguments->version, "Its number")->required();
     for (CLI::App* command :
          {applying, activating,
-          add("rollback", "Make the version before the active one active again", rollback)}) {
+          add("rollback", "Activate the last earlier version that has other rules", rollback),
+          add("use-folder", "Return every node to the rules of its rules_dir", activate)}) {
         command->add_flag("-y,--yes", arguments->yes,
-                          "Do not ask if a declaration deletes something at once");
+                          "Do not ask if running rules end, or a declaration deletes at once");
     }
     CLI::App* listing = add("versions", "List the kept versions", versions);
     CLI::App* showing = add(

@@ -69,9 +69,8 @@ void print_counters(const rules::Replay& replay) {
             }
             std::cerr << "\n";
         }
-        if (count.number_as_text > 0) {
-            std::cerr << "    in " << count.number_as_text << " of them " << rules::kNumberAsText
-                      << "\n";
+        if (count.not_json > 0) {
+            std::cerr << "    in " << count.not_json << " of them the payload is not JSON\n";
         }
     }
     for (const auto& [name, totals] : replay.keys().totals()) {
@@ -174,7 +173,7 @@ std::shared_ptr<const rules::RuleSet> load_rules(const std::string& dir, bool js
         exit_code = 1;
         return nullptr;
     }
-    auto set = rules::RuleSet::compile(*sources);
+    auto set = rules::RuleSet::compile_new(*sources);
     if (set) {
         return *set;
     }

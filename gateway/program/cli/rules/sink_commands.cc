@@ -112,10 +112,14 @@ void add_sink_test(CLI::App& sink, int& exit_code) {
         "test", "Try the sinks of a rule file step by step, from this machine and without a hub");
     test->add_option("FILE", arguments->file, "A rule file, or a folder of them")->required();
     test->add_option("--sink", arguments->sink, "Only this one");
-    test->add_flag("--no-write", arguments->no_write, "Leave out the step that writes");
+    CLI::Option* write = test->add_flag("--write", arguments->write,
+                                        "Also send a real delivery, which the receiver acts on");
+    test->add_flag_callback(
+            "--no-write", [] {}, "Send nothing, which is the default")
+        ->excludes(write);
     test->add_flag("--json", arguments->json, "Print JSON");
     test->footer(
-        "The last step writes what a rule's first test makes for the sink.\n"
+        "With --write, the last step sends what a rule's first test makes for the sink.\n"
         "Exit code: 0 all steps passed, 1 one failed, 2 the file cannot be read.");
     test->callback([arguments, &exit_code] { exit_code = try_sinks(*arguments); });
 }

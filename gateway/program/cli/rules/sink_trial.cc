@@ -199,6 +199,14 @@ Steps of_sink(const rules::SinkConfig& written, const rules::Output* sample) {
     return {{"settings", true, "it has no server to try"}};
 }
 
+std::string note_of_unsent(const rules::SinkConfig& config, const rules::Output& sample) {
+    std::string what = "what a rule's test makes";
+    if (config.type == rules::ActionKind::kHttp) {
+        what += ", as a real " + (sample.method.empty() ? config.method : sample.method);
+    }
+    return "Nothing was written. With --write, the sink gets " + what + ".";
+}
+
 void print(const nlohmann::json& sink) {
     std::cout << "Sink " << display::cell(sink, "id") << " (" << display::cell(sink, "kind")
               << ")\n";
@@ -235,7 +243,7 @@ int try_sinks(const SinkTrialArguments& arguments) {
             continue;
         }
         const auto sample = std::ranges::find(samples, config.id, &rules::Output::target);
-        const bool writes = sample != samples.end() && !arguments.no_write;
+        const bool writes = sample != samples.end() && arguments.write;
         nlohmann::json sink{
             {"id", config.id}, {"kind", rules::name(config.type)}, {"passed", true}};
         for (const auto& step : sink_trial::of_sink(config, writes ? &*sample : nullptr)) {
@@ -247,8 +255,10 @@ int try_sinks(const SinkTrialArguments& arguments) {
                 exit_code = 1;
             }
         }
-        if (!writes && !arguments.no_write && sink["passed"] == true) {
-            sink["note"] = "Nothing was written, because no test of a rule sends it anything.";
+        if (!writes && sink["passed"] == true) {
+            sink["note"] = sample == samples.end()
+                               ? "Nothing was written, because no test of a rule sends it anything."
+                               : sink_trial::note_of_unsent(config, *sample);
         }
         if (!arguments.json) {
             sink_trial::print(sink);

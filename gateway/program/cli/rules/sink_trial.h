@@ -9,7 +9,7 @@ namespace causeway::root {
 struct SinkTrialArguments {
     std::string file;  // or a folder of rule files
     std::string sink;  // empty: all
-    bool no_write = false;
+    bool write = false;
     bool json = false;
 };
 

@@ -165,7 +165,7 @@ TEST_P(MessagesTest, AMessageWaitsForRoomAndIsNotRefused) {
     sent.outcomes.resize(1);
     mq::encode(sent, detail);
     sets.on_result(set.taken[0].second, ResultCode::kOk, detail);
-    messages.on_result(set.taken[0].second, ResultCode::kOk);
+    messages.on_result(set.taken[0].second, ResultCode::kOk, {});
     EXPECT_THAT(answers, ElementsAre(GetParam() ? 201 : 200));
 }
 

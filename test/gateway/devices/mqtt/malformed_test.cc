@@ -40,7 +40,7 @@ constexpr BadCase kFixedHeader[] = {
     {"type 0", k5, kClient, "00 00", kMalformed},
     {"type 0 by its first byte", k5, kClient, "0F", kMalformed},
     {"AUTH to 3.1.1", k311, kClient, "F0 00", kMalformed},
-    {"CONNECT flags", k5, kClient, "11", kMalformed},
+    {"CONNECT flags", k5, kClient, "11 { \"MQTT\" 05 00 0000 {} \"c\" }", kMalformed},
     {"PUBACK flags", k5, kClient, "42 02 0001", kMalformed},
     {"PUBREL without its flags", k5, kClient, "60 02 0001", kMalformed},  // [MQTT-3.6.1-1]
     {"PUBREL with DUP in 3.1.1", k311, kClient, "6A 02 0001", kMalformed},
@@ -398,7 +398,7 @@ TEST(Malformed, AnErrorInConnectSaysHowToAnswer) {
     EXPECT_EQ(version_of("10 { \"MQTT\" 05 01 0000 {} \"c\" }"), k5);
     EXPECT_EQ(version_of("10 { \"MQTT\" 04 01 0000 \"c\" }"), k311);
     EXPECT_EQ(version_of("10 { \"MQTT\" 02 00 0000 \"c\" }"), k311);
-    EXPECT_EQ(version_of("10 { \"MQIsdp\" 03 01 0000 \"c\" }"), k31);
+    EXPECT_EQ(version_of("10 { \"MQIsdp\" 03 1C 0000 \"c\" }"), k31);
     EXPECT_EQ(version_of("10 { \"HTTP\" 03 01 0000 \"c\" }"), k311);
 }
 

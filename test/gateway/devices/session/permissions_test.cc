@@ -312,6 +312,7 @@ TEST(Permissions, AChangeHoldsFromTheNextPacketOn) {
     mqtt::Subscribe packet;
     packet.packet_id = 9;
     packet.subscriptions.emplace_back().filter = "$queue/jobs";
+    packet.subscriptions.back().qos = 1;
     device.packet(packet);
     device.take<mqtt::Suback>();
     ASSERT_EQ(device.session.queues().size(), 1U);

@@ -137,7 +137,11 @@ TEST_P(PublishEachVersion, Qos2AfterPubrelIsNotTakenForARepetition) {
     EXPECT_TRUE(device.sent.empty());
     device.answer();
     device.take<mqtt::Pubcomp>();
-    EXPECT_TRUE(device.quiet());
+    EXPECT_TRUE(device.sent.empty());
+    ASSERT_EQ(device.asked.size(), 1U);
+    EXPECT_EQ(device.asked.front().as<Publish>().topic, "b");
+    device.answer();
+    EXPECT_EQ(device.take<mqtt::Pubrec>().packet_id, 7);
     EXPECT_TRUE(device.balanced());
 }
 

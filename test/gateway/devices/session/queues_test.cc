@@ -103,6 +103,10 @@ TEST_P(QueuesEachVersion, IsAnsweredHereAndAcknowledgedByPuback) {
 
 TEST_P(QueuesEachVersion, AtQoS0WhatIsSentIsDone) {
     device.packet(subscribe({"$queue/jobs"}, 0));
+    EXPECT_THAT(codes(), ElementsAre(refused(ReasonCode::kImplementationSpecificError)));
+    EXPECT_THAT(device.session.queues(), IsEmpty());
+    device.limits.allows_qos0 = [](std::string_view queue) { return queue == "jobs"; };
+    device.packet(subscribe({"$queue/jobs"}, 0));
     EXPECT_THAT(codes(), ElementsAre(ReasonCode::kSuccess));
     give(41, "x");
     EXPECT_EQ(taken().qos, 0);
@@ -246,10 +250,11 @@ TEST(Queues, BelowLevel3NotForASessionThatWasResumed) {
         mqtt::Subscribe packet;
         packet.packet_id = 9;
         packet.subscriptions.emplace_back().filter = "$queue/jobs";
+        packet.subscriptions.back().qos = 1;
         device.packet(packet);
-        EXPECT_THAT(
-            device.take<mqtt::Suback>().reason_codes,
-            ElementsAre(present ? ReasonCode::kImplementationSpecificError : ReasonCode::kSuccess));
+        EXPECT_THAT(device.take<mqtt::Suback>().reason_codes,
+                    ElementsAre(present ? ReasonCode::kImplementationSpecificError
+                                        : ReasonCode::kGrantedQos1));
     }
 }
 
@@ -277,6 +282,7 @@ class QueuesByQos : public testing::TestWithParam<int> {};
 
 TEST_P(QueuesByQos, AMessageTooLargeForTheClientReturnsToItsQueue) {
     Device device;
+    device.limits.allows_qos0 = [](std::string_view) { return true; };
     mqtt::ConnectProperties properties;
     properties.maximum_packet_size = 100;
     device.online(Version::k5, properties);

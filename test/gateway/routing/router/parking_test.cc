@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "core/keyed/key.h"
 #include "core/message/body.h"
 #include "gateway/routing/router/lane_router.h"
 
@@ -64,7 +65,41 @@ struct RuleParking : testing::Test {
         return read(outputs);
     }
 
+    // What the rules make of the recalls of this change of the one key. Effect: it is stored.
+    std::vector<std::string> recall(const keyed::Change& change) {
+        row = change.row;
+        std::string outputs;
+        for (const keyed::Recall& one : change.recalls) {
+            std::string bytes;
+            encode(one, bytes);
+            router.route_recall(bytes, one.at, outputs);
+        }
+        return read(outputs);
+    }
+    std::vector<std::string> observe(std::string_view payload, SetMs at) {
+        std::string outputs;
+        router.route({.topic = "t", .body = make_body({}, payload)}, at, outputs);
+        ByteReader in(outputs);
+        RouteOutput one;
+        keyed::Observation observation;
+        EXPECT_TRUE(next_route_output(in, one) && decode(one.body, observation));
+        name = observation.name;
+        return recall(keyed::observe(row, observation, at, totals));
+    }
+    std::vector<std::string> pass_to(SetMs at) {
+        return recall(keyed::advance(row, name, "t", at, totals));
+    }
+    static std::string window(const std::string& total, const std::string& id = "r",
+                              const std::string& window = "tumbling('10s')") {
+        return rule("SELECT " + total +
+                        " AS v, window_start AS a, window_end AS b FROM 't' GROUP BY " + window,
+                    queue("q", "${v} ${a}-${b}"), id);
+    }
+
     LaneRouter router{"n1", 1};
+    std::string row;
+    keyed::Name name;
+    keyed::Totals totals;
     std::string body;
     std::string original;
 };
@@ -133,6 +168,44 @@ TEST_F(RuleParking, ErrorActionsKeepTheirMeaningUnlessTheyFail) {
     EXPECT_THAT(publish(R"("x")"), ElementsAre("e r"));
     use(head + queue("e", "${failures.none}") + "]}");
     EXPECT_THAT(publish(R"("x")"), ElementsAre("parked r"));
+}
+
+TEST_F(RuleParking, AnEditDividesEachOpenWindow) {
+    use(window("sum(payload)", "r", "hopping('20s', '10s')"));
+    observe("10", 101'000);
+    use(window("sum(payload * 2)", "r", "hopping('20s', '10s')"));
+    EXPECT_THAT(observe("1", 104'000), ElementsAre("q 10 90000-104000", "q 10 100000-104000"));
+    EXPECT_THAT(observe("2", 111'000), ElementsAre("q 2 104000-110000"));
+    EXPECT_THAT(pass_to(130'000), ElementsAre("q 6 104000-120000", "q 4 110000-130000"));
+}
+
+TEST_F(RuleParking, AnEditThatNeedsNothingNewKeepsTheWindow) {
+    use(window("[sum(payload.a), count(payload.rare)]"));
+    observe(R"({"a": 2})", 101'000);
+    use(window("[avg(payload.a), count(payload.rare)]"));
+    EXPECT_THAT(observe(R"({"a": 3, "rare": 1})", 102'000), IsEmpty());
+    EXPECT_THAT(pass_to(110'000), ElementsAre("q [2.5,1] 100000-110000"));
+}
+
+TEST_F(RuleParking, TheFormerRuleEndsTheWindowOfASilentKey) {
+    for (const std::string id : {"r", "renamed"}) {
+        use(window("sum(payload)"));
+        observe("10", 101'000);
+        use(window("max(payload * 2)", id));
+        use(window("min(payload * 3)", id));
+        EXPECT_THAT(pass_to(110'000), ElementsAre("q 10 100000-110000")) << id;
+        row.clear();
+    }
+}
+
+TEST_F(RuleParking, TheWindowOfARemovedRuleIsParked) {
+    use(window("sum(payload)"));
+    observe("10", 101'000);
+    use("");
+    EXPECT_THAT(pass_to(110'000), ElementsAre("parked r"));
+    EXPECT_THAT(body, testing::HasSubstr(R"("sum":10)"));
+    use(window("sum(payload)"));
+    EXPECT_THAT(redrive(), ElementsAre("q 10 100000-110000"));
 }
 
 TEST_F(RuleParking, NothingIsParkedBelowItsLevel) {

@@ -51,6 +51,8 @@ struct ValueCase {
 TEST(SqlValues, FitTheirColumnOrAreRefused) {
     constexpr const char* kStamp = "timestamp with time zone";
     constexpr const char* kNoTime = "! is no time in milliseconds or RFC 3339";
+    constexpr const char* kClock =
+        "! may be the digits of a date, which time_to_epoch(str(x), format) reads";
     const std::vector<ValueCase> cases{
         {"integer", "-1", "21.0", "21"},
         {"integer", "-1", "-1.5e+3", "-1500"},
@@ -82,6 +84,13 @@ TEST(SqlValues, FitTheirColumnOrAreRefused) {
         {kStamp, "-1", "253402300799999", "9999-12-31 23:59:59.999000+00"},
         {kStamp, "-1", "253402300800000", kNoTime},
         {kStamp, "-1", "-1e30", kNoTime},
+        {kStamp, "-1", "20260701120000", "2026-07-01 12:00:00.000000+00"},
+        {kStamp, "-1", R"("20260701120000250")", "2026-07-01 12:00:00.250000+00"},
+        {kStamp, "-1", "20260701120000250", "2026-07-01 12:00:00.250000+00"},
+        {kStamp, "-1", "20260231120000", kClock},
+        {kStamp, "-1", "202607011200", kClock},
+        {kStamp, "-1", "260701120000", kClock},
+        {"date", "-1", "20260701", kClock},
         {kStamp, "-1", R"("2026-03-01T00:30:00.123456789+01:00")", "2026-02-28 23:30:00.123456+00"},
         {kStamp, "-1", R"("2026-03-01 12:00:00")", "2026-03-01 12:00:00.000000+00"},
         {kStamp, "-1", R"("2026-02-30T12:00:00Z")", kNoTime},

@@ -121,6 +121,9 @@ TEST(LineProtocol, ATimeInAnotherUnitNeedsItsName) {
     };
     EXPECT_THAT(at("1700000000", TimeUnit::kNone), HasSubstr("time_unit"));
     EXPECT_THAT(at("1700000000000000", TimeUnit::kNone), HasSubstr("time_unit"));
+    EXPECT_EQ(at("20260701120000", TimeUnit::kAuto), "1782907200000000018\n");
+    EXPECT_THAT(at("20260701", TimeUnit::kAuto), HasSubstr("digits of a date"));
+    EXPECT_EQ(at("20260701", TimeUnit::kSeconds), "20260701000000018\n");
     EXPECT_EQ(at("1700000000.25", TimeUnit::kSeconds), "1700000000250000018\n");
     EXPECT_EQ(at("1700000000000001", TimeUnit::kMicroseconds), "1700000000000001000\n");
     EXPECT_EQ(at("1700000000000000007", TimeUnit::kAuto), "1700000000000000007\n");

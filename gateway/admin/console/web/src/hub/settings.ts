@@ -19,6 +19,7 @@ export const QUEUE_SETTINGS: Setting[] = [
   ["ordered","In order by key","flag","","Delivery"],
   ["spread","Spread over the sets","flag","","Delivery"],
   ["standby","Standby set","flag","","Delivery"],
+  ["allow_qos0","Allow MQTT at QoS 0","flag","","Delivery"],
   ["deduplicate_by_content","Deduplicate by content","flag","","Delivery"],
   ["check_after_s","Check back after","seconds","","Transactions"],
   ["max_checks","Check-backs at most","count","no limit","Transactions"],

@@ -17,6 +17,7 @@ import {
   alarming,
   jsonOf,
   listOf,
+  confirming,
 } from "../../ui";
 import { send } from "./actions";
 import { type Owned, mayOn, queueLink } from "./model";
@@ -99,7 +100,9 @@ const unsubscribe = (topic: string, name: string): Question => ({
   title: `End the subscription ${name}?`,
   body: "A queue keeps its messages, but what waits for an HTTP endpoint is deleted.",
   run: () =>
-    change("DELETE", `${pathOf(topic)}/subscriptions/${encode(name)}`).then(() => "The subscription has ended."),
+    confirming(`${pathOf(topic)}/subscriptions/${encode(name)}`, (path) =>
+      change("DELETE", path).then(() => "The subscription has ended."),
+    ),
 });
 
 export function AppTopics() {

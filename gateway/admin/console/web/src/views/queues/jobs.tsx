@@ -15,6 +15,10 @@ interface Job {
   seen: number;
   done: number;
   skipped: number;
+  delivered?: number;
+  filtered?: number;
+  parked_again?: number;
+  discard_filtered?: boolean;
   to?: string;
   consumer?: string;
 }
@@ -28,6 +32,12 @@ const cancel = (path: string): Question => ({
 function titleOf({ kind, to, consumer }: Job): string {
   if (kind === "rewind") return consumer ? `Rewind for ${consumer}` : "Rewind";
   return to ? `Move to ${to}` : "Send back";
+}
+
+function resultOf({ done, delivered, filtered = 0, parked_again = 0, discard_filtered }: Job): string {
+  if (delivered === undefined) return `${number(done)} moved`;
+  const fate = discard_filtered ? "discarded" : "filtered out and still parked";
+  return `${number(delivered)} delivered, ${number(filtered)} ${fate}, ${number(parked_again)} parked again`;
 }
 
 export function Jobs({ queue }: { queue: Queue }) {
@@ -45,7 +55,7 @@ export function Jobs({ queue }: { queue: Queue }) {
               ["State", (job) => <Badge tone={TONES[job.state]}>{job.state.replace("_", " ")}</Badge>],
               ["Started", (job) => <Time ms={job.started_at_ms} />],
               ["Looked at", (job) => `${number(job.seen)} of ${number(job.total)}`, "number"],
-              ["Moved", (job) => job.done, "number"],
+              ["Result", resultOf, "wide"],
               ["Skipped", (job) => alarming(job.skipped), "number"],
               mayOn(queue, "manage") && [
                 "Actions",

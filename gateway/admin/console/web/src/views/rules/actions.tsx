@@ -17,6 +17,7 @@ const KINDS: [string, string][] = [
   ["stream", "Append to a stream"],
   ["republish", "Publish to a topic"],
   ["shadow", "Update a shadow"],
+  ["reject", "Reject the publish"],
   ["http", "Send to an HTTP sink"],
   ["file", "Write to a file sink"],
   ["console", "Print to a console sink"],
@@ -55,10 +56,11 @@ function Target({ at, kind, sinks }: { at: Path; kind: string; sinks: Entry[] })
     return (
       <>
         <Bound at={[...at, "topic"]} label="To topic" example="alarm/${device}" required />
-        <Bound at={[...at, "qos"]} label="QoS" kind="number" />
+        <Bound at={[...at, "qos"]} label="QoS" kind="number" example="that of the message" />
         <Bound at={[...at, "retain"]} label="Retain" kind="flag" />
       </>
     );
+  if (kind === "reject") return <Bound at={[...at, "reason"]} label="Reason for the device" example="${why}" />;
   if (kind === "shadow")
     return (
       <>
@@ -107,7 +109,9 @@ function OneAction({ at, known: { sinks, kinds } }: { at: Path; known: Known }) 
           example="all of the output, or temp: ${t}"
         />
       ) : (
-        <Bound at={[...at, kind, "body"]} label="Body" kind="lines" example="the whole output, as JSON" />
+        kind !== "reject" && (
+          <Bound at={[...at, kind, "body"]} label="Body" kind="lines" example="the whole output, as JSON" />
+        )
       )}
     </>
   );

@@ -11,5 +11,6 @@ export async function activateBy(method: string, path: string, body: object): Pr
     runs = now?.active === active && now.nodes.every((node) => node.active === active || node.set === null);
   }
   refresh();
-  return `Version ${active} is active${runs ? "" : ", but not every node runs it yet"}.`;
+  return `${active ? `Version ${active}` : 'The folder rules_dir'} is active${
+      runs ? '' : ', but not every node runs it yet'}.`;
 }

@@ -18,6 +18,8 @@ export function Lines({ of }: { of: { mark: keyof typeof TONES; text: string }[]
 }
 
 export function Diff({ before, after }: { before: RuleFile[]; after: RuleFile[] }) {
+  if ([...before, ...after].some((file) => !Object.hasOwn(file, "text")))
+    return <p class="muted">Only an admin may read these files.</p>;
   const textOf = (files: RuleFile[], name: string) =>
     files.find((file) => file.name === name)?.text.replaceAll("\r\n", "\n") ?? "";
   const names = [...new Set([...before, ...after].map((file) => file.name))].filter(

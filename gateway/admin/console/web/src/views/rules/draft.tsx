@@ -7,7 +7,7 @@ import { count } from "../../text/format";
 import { type Field, type Question, Facts, Notice, confirming, numberOf } from "../../ui";
 import { activateBy } from "./activation";
 import { Diff } from "./diff";
-import { type Canary, type Check, type RuleFile, type RuleSets, CANARY_PATH, activeFiles } from "./model";
+import { type Canary, type Check, type RuleFile, type RuleSets, CANARY_PATH, FOLDER_ENDS, activeFiles } from "./model";
 
 interface Draft {
   /** The version that was active at the first edit. */
@@ -55,7 +55,7 @@ async function examine({ base, files }: Draft) {
         {now.active !== base &&
           `Somebody has activated version ${now.active} since you began. You would undo their changes, as shown below.`}
       </Notice>
-      <Notice tone="warn">{!now.active && "From the first version on, no node reads its rules_dir any more."}</Notice>
+      <Notice tone="warn">{!now.active && FOLDER_ENDS}</Notice>
       <Notice tone="warn">{!!tried && `This ends the canary of version ${tried}.`}</Notice>
       <Notice tone="warn">{!!tests?.failed && `${count(tests.failed, "test")} in the files failed.`}</Notice>
       <Facts
@@ -96,11 +96,6 @@ export async function review(edited: Draft): Promise<Question> {
 export async function reviewCanary(edited: Draft): Promise<Question> {
   const { active, tried, changes } = await examine(edited);
   if (!changes) return FAULTY;
-  if (!active)
-    return {
-      title: "No version is active yet",
-      body: "A canary runs beside a version, and the nodes still read their rules_dir. Activate a first version.",
-    };
   if (tried) return { title: `Version ${tried} is being tried`, body: "Promote or withdraw it first, under In force." };
   return {
     title: "Try these changes on a share of the clients?",
@@ -109,8 +104,9 @@ export async function reviewCanary(edited: Draft): Promise<Question> {
     body: (
       <>
         <p>
-          Their messages really take the new rules, and the others stay with version {active}. The hub compares both. It
-          withdraws the canary if a rule fails more often or no longer fires, and otherwise activates it for all.
+          Their messages really take the new rules, and the others stay with{" "}
+          {active ? `version ${active}` : "the rules of rules_dir"}. The hub compares both. It withdraws the canary if a
+          rule fails more often or no longer fires, and otherwise activates it for all.
         </p>
         {changes}
       </>

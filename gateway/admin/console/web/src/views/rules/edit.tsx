@@ -14,6 +14,7 @@ const FINDINGS_MAX = 20;
 const exampleFor = (id: string) => `[
   {
     "id": ${JSON.stringify(id)},
+    "sql_version": 2,
     "sql": "SELECT payload.temp AS t FROM 'plant/+/up' WHERE payload.temp > 30",
     "actions": [{"queue": {"name": "too-hot"}}]
   }

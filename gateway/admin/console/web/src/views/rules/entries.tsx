@@ -6,7 +6,15 @@ import { type Question, Notice, confirming, objectOf } from "../../ui";
 import { activateBy } from "./activation";
 import { Diff } from "./diff";
 import { check, draft } from "./draft";
-import { type Canary, type Diagnostic, type RuleFile, type RuleSets, CANARY_PATH, activeFiles } from "./model";
+import {
+  type Canary,
+  type Diagnostic,
+  type RuleFile,
+  type RuleSets,
+  CANARY_PATH,
+  FOLDER_ENDS,
+  activeFiles,
+} from "./model";
 
 /** Takes all that forms create, because the files of a version are limited in number. */
 const OWN_FILE = "console.json";
@@ -77,6 +85,8 @@ export interface EntryChange {
   comment: string;
   /** Called once the version is active. */
   done?(): void;
+  /** The user has agreed already that the entry, a rule, ends. */
+  ends?: boolean;
 }
 
 /** For a form that began with `before`: it must not undo what somebody has done to the entry since. */
@@ -94,7 +104,8 @@ const failure = (errors: Diagnostic[]) =>
   );
 
 /** Activates a version with the change. If that has effects beyond the entry, it returns a question instead. */
-export async function activateEntry({ kind, name, edit, comment, done }: EntryChange): Promise<string | Question> {
+export async function activateEntry(change: EntryChange): Promise<string | Question> {
+  const { kind, name, edit, comment, done, ends } = change;
   if (draft.value) throw new Error("You have edited the rule files. Activate or discard that first, under Edit.");
   const [sets, canary] = await Promise.all([
     request<RuleSets>("GET", "/v1/rules"),
@@ -120,9 +131,10 @@ export async function activateEntry({ kind, name, edit, comment, done }: EntryCh
     done?.();
     return outcome;
   }
-  const run = () => confirming("/v1/rules", put);
+  // A first version can also bring retentions into force, or end the rules of other nodes' folders.
+  const run = () => (ends && sets.active ? put("/v1/rules?confirm=true") : confirming("/v1/rules", put));
   const warnings = [
-    !sets.active && "This makes the first version of the rules. From then on, no node reads its rules_dir any more.",
+    !sets.active && FOLDER_ENDS,
     canary.state === "running" && canary.base === sets.active && `This ends the canary of version ${canary.version}.`,
     tests?.failed && `${count(tests.failed, "test")} in the files failed.`,
   ].filter(Boolean);

@@ -13,6 +13,8 @@ export interface Version {
   files: RuleFile[];
   /** It was a canary, and has never been active. */
   only_tried?: boolean;
+  /** Why its files have no texts. */
+  files_withheld?: string;
 }
 
 /** Texts and SQL are there only for those who may write rules. */
@@ -73,5 +75,9 @@ export interface Canary {
   rules?: Compared[];
 }
 
-export const activeFiles = ({ active, versions, evaluated }: RuleSets) =>
-  versions.find(({ version }) => version === active)?.files ?? evaluated?.files ?? [];
+export const activeFiles = ({active, versions, evaluated}: RuleSets) =>
+    versions.find((one) => one.version === active && !one.files_withheld)?.files ??
+    evaluated?.files ?? [];
+
+export const FOLDER_ENDS =
+    'The rules of rules_dir are kept as a version, to which you can roll back. Edits in that folder then count no more.';

@@ -38,7 +38,8 @@ function newRule(files: RuleFile[]): string {
   const ids = entriesOf(files, "id").map(({ name }) => name);
   let number = 1;
   while (ids.includes(`rule-${number}`)) ++number;
-  return pretty({ id: `rule-${number}`, sql: EXAMPLE_SQL.trim(), actions: [{ queue: { name: "too-hot" } }] });
+  const actions = [{ queue: { name: "too-hot" } }];
+  return pretty({ id: `rule-${number}`, sql_version: 2, sql: EXAMPLE_SQL.trim(), actions });
 }
 
 /** Where in the rule's SQL a fault of its file is, if it is there. */
@@ -124,7 +125,15 @@ export function Rule({ sets, id }: { sets: RuleSets; id?: string }) {
   const remove = (): Question => ({
     title: `Delete the rule ${id}?`,
     body: "It ends on all nodes. The versions before this one still have it.",
-    run: () => activateEntry({ kind: "id", name: id, edit: () => undefined, comment: `Delete the rule ${id}`, done }),
+    run: () =>
+      activateEntry({
+        kind: "id",
+        name: id,
+        edit: () => undefined,
+        comment: `Delete the rule ${id}`,
+        done,
+        ends: true,
+      }),
   });
   const discard = (): Question => ({
     title: "Discard your edits?",

@@ -9,12 +9,18 @@ import { type RuleSets, type Version, activeFiles } from "./model";
 export async function activate({ version, files }: Version): Promise<Question> {
   const now = await request<RuleSets>("GET", "/v1/rules");
   return {
-    title: `Go from version ${now.active} to ${version}?`,
+    title: now.active ? `Go from version ${now.active} to ${version}?` : `Go from rules_dir to version ${version}?`,
     wide: true,
     body: <Diff before={activeFiles(now)} after={files} />,
     run: () => confirming("/v1/rules/activate", (path) => activateBy("POST", path, { version })),
   };
 }
+
+const returnToFolder = (): Question => ({
+  title: "Return to rules_dir?",
+  body: "Each node then runs the rule files in its own folder. The versions are kept.",
+  run: () => confirming("/v1/rules/activate", (path) => activateBy("POST", path, { version: 0 })),
+});
 
 export function Versions({ sets: { active, versions } }: { sets: RuleSets }) {
   function buttons(one: Version) {
@@ -39,9 +45,12 @@ export function Versions({ sets: { active, versions } }: { sets: RuleSets }) {
     <Card
       title="Versions"
       actions={
-        <a class="button" href={withQuery("#/audit", { text: "/v1/rules" })}>
-          Who changed what
-        </a>
+        <>
+          {!!active && may("rules") && <Action label="Return to rules_dir" ask={returnToFolder} />}
+          <a class="button" href={withQuery("#/audit", { text: "/v1/rules" })}>
+            Who changed what
+          </a>
+        </>
       }
     >
       <Table
