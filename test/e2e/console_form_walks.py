@@ -3,6 +3,7 @@ import base64
 import hashlib
 import hmac
 import json
+import re
 import time
 import types
 
@@ -299,8 +300,10 @@ def test_forms_take_over_from_rules_dir(walk, page):
         page.see("Version 2 is active")
         rules = hub.node(1).read("/v1/rules")
         assert [rule["id"] for rule in rules["evaluated"]["rules"] if not rule["enabled"]] == ["fahrenheit"]
-        assert {file["name"]: file["text"].replace(',\n    "enabled": false', "")
-                for file in rules["versions"][1]["files"]} == {f.name: f.read_text() for f in examples.glob("*.json")}
+        folder = {file.name: file.read_text() for file in examples.glob("*.json")}
+        texts = {one["version"]: {file["name"]: file["text"] for file in one["files"]} for one in rules["versions"]}
+        assert texts[1] == folder, texts[1]
+        assert {name: re.sub(r',\n +"enabled": false', "", text) for name, text in texts[2].items()} == folder, texts[2]
         page.click("Versions")
         page.act("Return to rules_dir")
         page.see("From rules_dir")

@@ -331,7 +331,7 @@ def start_on_full_disk(hub):
     return hub.process.poll() is None
 
 
-def test_a_stream_has_a_share_of_the_disk_and_gives_it_back_when_that_is_full():
+def test_a_stream_leaves_the_disk_a_reserve_and_gives_it_back_when_that_is_full():
     def held():
         return bytes_in(hub.data / "store")
     with small_disk("700m") as disk, hub_on(disk) as hub:
@@ -342,7 +342,7 @@ def test_a_stream_has_a_share_of_the_disk_and_gives_it_back_when_that_is_full():
             if camera.publish(5, "camera/1/up", os.urandom(250_000).hex(), 1).read()[1][2:3] == b"\x97":
                 break
         size = hub.read("/v1/streams/films")["counts"]["bytes"]
-        assert 20 << 20 < size < 350 << 20 and not disk_is_low(hub), size
+        assert 350 << 20 < size < 560 << 20 and not disk_is_low(hub), size
         assert Wire(hub.tcp).connect(5, "door").publish(5, "door/1", "open", 1).read()[1][2:3] in (b"", b"\x10")
         wait_until("it is in the store", lambda: held() > size // 2, 120)
         fill(disk, 8 << 20)

@@ -240,7 +240,8 @@ def main():
             skipped.setdefault(str(reason), []).append(title)
     failed, played = [], 0
     for limits, chosen in by_limits.items():
-        config = {"limits": {CONFIGURED[key]: value for key, value in limits},
+        # In the cases, the core keeps a session for a week at most.
+        config = {"limits": {"session_expiry_max_s": 604_800, **{CONFIGURED[key]: value for key, value in limits}},
                   "listeners": [{"type": kind, "bind": "127.0.0.1:0", "anonymous": True}
                                 for kind in ("tcp", "ws")]}
         with Hub(PROGRAM, config=config) as hub:

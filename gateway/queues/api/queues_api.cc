@@ -135,7 +135,7 @@ void add_queue_routes(const QueuesApi& api, Routes& routes) {
         {"GET /v1/queues/{queue}", kQueueUser, for_queue(api, op::describe), "Describe a queue",
          "Queue"},
         {"PUT /v1/queues/{queue}?revision:int allow_similar:bool confirm:bool", kQueueOwner,
-         for_queue(api, op::define), "Create or change a queue", "Queue", "Queue"},
+         for_queue(api, op::define), "Create or replace a queue", "Queue", "Queue"},
         {"PATCH /v1/queues/{queue}?revision:int allow_similar:bool confirm:bool", kQueueOwner,
          for_queue(api, op::define), "Change a queue", "Queue", "Queue"},
         {"DELETE /v1/queues/{queue}", kQueueOwner, for_queue(api, op::erase), "Delete a queue",
