@@ -222,7 +222,8 @@ def test_the_lag_of_a_group_is_told_in_every_way():
     reset(second, "a%2Fb", "orders", partition=1, to=50)
     assert [one["lag"] for one in third.read(path)["offsets"]] == [200, 150, 200, 200]
     row = {"name": "a/b", "state": "Empty", "members": 0, "lag": 750}
-    assert row in third.read("/v1/consumer-groups")["groups"] and [row] == third.read("/v1/streams/orders")["groups"]
+    assert row in third.read("/v1/consumer-groups")["groups"]
+    assert [row | {"unread": 750}] == third.read("/v1/streams/orders")["groups"]
     lag = 'causeway_consumer_group_lag_records{group="a/b",stream="orders"}'
     wait_until("one node has the metric", lambda: metric(lag) == [750], 60)
     assert metric('causeway_stream_retained_records{stream="orders"}') == [800]
@@ -288,7 +289,7 @@ def test_a_full_set_raises_an_alarm_and_a_stop_ends_polls():
             assert json.load(poll.getresponse())["records"] == []
 
 
-def test_a_set_gets_what_another_leaves_of_the_share_of_streams():
+def test_a_set_gets_what_another_leaves_of_the_pool():
     with small_disk("120m") as disk:
         hub = Hub(PROGRAM, config=SMALL | {"alarms": ALARMS, "cluster": {"sets": 2}})
         hub.data = disk / "data"
@@ -297,10 +298,11 @@ def test_a_set_gets_what_another_leaves_of_the_share_of_streams():
             await_level(hub)
             create(hub, "s", partitions=2, retention_ms=None)
             late = hub.read("/v1/streams/s")["offsets"][1]["set"]
-            # The share is 12.4 MB. The first set takes most of it, so the second is nearly full with a sixth.
-            for partition, count in (0, 40), (1, 8):
-                for _ in range(count):
-                    append(hub, "s", [{"value": "x" * 255_000, "partition": partition}])
+            # The pool has about 46 MB. The first set takes two thirds, so the second is full before it has half.
+            for _ in range(120):
+                append(hub, "s", [{"value": "x" * 255_000, "partition": 0}])
+            for _ in range(80):
+                hub.post("/v1/streams/s/records", {"records": [{"value": "x" * 255_000, "partition": 1}]})
             wait_until("the alarm", lambda: f"streams_full/{late}" in raised(hub), 60)
             done(hub.post("/v1/streams/s/truncate", {"confirm": True}))
             wait_until("it clears", lambda: f"streams_full/{late}" not in raised(hub), 60)

@@ -182,7 +182,7 @@ def test_all_goes_on_through_killed_leaders():
         for victim in cluster.nodes if turn == 2 else [cluster.leader_of(set_of("history", SETS))]:
             victim.kill()
         cluster.heal()
-    apply_rules(*rules, {"queue": "brake"})
+    apply_rules(*rules, {"queue": "brake", "max_messages": 1_000_000})
     wait_until("publishing is at full speed", lambda: len(app.delivered) > 400, 120)
     cluster.leader_of(1).kill()
     cluster.heal()
